@@ -9,7 +9,7 @@ use std::ffi::CString;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::ffi::OsStringExt;
-use std::os::unix::fs::{OpenOptionsExt, symlink};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -64,6 +64,8 @@ pub(crate) struct Container {
     /// The pipes at `/dev/random` and `/dev/urandom`.
     random: Vec<File>,
     disk: Disk,
+    /// When its folder was created, as the real kernel stamps files, in nanoseconds since 1970.
+    created: u64,
 }
 
 /// The folders in which programs keep their files.
@@ -73,6 +75,7 @@ impl Container {
     /// Prepares the folder. `hosts` are the names and addresses of all hosts, as in `/etc/hosts`.
     pub(crate) fn new(program: &Program, host_name: &str, hosts: &str, seed: u64) -> io::Result<Container> {
         let folder = new_folder()?;
+        let status = folder.metadata()?;
         let root = folder.join("root");
         for folder in FOLDERS {
             fs::create_dir_all(root.join(folder))?;
@@ -92,6 +95,7 @@ impl Container {
             root,
             random: Vec::new(),
             disk: Disk::default(),
+            created: (status.mtime() * 1_000_000_000 + status.mtime_nsec()) as u64,
         };
         container.write_settings(host_name, hosts)?;
         container.show_system()?;
@@ -99,6 +103,10 @@ impl Container {
         container.set_program(program)?;
         container.sync_all()?;
         Ok(container)
+    }
+
+    pub(crate) fn created(&self) -> u64 {
+        self.created
     }
 
     /// Creates a log for a start of the program: `server-1.log`.
@@ -271,7 +279,10 @@ impl Container {
         let environment = environment.iter().chain(&program.environment);
         self.start.environment =
             environment.map(|(name, value)| text(&format!("{name}={value}"))).collect::<io::Result<_>>()?;
-        self.start.arguments = [&program.name]
+        // A relative path leads nowhere from the folder in which the program starts.
+        let is_found = program.name.contains('/') && file.file_name() == Path::new(&program.name).file_name();
+        let name = if is_found { file.display().to_string() } else { program.name.clone() };
+        self.start.arguments = [&name]
             .into_iter()
             .chain(&program.arguments)
             .map(|argument| text(argument))

@@ -1,4 +1,4 @@
-//! Stubs for `container.rs`, `installation.rs` and `tracer` on systems other than Linux on x86-64. Starting a program fails there.
+//! Stubs for `container.rs`, `installation.rs`, `system` and `tracer` on systems other than Linux on x86-64. Starting a program fails there.
 
 use crate::program::{Happening, Program, Turn};
 use std::io;
@@ -21,6 +21,10 @@ impl Container {
 
 pub(crate) fn find(command: &str) -> io::Result<PathBuf> {
     Ok(PathBuf::from(command))
+}
+
+pub(crate) fn variable_for<T>(_: fn() -> T) -> (&'static str, String) {
+    ("", String::new())
 }
 
 #[derive(Debug)]

@@ -13,7 +13,7 @@ pub(crate) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 /// Returns the file of a command, as a shell finds it.
 pub(crate) fn find(command: &str) -> io::Result<PathBuf> {
     if command.contains('/') {
-        return fs::canonicalize(command)
+        return resolve(Path::new(command))
             .map_err(|error| io::Error::new(error.kind(), format!("{command}: {error}")));
     }
     let path = std::env::var_os("PATH").unwrap_or_else(|| PATH.into());
@@ -28,6 +28,17 @@ pub(crate) fn find(command: &str) -> io::Result<PathBuf> {
             format!("{command}: there is no such program in the folders of PATH"),
         )
     })
+}
+
+/// Follows links, except those of a virtual environment: Python finds its packages by the path under which it is started.
+fn resolve(program: &Path) -> io::Result<PathBuf> {
+    let file = fs::canonicalize(program)?;
+    match (program.parent(), program.file_name()) {
+        (Some(folder), Some(name)) if folder.join("../pyvenv.cfg").exists() => {
+            Ok(fs::canonicalize(folder)?.join(name))
+        }
+        _ => Ok(file),
+    }
 }
 
 /// Returns the interpreter that the first line of a script names. A version manager may have installed it anywhere.

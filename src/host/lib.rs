@@ -49,6 +49,8 @@ use elsewhere as container;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 use elsewhere as installation;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+use elsewhere as system;
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 use elsewhere as tracer;
 
 pub use history::{ClientEvent, consistent};

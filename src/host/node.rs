@@ -8,6 +8,7 @@ use crate::message::{readable, receiver};
 use crate::packet::Packet;
 use crate::program::{Happening, Program, Turn};
 use crate::streams::Streams;
+use crate::system::variable_for;
 use crate::tracer::Traced;
 use netsplit::prelude::*;
 use netsplit::process::{Outcome, Status};
@@ -18,6 +19,7 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
+use std::process::Termination;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -81,6 +83,17 @@ impl Host {
     /// Returns a node that runs a program. A name without a slash is looked up in the folders of `PATH`.
     pub fn program(name: impl Into<String>) -> Host {
         Host::of(Program { name: name.into(), ..Program::default() })
+    }
+
+    /// Returns a node that calls a function of this program as if it were `main`: a client in a test, for example. It runs in a new process,
+    /// so it shares nothing with the test but its code. A panic is the exit status 101.
+    ///
+    /// # Panics
+    /// Panics if the file of this program is unknown.
+    pub fn function<T: Termination>(function: fn() -> T) -> Host {
+        let program = std::env::current_exe().expect("this program has a file");
+        let (name, value) = variable_for(function);
+        Host::program(program.display().to_string()).env(name, value)
     }
 
     fn of(program: Program) -> Host {

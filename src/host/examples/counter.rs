@@ -5,7 +5,7 @@
 //! counter add 7000 localhost 20     # adds 20, one after the other
 //! ```
 //!
-//! `tests/programs.rs` runs them as nodes of a simulation.
+//! `tests/programs` runs them as nodes of a simulation.
 
 #![allow(clippy::disallowed_methods, reason = "an ordinary program")]
 

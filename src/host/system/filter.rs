@@ -4,7 +4,7 @@ use crate::kernel::FIRST_FILE;
 use libc::{c_long, sock_filter};
 
 /// Calls that concern only the program's memory, its own files, or its processes.
-const HARMLESS: [c_long; 115] = [
+const HARMLESS: [c_long; 113] = [
     libc::SYS_mmap,
     libc::SYS_munmap,
     libc::SYS_mprotect,
@@ -34,8 +34,6 @@ const HARMLESS: [c_long; 115] = [
     libc::SYS_pwritev2,
     libc::SYS_getdents,
     libc::SYS_getdents64,
-    libc::SYS_stat,
-    libc::SYS_lstat,
     libc::SYS_access,
     libc::SYS_faccessat,
     libc::SYS_faccessat2,
@@ -123,7 +121,7 @@ const HARMLESS: [c_long; 115] = [
 ];
 
 /// Calls that stop only if their first argument is a simulated descriptor.
-pub(crate) const ON_FILES: [c_long; 17] = [
+pub(crate) const ON_FILES: [c_long; 14] = [
     libc::SYS_read,
     libc::SYS_readv,
     libc::SYS_write,
@@ -133,9 +131,6 @@ pub(crate) const ON_FILES: [c_long; 17] = [
     libc::SYS_ioctl,
     libc::SYS_dup,
     libc::SYS_lseek,
-    libc::SYS_fstat,
-    libc::SYS_newfstatat,
-    libc::SYS_statx,
     libc::SYS_getsockopt,
     libc::SYS_setsockopt,
     libc::SYS_getsockname,

@@ -3,25 +3,26 @@
 #![allow(unsafe_code)]
 
 mod clock;
+mod counter;
+mod files;
 mod filter;
+mod function;
 mod names;
 mod processor;
 mod start;
 
 pub(crate) use clock::ClockPage;
+pub(crate) use counter::forbid_counter;
+pub(crate) use files::{make_pipe, make_socket, read_parts, set_modified};
 pub(crate) use filter::{ON_FILES, filter, filter_for};
+pub(crate) use function::variable_for;
 pub(crate) use libc::user_regs_struct as Registers;
 pub(crate) use names::name_of;
 pub(crate) use processor::Processor;
 pub(crate) use start::{Mount, Start};
-use std::ffi::{CStr, CString, c_void};
-use std::fs::File;
+use std::ffi::c_void;
 use std::io;
 use std::mem::offset_of;
-use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::FileExt;
-use std::path::Path;
 
 /// A thread of a program, by the id that the tracer sees.
 pub(crate) type Thread = libc::pid_t;
@@ -133,56 +134,4 @@ pub(crate) fn signal(thread: Thread, signal: i32) {
 pub(crate) fn signal_process(process: Thread, signal: i32) {
     // SAFETY: the call takes numbers only.
     unsafe { libc::kill(process, signal) };
-}
-
-/// Returns the parts of a file that are no holes, with their offsets.
-pub(crate) fn read_parts(file: &File) -> io::Result<Vec<(u64, Vec<u8>)>> {
-    let (mut parts, mut at) = (Vec::new(), 0);
-    loop {
-        // SAFETY: the calls take numbers only.
-        let (start, end) = unsafe {
-            let start = libc::lseek(file.as_raw_fd(), at, libc::SEEK_DATA);
-            (start, libc::lseek(file.as_raw_fd(), start.max(0), libc::SEEK_HOLE))
-        };
-        if start < 0 || end <= start {
-            return Ok(parts);
-        }
-        let mut bytes = vec![0; (end - start) as usize];
-        file.read_exact_at(&mut bytes, start as u64)?;
-        parts.push((start as u64, bytes));
-        at = end;
-    }
-}
-
-/// Creates a named pipe.
-pub(crate) fn make_pipe(path: &CStr) -> io::Result<()> {
-    make(libc::AT_FDCWD, path, libc::S_IFIFO | 0o666)
-}
-
-/// Creates the file of a Unix socket for a thread. Neither links nor `..` lead out of its container.
-pub(crate) fn make_socket(thread: Thread, path: &Path) -> io::Result<()> {
-    let path = std::fs::read_link(format!("/proc/{thread}/cwd"))?.join(path);
-    let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {
-        return Err(io::ErrorKind::AlreadyExists.into());
-    };
-    let (folder, name) = (CString::new(folder.as_os_str().as_bytes())?, CString::new(name.as_bytes())?);
-    let root = File::open(format!("/proc/{thread}/root"))?;
-    let flags = libc::O_PATH | libc::O_DIRECTORY | libc::O_CLOEXEC;
-    let how = [flags as u64, 0, libc::RESOLVE_IN_ROOT | libc::RESOLVE_NO_MAGICLINKS];
-    // SAFETY: `how` has the layout of `open_how`, the path ends with a zero, and nothing else owns the new descriptor.
-    let folder = unsafe {
-        match libc::syscall(libc::SYS_openat2, root.as_raw_fd(), folder.as_ptr(), &how, size_of_val(&how)) {
-            ..0 => return Err(io::Error::last_os_error()),
-            folder => OwnedFd::from_raw_fd(folder as i32),
-        }
-    };
-    make(folder.as_raw_fd(), &name, libc::S_IFSOCK | 0o777)
-}
-
-fn make(folder: i32, path: &CStr, mode: libc::mode_t) -> io::Result<()> {
-    // SAFETY: the path ends with a zero.
-    match unsafe { libc::mknodat(folder, path.as_ptr(), mode, 0) } {
-        0 => Ok(()),
-        _ => Err(io::Error::last_os_error()),
-    }
 }

@@ -91,6 +91,9 @@ impl Machine {
                 done(id, 0)
             }
             libc::SYS_statfs | libc::SYS_fstatfs => self.describe_disk(id, &call),
+            libc::SYS_stat | libc::SYS_lstat | libc::SYS_fstat | libc::SYS_newfstatat | libc::SYS_statx => {
+                self.describe_file(id, &call)
+            }
             libc::SYS_getrlimit => done(id, limit(id, first, second)),
             libc::SYS_prlimit64 => done(id, limit(id, second, fourth)),
             libc::SYS_setrlimit => done(id, 0),

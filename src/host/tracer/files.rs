@@ -59,11 +59,7 @@ impl Machine {
             }
             number if !takes_file(number) => return Answer::Real,
             _ if !self.kernel.is_open(process, file) => {
-                return if (0..FIRST_FILE).contains(&file) {
-                    Answer::Real
-                } else {
-                    Answer::Done(-i64::from(libc::EBADF))
-                };
+                return if file < FIRST_FILE { Answer::Real } else { Answer::Done(-i64::from(libc::EBADF)) };
             }
             _ => {}
         }
@@ -156,7 +152,10 @@ fn done(result: Result<i64>) -> Answer {
 
 /// Returns whether the first argument of a call that stops is a descriptor.
 pub(super) fn takes_file(call: i64) -> bool {
-    const ON_SIMULATED: [i64; 15] = [
+    const ON_SIMULATED: [i64; 18] = [
+        libc::SYS_fstat,
+        libc::SYS_newfstatat,
+        libc::SYS_statx,
         libc::SYS_epoll_ctl,
         libc::SYS_bind,
         libc::SYS_listen,

@@ -2,7 +2,10 @@
 
 use crate::kernel::Result;
 use crate::system::{Thread, read, write};
+use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::ffi::OsStringExt;
+use std::path::PathBuf;
 
 /// The address of a socket.
 pub(super) enum Address {
@@ -18,6 +21,14 @@ pub(super) fn word(id: Thread, at: u64) -> u32 {
     let mut value = [0; 4];
     read(id, at, &mut value);
     u32::from_ne_bytes(value)
+}
+
+/// Returns a path, which ends with a zero. It is empty if it cannot be read.
+pub(super) fn path_at(id: Thread, at: u64) -> PathBuf {
+    let mut bytes = vec![0; libc::PATH_MAX as usize];
+    read(id, at, &mut bytes);
+    bytes.truncate(bytes.iter().position(|byte| *byte == 0).unwrap_or(0));
+    OsString::from_vec(bytes).into()
 }
 
 /// Returns a set of signals.

@@ -11,6 +11,7 @@
 //! | `files.rs`, `poll.rs` | those on descriptors; `epoll`, `poll` and `select` |
 //! | `transfer.rs` | reads and writes that wait for all of their bytes |
 //! | `low.rs` | simulated descriptors with the numbers of real ones |
+//! | `times.rs` | the times of files |
 //! | `futex.rs` | locks |
 //! | `log.rs` | describes calls, to compare two runs |
 //! | `memory.rs` | values in the memory of programs |
@@ -25,6 +26,7 @@ mod low;
 mod memory;
 mod poll;
 mod threads;
+mod times;
 mod transfer;
 mod watch;
 
@@ -32,7 +34,7 @@ use crate::container::Container;
 use crate::kernel::Kernel;
 use crate::program::{Happening, Turn};
 use crate::random::Random;
-use crate::system::{ClockPage, Processor, Registers, Status, Thread, signal_process};
+use crate::system::{ClockPage, Processor, Registers, Status, Thread, forbid_counter, signal_process};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufWriter};
@@ -79,6 +81,7 @@ impl Traced {
         // Only the thread that started a program may trace it.
         let tracer = std::thread::spawn(move || {
             shared.settle();
+            forbid_counter();
             let machine = Machine::start(container, seed, call_time);
             let mut machine = match machine {
                 Ok(machine) => machine,

@@ -1,0 +1,110 @@
+//! Unchanged programs as nodes: the example `counter`, and what every system has.
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use netsplit::distribution::uniform;
+use netsplit::fault::Edit;
+use netsplit::node::Handle;
+use netsplit::prelude::*;
+use netsplit_host::{Host, Packet};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// Returns whether the system lets users create namespaces, which restricted containers do not. CI must.
+fn can_run() -> bool {
+    static CAN_RUN: OnceLock<bool> = OnceLock::new();
+    let try_it = || std::panic::catch_unwind(|| run(shell("true"))).is_ok();
+    *CAN_RUN.get_or_init(|| std::env::var_os("CI").is_some() || try_it())
+}
+
+macro_rules! need_namespaces {
+    () => {
+        if !can_run() {
+            return eprintln!("skipped: the system does not let users create namespaces");
+        }
+    };
+}
+
+macro_rules! need_python {
+    () => {
+        need_namespaces!();
+        if std::env::var_os("CI").is_none() && python("").check().is_err() {
+            return eprintln!("skipped: python3 is missing");
+        }
+    };
+}
+
+mod calls;
+mod files;
+mod runs;
+mod starting;
+
+/// Cargo builds examples with the tests.
+fn counter() -> Host {
+    let tests = std::env::current_exe().expect("this test has a file");
+    let target: PathBuf = tests.parent().and_then(|deps| deps.parent()).expect("a target folder").into();
+    Host::program(target.join("examples/counter").display().to_string())
+}
+
+fn shell(script: &str) -> Host {
+    Host::program("sh").args(["-c", script])
+}
+
+fn python(script: &str) -> Host {
+    Host::program("python3").args(["-c", script])
+}
+
+/// Copies a program in another process: if this one had it open, a node that another test starts meanwhile would keep it busy.
+fn install(from: &Path, to: &Path) {
+    let status = std::process::Command::new("install").args([from, to]).status();
+    assert!(status.is_ok_and(|status| status.success()), "cannot install {}", to.display());
+}
+
+/// Writes a script, and returns a node that runs it.
+fn script(file: &Path, text: &str) -> Host {
+    let source = file.with_extension("text");
+    std::fs::write(&source, text).expect("the script can be written");
+    install(&source, file);
+    std::fs::remove_file(source).expect("it was written");
+    Host::program(file.display().to_string())
+}
+
+/// Returns an empty folder of the real system.
+fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs").join(name);
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).expect("a folder for the test");
+    folder
+}
+
+#[track_caller]
+fn panic_of<T>(work: impl FnOnce() -> T) -> String {
+    let panic = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work)).err().expect("it panics");
+    *panic.downcast::<String>().expect("a message")
+}
+
+struct Cluster {
+    sim: Simulation<Packet>,
+    server: Handle<Host>,
+    client: Handle<Host>,
+}
+
+fn cluster(seed: u64) -> Cluster {
+    let mut sim = Simulation::new(seed);
+    sim.set_delay(uniform(milliseconds(1)..=milliseconds(10)));
+    let server = sim.add("server", counter().args(["serve", "7000"]).env("SYNC", "1"));
+    let client = sim.add("client", counter().args(["add", "7000", "server", "20"]));
+    Cluster { sim, server, client }
+}
+
+/// Runs one program alone, and returns what it printed.
+fn run(host: Host) -> (Vec<String>, Option<i32>) {
+    let mut sim = Simulation::<Packet>::new(1);
+    let node = sim.add("node", host);
+    sim.run_for(seconds(10));
+    let host = &sim.world()[node];
+    (host.lines().iter().map(|line| line.text.clone()).collect(), host.exit_status())
+}
+
+fn lines(text: &str) -> Vec<String> {
+    text.lines().map(str::to_string).collect()
+}
