@@ -1,8 +1,10 @@
 # Starts PostgreSQL, and creates the database before the first start.
 PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
 if [ ! -d data ]; then
+  rm -rf new
   initdb --pgdata new --auth trust
   printf 'host %s all 0.0.0.0/0 trust\n' all replication >> new/pg_hba.conf
+  sync new/pg_hba.conf
   mv new data
 fi
 rm -f data/postmaster.pid

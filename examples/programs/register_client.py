@@ -15,6 +15,7 @@ for number in range(1, 21):
     try:
         with socket.create_connection((server, 7000), timeout=1) as connection:
             connection.sendall(b"get\n" if f == "read" else b"set %d\n" % value)
-            event("ok", f, int(connection.makefile().readline()))
+            # The servers begin with 0, and a register of a history begins empty.
+            event("ok", f, int(connection.makefile().readline()) or None)
     except (OSError, ValueError):
         event("info", f, value)
