@@ -28,14 +28,16 @@
 //! taken for that of the next request, and one user would see what belongs to another.
 //!
 //! **HTTP/2 gives up the stream, and keeps the connection.** The proxy resets a stream without a response (RFC 9113, section
-//! 5.4.2), and sends the request again on a new one. With the reset goes a PING (section 6.7). If the connection does not answer
-//! that either, it is broken. One connection is enough for a server (section 9.1).
+//! 5.4.2), and sends the request again on a new one. With the reset it sends a PING (section 6.7), which the RFC does not
+//! require. If the connection does not answer that either, it is broken. One connection is enough for a server (section 9.1).
 //!
 //! **A lost packet makes all later ones of its connection wait**, whatever their streams: TCP sends it again and delivers in order
 //! (see [`transport`]). If the server is killed, its connections close, and their requests are sent again at once over a new one. If
 //! that is refused, they wait for the time-out.
 //!
-//! Left out: bandwidth, TLS, the server's limit on idle connections, and the error that a real proxy returns after some attempts.
+//! Left out: bandwidth, TLS, flow control, the server's limits on idle connections and on streams, and the error that a real proxy returns
+//! after some attempts. After a failed connection, the proxy pipelines at once, which RFC 9112, section 9.3.2, forbids because an error
+//! response could be lost. This server sends none.
 
 pub mod parameters;
 mod proxy;
