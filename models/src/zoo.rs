@@ -218,7 +218,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "kafka_commits_fetched",
         "--timers 2 --crashes 1 --set brokers=1 --set min_insync_replicas=1 --set partitions=1 --set consumers=1 --set producers=1 \
          --set consumer_heartbeat_interval=5ms --set static_membership=true --set records=1 \
-         --network ordered",
+         --network ordered --max-states 2000000",
         "Automatic commits (`enable.auto.commit`) of an application that hands its records to other threads: the \
          documentation of `KafkaConsumer` warns that records must be processed before the next poll.",
         [],

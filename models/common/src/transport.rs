@@ -20,8 +20,10 @@
 //! its acknowledgement), and measured round trips, which would add to the first 200 ms. An attempt to open a connection is repeated
 //! five times after a second each, and then after 2, 4, 8 seconds and so on, as Linux does.
 
+mod framed;
 mod sockets;
 
+pub use framed::Framed;
 pub use sockets::Sockets;
 
 use netsplit::prelude::*;
@@ -164,6 +166,8 @@ struct Connection<P> {
     accepted: u64,
     /// The number of packets that the buffer of its socket holds.
     buffer: usize,
+    /// The silence after which its opener replaces it. See [`Sockets::with_timeout`].
+    timeout: Duration,
     id: u64,
     is_opener: bool,
     /// The packets that are not acknowledged, oldest first. `None` closes the connection.
@@ -235,12 +239,6 @@ impl<P: Value> Transport<P> {
     /// Returns the number of packets that the other side has not acknowledged.
     pub fn backlog(&self, to: impl Into<Peer>) -> usize {
         self.connections.get(&to.into()).map_or(0, |connection| connection.queue.len())
-    }
-
-    /// Returns how long the oldest packet had waited for its acknowledgement when it was last sent again.
-    fn silence(&self, to: Peer) -> Duration {
-        let pauses = |known: &Connection<P>| (0..known.attempts).map(|attempts| known.pause(attempts)).sum();
-        self.connections.get(&to).map_or(Duration::ZERO, pauses)
     }
 
     /// Returns the packets that the other side has not acknowledged, oldest first.
@@ -368,6 +366,7 @@ impl<P: Value> Connection<P> {
             peer,
             accepted,
             buffer,
+            timeout: Duration::MAX,
             id,
             is_opener,
             queue: VecDeque::new(),
@@ -414,8 +413,16 @@ impl<P: Value> Connection<P> {
             ctx.cancel_timer(&Timer::Acknowledge(self.peer).into());
         }
         if self.sent > 0 && before == 0 {
-            ctx.set_timer(Timer::Resend(self.peer).into(), self.pause(self.attempts));
+            // Wakes up when the time-out is over, as Linux does for `TCP_USER_TIMEOUT`.
+            let left = self.timeout.checked_sub(self.silence()).filter(|left| !left.is_zero());
+            let pause = self.pause(self.attempts).min(left.unwrap_or(Duration::MAX).max(FIRST_PAUSE));
+            ctx.set_timer(Timer::Resend(self.peer).into(), pause);
         }
+    }
+
+    /// Returns the sum of the pauses after which the oldest packet was sent again.
+    fn silence(&self) -> Duration {
+        (0..self.attempts).map(|attempts| self.pause(attempts)).sum()
     }
 
     /// Returns how long it waits for an acknowledgement after this many retransmissions.

@@ -20,6 +20,7 @@
 //! | `membership.rs` | changes of the members, one at a time |
 //! | `reads.rs` | reads without the log, after a round of heartbeats or under a lease |
 //! | `transfer.rs` | transfer of leadership |
+//! | `connections.rs` | TCP between servers and to clients, for services that ask for it |
 //! | `service.rs` | what runs on the log: here the store, elsewhere locks and queues |
 //!
 //! **Figure 8.** A leader counts the servers that store an entry only if the entry is of its own term. An older one may

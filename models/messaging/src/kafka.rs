@@ -50,10 +50,11 @@
 //! and go, the group [*rebalances*](group): others go on from the committed offsets, and process again what came after them. So
 //! every record is processed at least once.
 //!
-//! **Connections.** Producers and consumers have [TCP connections](netsplit_models_common::transport) to the brokers and the group
-//! coordinator. A broker that is killed closes them, and refuses new ones. Nobody tells clients that a broker is frozen or cut off, so
-//! they wait for `request_timeout`, and connect again. The controller waits for the end of the session in any case. Brokers and the
-//! controller have no connections among themselves: a lost fetch or heartbeat is replaced by the next one.
+//! **Connections.** All requests travel over [TCP connections](netsplit_models_common::transport), so a short cut makes them late. A
+//! broker that is killed closes its connections, and refuses new ones. Nobody tells clients and followers that a broker is frozen or cut
+//! off, so they wait for `request_timeout`, and connect again. A broker waits for the controller for half of `broker_session_timeout`.
+//! The controller ignores a closed connection: it fences a broker only when its session is over. It sends metadata over the connection
+//! of the heartbeats, where Kafka's brokers fetch it over another one.
 //!
 //! [`kafka_transactions`](crate::kafka_transactions) has transactions. Left out: more brokers than replicas, compaction and
 //! retention. The producer's wait for a killed or frozen leader has been compared with a real server, but only with Kafka 0.9.
@@ -150,7 +151,7 @@ pub enum Message {
     ConsumerGroupHeartbeat { member_epoch: u64, offsets: Map<Partition, OffsetAndEpoch> },
     /// To a consumer: its partitions, with their committed offsets.
     ConsumerGroupHeartbeatResponse { member_epoch: u64, assignment: Map<Partition, OffsetAndEpoch> },
-    /// One of the others, on the connection of a client.
+    /// One of the others, on a connection.
     Frame(Box<Frame<Message>>),
 }
 
@@ -162,11 +163,3 @@ netsplit_models_common::framed!(Message:
     BrokerHeartbeat { incarnation }, Metadata { incarnation, partitions }, ConsumerGroupHeartbeat { member_epoch, offsets },
     ConsumerGroupHeartbeatResponse { member_epoch, assignment },
 );
-
-impl Message {
-    /// Returns the answer of the operating system to a frame for a killed process.
-    fn refuse(&self) -> Option<Message> {
-        let Message::Frame(frame) = self else { return None };
-        frame.refuse().map(Message::from)
-    }
-}

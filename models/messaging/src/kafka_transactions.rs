@@ -35,9 +35,9 @@
 //! [`kafka`](crate::kafka) shows what replication adds. The processor adds the partitions to its transaction. With Kafka's newer
 //! clients their leaders do.
 //!
-//! **Connections.** Clients and processors have [TCP connections](netsplit_models_common::transport), and give up silent ones after
-//! `request_timeout`. An error that asks for a retry is no answer here, so they repeat a request until it has one. The transaction
-//! coordinator has no connections to the leaders, and repeats its markers in the same way.
+//! **Connections.** Clients, processors and the transaction coordinator send their requests over
+//! [TCP connections](netsplit_models_common::transport), and give up silent ones after `request_timeout`. An error that asks for a retry
+//! is no answer here, so they repeat a request until it has one.
 
 pub mod broker;
 pub mod client;
@@ -127,7 +127,7 @@ pub enum Message {
     OffsetCommitResponse { epoch: u64 },
     /// The sender has a newer epoch (`PRODUCER_FENCED`), or others have its partitions (`ILLEGAL_GENERATION`).
     Fenced { epoch: u64 },
-    /// One of the others, on the connection of a client or a processor.
+    /// One of the others, on a connection.
     Frame(Box<Frame<Message>>),
 }
 
@@ -141,14 +141,6 @@ netsplit_models_common::framed!(Message:
     OffsetFetch { epoch, partitions }, OffsetFetchResponse { epoch, offsets },
     OffsetCommit { epoch, is_transactional, offsets }, OffsetCommitResponse { epoch }, Fenced { epoch },
 );
-
-impl Message {
-    /// Returns the answer of the operating system to a frame for a killed process.
-    fn refuse(&self) -> Option<Message> {
-        let Message::Frame(frame) = self else { return None };
-        frame.refuse().map(Message::from)
-    }
-}
 
 /// The leaders of all partitions.
 #[derive(Clone, Debug, Hash)]

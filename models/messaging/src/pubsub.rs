@@ -122,8 +122,4 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Timer {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);

@@ -38,7 +38,9 @@
 //! makes messages late. When the process of a consumer is killed, its operating system closes the connection, and its messages return
 //! at once. When it is frozen, its machine is gone or the network is cut, the broker hears nothing, and waits for two to three times
 //! `heartbeat`, which is 60 s. When a node is killed, its publishers send their unconfirmed messages to the next one, and the other
-//! nodes elect a leader at once. When it falls silent, publishers wait for `confirm_timeout`, and nodes for `election_timeout`.
+//! nodes elect a leader at once. When it falls silent, publishers wait for `confirm_timeout`, and nodes for `election_timeout`. Nodes
+//! talk to each other over TCP, too, and replace a silent connection after `net_ticktime`. Until then, a node that was cut off hears
+//! from the others only with their next retransmission.
 //!
 //! **Limits.** A queue with `max_length` drops its oldest message when it is full, or refuses new ones, so that their publisher tries
 //! again later. With `single_active_consumer`, one consumer gets all messages of a queue, and the others wait until it is gone. Without a
@@ -58,10 +60,11 @@
 //! Here all queues share one log and one leader, so a dead letter moves in one step. RabbitMQ has a log for each queue, and by
 //! default can lose a dead letter on its way. A client is connected to all nodes, and the leader answers it. A real one is
 //! connected to one node, which passes on all messages, and holds them while there is no leader.
-//! Between nodes, Raft sends again what is lost, and not TCP.
+//! Two nodes have a connection for the requests of each, where Erlang has one for both.
 //!
 //! Sources: the specification of AMQP 0-9-1, section 3.1.3 on exchanges; the guides of RabbitMQ 4.3 to confirms, consumers, quorum
-//! queues, heartbeats, queue length limits and dead letter exchanges; `rabbit_fifo.erl`, and `ra_server_proc.erl` of its library `ra`.
+//! queues, heartbeats, net ticks, queue length limits and dead letter exchanges; `rabbit_fifo.erl`, and `ra_server_proc.erl` of its
+//! library `ra`.
 //!
 //! Left out: streams, priorities and transactions.
 
@@ -119,23 +122,23 @@ pub enum Message {
     Disconnected(NodeId),
     /// A heartbeat frame: the connection of this client works.
     Heartbeat(NodeId),
-    /// From the operating system of a node to the others: its process has ended, and its connections are closed.
-    NodeClosed,
     /// From the leader to itself: this delivery should be acknowledged by now.
     ConsumerTimeout(DeliveryTag),
     /// From the leader to itself: this consumer should have sent a heartbeat by now.
     HeartbeatTimeout(NodeId),
     /// From the leader to itself: the time to live of the message with this position is over.
     Expired(u64),
-    /// One of the others, on the connection between a client and a node.
+    /// A request or an answer of Raft, on the connection between two nodes.
+    Raft(Box<raft::Rpc<VirtualHost>>),
+    /// One of the others, on a connection.
     Frame(Box<Frame<Message>>),
 }
 
 netsplit_models_common::framed!(Message:
     Publish { id, routing_key }, Confirm(id), Full(id), Return(id), Consume { consumer, channel, queue },
     Deliver { delivery_tag, redelivered, channel, id }, Ack(tag), Nack { delivery_tag, requeue }, Reject { delivery_tag, requeue },
-    Closed(tag), Disconnected(client), Heartbeat(client), NodeClosed, ConsumerTimeout(tag), HeartbeatTimeout(consumer),
-    Expired(position),
+    Closed(tag), Disconnected(client), Heartbeat(client), ConsumerTimeout(tag), HeartbeatTimeout(consumer),
+    Expired(position); transparent Raft
 );
 
 /// A node of the cluster, with a replica of all queues.

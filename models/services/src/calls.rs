@@ -94,11 +94,7 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Self {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);
 
 /// The gauge with the number of requests that wait for a thread.
 pub const BACKLOG: &str = "backlog";

@@ -123,11 +123,7 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Timer {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);
 
 /// A request that the server works on.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]

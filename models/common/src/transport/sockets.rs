@@ -1,9 +1,9 @@
 //! Connections between clients and servers, for a protocol whose message type has a variant for frames.
 
-use super::{Event, Frame, Peer, Timer, Transport};
+use super::{Connection, Event, Frame, Framed, Peer, Timer, Transport};
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::sorted::Set;
+use netsplit::sorted::{Map, Set};
 use std::time::Duration;
 
 /// The connections of a process that is a client, a server, or both.
@@ -15,6 +15,8 @@ use std::time::Duration;
 pub struct Sockets<M> {
     transport: Transport<M>,
     timeout: Duration,
+    /// The servers with a time-out of their own.
+    timeouts: Map<NodeId, Duration>,
     /// The number of connections that it has opened since it started.
     opened: u64,
     /// The nodes that have connected to it since then.
@@ -37,9 +39,21 @@ impl<M> Default for Sockets<M> {
 
 impl<M> Sockets<M> {
     /// Creates a client that gives up a silent connection: if TCP has retransmitted a packet for this long, the next request goes
-    /// over a new connection. Requests that the server has not acknowledged are then in doubt.
+    /// over a new connection. Requests that the server has not acknowledged are then in doubt. As a retransmission takes at least
+    /// 200 ms, the time-out may be that much late.
     pub fn with_timeout(timeout: Duration) -> Self {
-        Sockets { transport: Transport::default(), timeout, opened: 0, clients: Set::new() }
+        Sockets {
+            transport: Transport::default(),
+            timeout,
+            timeouts: Map::new(),
+            opened: 0,
+            clients: Set::new(),
+        }
+    }
+
+    /// Sets another time-out for the connections to one server.
+    pub fn set_timeout(&mut self, server: NodeId, timeout: Duration) {
+        self.timeouts.insert(server, timeout);
     }
 }
 
@@ -55,11 +69,25 @@ impl<M: Value> Sockets<M> {
         Q: Process<Message: From<Frame<M>>, Timer: From<Timer>>,
     {
         let to = Peer { node: server, port: port(ctx.id(), server) };
-        if !self.transport.is_open(to) || self.transport.silence(to) >= self.timeout {
+        if self.usable(to).is_none() {
             self.opened += 1;
             self.transport.open(to, (self.transport.starts - 1) * MOST_OPENED + self.opened, ctx);
+            let timeout = self.timeouts.get(&server).copied().unwrap_or(self.timeout);
+            self.transport.connections.get_mut(&to).expect("it was opened").timeout = timeout;
         }
         self.transport.send(to, message, ctx);
+    }
+
+    /// Returns whether a request would wait behind a packet that TCP is retransmitting.
+    pub fn is_stalled<Q: Process>(&self, server: NodeId, ctx: &Context<Q>) -> bool {
+        let to = Peer { node: server, port: port(ctx.id(), server) };
+        self.usable(to).is_some_and(|connection| connection.attempts > 0)
+    }
+
+    /// Returns the connection to a server, unless it is closed or has timed out.
+    fn usable(&self, to: Peer) -> Option<&Connection<M>> {
+        let connection = self.transport.connections.get(&to)?;
+        (!connection.is_closing && connection.silence() < connection.timeout).then_some(connection)
     }
 
     /// Sends a message to a client, unless its connection has closed. Returns the message if the client has never connected.
@@ -122,8 +150,25 @@ impl<M: Value> Sockets<M> {
         events
     }
 
-    /// Handles a frame, for a process that ignores whether connections open and close. Returns the messages that have arrived.
-    pub fn messages<Q>(&mut self, from: NodeId, frame: Frame<M>, ctx: &mut Context<Q>) -> Vec<M>
+    /// Handles a message, for a client that ignores whether connections open and close. Returns the messages that have arrived on a
+    /// connection, and drops plain ones.
+    pub fn responses<Q>(&mut self, from: NodeId, message: Q::Message, ctx: &mut Context<Q>) -> Vec<M>
+    where
+        Q: Process<Message: Framed<M>, Timer: From<Timer>>,
+    {
+        message.into_frame().map_or_else(|_| Vec::new(), |frame| self.packets(from, frame, ctx))
+    }
+
+    /// Handles a message, for a server. Returns the messages that have arrived on a connection, or the message itself if it is plain.
+    pub fn requests<Q>(&mut self, from: NodeId, message: M, ctx: &mut Context<Q>) -> Vec<M>
+    where
+        Q: Process<Message = M, Timer: From<Timer>>,
+        M: Framed<M>,
+    {
+        message.into_frame().map_or_else(|plain| vec![plain], |frame| self.packets(from, frame, ctx))
+    }
+
+    fn packets<Q>(&mut self, from: NodeId, frame: Frame<M>, ctx: &mut Context<Q>) -> Vec<M>
     where
         Q: Process<Message: From<Frame<M>>, Timer: From<Timer>>,
     {
@@ -138,35 +183,4 @@ impl<M: Value> Sockets<M> {
     {
         self.transport.on_timer(timer, ctx).map(|peer| peer.node)
     }
-}
-
-/// Implements `From<Frame>` and `Debug` for a message type with the variant `Frame(Box<Frame<Self>>)`. Lists all other variants.
-///
-/// A derived `Debug` would begin with `Frame`, and metrics and pages tell messages apart by their first word.
-#[macro_export]
-macro_rules! framed {
-    ($message:ident: $($variant:ident $({ $($field:ident),* })? $(( $($item:ident),* ))?),* $(,)?) => {
-        impl From<$crate::transport::Frame<$message>> for $message {
-            fn from(frame: $crate::transport::Frame<$message>) -> Self {
-                $message::Frame(Box::new(frame))
-            }
-        }
-
-        impl std::fmt::Debug for $message {
-            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                match self {
-                    $message::Frame(frame) => frame.fmt(f),
-                    $($message::$variant $({ $($field),* })? $(( $($item),* ))? => {
-                        $crate::framed!(@debug f $variant $({ $($field),* })? $(( $($item),* ))?)
-                    })*
-                }
-            }
-        }
-    };
-    (@debug $f:ident $variant:ident { $($field:ident),* }) => {
-        $f.debug_struct(stringify!($variant))$(.field(stringify!($field), $field))*.finish()
-    };
-    (@debug $f:ident $variant:ident $(( $($item:ident),* ))?) => {
-        $f.debug_tuple(stringify!($variant))$($(.field($item))*)?.finish()
-    };
 }

@@ -7,7 +7,7 @@ use netsplit::prelude::*;
 use netsplit::sorted::Set;
 use std::time::Duration;
 
-/// How long a server without a leader waits if [connections](Service::closed) tell it that the leader is gone: the short time-out of
+/// How long a server without a leader waits if [connections](Service::CONNECTIONS) tell it that the leader is gone: the short time-out of
 /// RabbitMQ's library `ra`.
 const WITHOUT_LEADER: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(600)];
 
@@ -43,17 +43,10 @@ impl<S: Service> Server<S> {
         let shortest = self.election_timeout;
         let span = match self.leader {
             Some(_) if self.pre_vote => shortest,
-            None if S::closed().is_some() => ctx.span_between(WITHOUT_LEADER[0], WITHOUT_LEADER[1]),
+            None if S::CONNECTIONS.is_some() => ctx.span_between(WITHOUT_LEADER[0], WITHOUT_LEADER[1]),
             _ => ctx.span_between(shortest, shortest + self.election_timeout_range),
         };
         ctx.set_timer(Timer::Election, span);
-    }
-
-    /// The process of another server has ended.
-    pub(super) fn on_closed(&mut self, server: NodeId, ctx: &mut Context<Self>) {
-        if self.leader == Some(server) {
-            self.follow(None, ctx);
-        }
     }
 
     pub(super) fn on_election_timeout(&mut self, ctx: &mut Context<Self>) {
@@ -71,7 +64,7 @@ impl<S: Service> Server<S> {
             self.await_leader(ctx);
             self.role = Role::PreCandidate(Set::new());
             let last = self.log.last();
-            ctx.broadcast(self.others(ctx), Rpc::RequestPreVote { term: self.current_term, last }.into());
+            self.call_all(self.others(ctx), Rpc::RequestPreVote { term: self.current_term, last }, ctx);
             self.on_pre_vote(ctx.id(), ctx);
         } else {
             self.start_election(ctx);
@@ -107,7 +100,7 @@ impl<S: Service> Server<S> {
     ) {
         let granted = term == self.current_term && last >= self.log.last();
         ctx.sync();
-        ctx.send(from, Rpc::PreVote { term: self.current_term, granted }.into());
+        self.reply(from, Rpc::PreVote { term: self.current_term, granted }, ctx);
     }
 
     /// "A candidate only increments its term if it first learns from a majority of the cluster that they would be willing to
@@ -143,7 +136,7 @@ impl<S: Service> Server<S> {
             true => Rpc::RequestVoteNow { term, last },
             false => Rpc::RequestVote { term, last },
         };
-        ctx.broadcast(silent, rpc.into());
+        self.call_all(silent, rpc, ctx);
         ctx.set_timer(Timer::Heartbeat, self.heartbeat_interval);
     }
 
@@ -162,7 +155,7 @@ impl<S: Service> Server<S> {
             self.await_leader(ctx);
         }
         ctx.sync();
-        ctx.send(from, Rpc::Vote { term: self.current_term, granted }.into());
+        self.reply(from, Rpc::Vote { term: self.current_term, granted }, ctx);
     }
 
     /// "If votes received from majority of servers: become leader."

@@ -39,7 +39,7 @@ impl<S: Service> Server<S> {
         }
         if members == self.log.members() {
             if is_committed {
-                ctx.send(from, Rpc::MembersChanged(change).into());
+                self.reply(from, Rpc::MembersChanged(change), ctx);
             }
             return;
         }

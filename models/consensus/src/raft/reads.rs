@@ -46,13 +46,13 @@ impl<S: Service> Server<S> {
         if self.reads == Reads::Lease {
             ctx.set_timer(Timer::LeaseOver(term, round), self.lease);
         }
-        ctx.broadcast(others, Rpc::Heartbeat { term, round }.into());
+        self.call_all(others, Rpc::Heartbeat { term, round }, ctx);
         self.on_heartbeat_acknowledged(ctx.id(), round, ctx);
     }
 
     pub(super) fn on_heartbeat(&mut self, from: NodeId, round: u64, ctx: &mut Context<Self>) {
         self.follow(Some(from), ctx);
-        ctx.send(from, Rpc::HeartbeatAcknowledged { term: self.current_term, round }.into());
+        self.reply(from, Rpc::HeartbeatAcknowledged { term: self.current_term, round }, ctx);
     }
 
     pub(super) fn on_heartbeat_acknowledged(&mut self, from: NodeId, round: u64, ctx: &mut Context<Self>) {

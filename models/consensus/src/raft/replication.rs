@@ -1,7 +1,7 @@
 //! Log replication, and the snapshots that replace old entries.
 
 use super::server::{Role, Timer};
-use super::{Command, Effect, Entry, Index, Message, Mistake, Reads, Rpc, Server, Service, Snapshot, Term};
+use super::{Command, Effect, Entry, Index, Mistake, Reads, Rpc, Server, Service, Snapshot, Term};
 use crate::majority;
 use netsplit::prelude::*;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ impl<S: Service> Server<S> {
             && !self.log.members().contains(&from)
             && let Some((to, message)) = S::redirect(message, leader)
         {
-            ctx.send(to, Message::Client(message));
+            self.redirect(to, message, ctx);
         }
     }
 
@@ -64,6 +64,10 @@ impl<S: Service> Server<S> {
     /// "Send AppendEntries RPC with log entries starting at nextIndex." Without entries it is a heartbeat. "The leader must
     /// occasionally send snapshots to followers that lag behind."
     pub(super) fn replicate_to(&mut self, other: NodeId, ctx: &mut Context<Self>) {
+        // Each request repeats the entries that are not acknowledged, so those that queue up behind a lost one add nothing.
+        if self.is_stalled(other, ctx) {
+            return;
+        }
         let (term, leader_commit, last) = (self.current_term, self.commit_index, self.log.last().1);
         let Role::Leader(progress) = &mut self.role else { return };
         let before = *progress.next_index.entry(other).or_insert(last + 1) - 1;
@@ -74,7 +78,7 @@ impl<S: Service> Server<S> {
             }
             _ => Rpc::InstallSnapshot { term, snapshot: self.log.snapshot().clone() },
         };
-        ctx.send(other, rpc.into());
+        self.call(other, rpc, ctx);
     }
 
     /// "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm. If an existing entry
@@ -99,7 +103,7 @@ impl<S: Service> Server<S> {
             }
         }
         ctx.sync();
-        ctx.send(from, Rpc::Appended { term: self.current_term, success, index }.into());
+        self.reply(from, Rpc::Appended { term: self.current_term, success, index }, ctx);
         if success {
             self.commit(leader_commit.min(index), ctx);
         }
@@ -217,7 +221,7 @@ impl<S: Service> Server<S> {
             self.install(snapshot, ctx);
         }
         ctx.sync();
-        ctx.send(from, Rpc::Appended { term: self.current_term, success: true, index }.into());
+        self.reply(from, Rpc::Appended { term: self.current_term, success: true, index }, ctx);
     }
 
     /// Sets the state to that of a snapshot.

@@ -6,7 +6,7 @@ use crate::lease::Lease;
 use crate::majority;
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
-use netsplit_models_common::transport::{self, Sockets};
+use netsplit_models_common::transport::{self, Framed, Sockets};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,7 +95,7 @@ pub struct Server<S: Service = StateMachine> {
     pub(super) may_disrupt: Term,
     /// Whether it may have granted a lease before its crash. It then elects nobody for an election timeout.
     pub(super) may_have_granted: bool,
-    /// The connections of its clients, if the service has them.
+    /// Its connections, if the service has them.
     pub(super) sockets: Option<Box<Sockets<S::Message>>>,
 }
 
@@ -128,6 +128,7 @@ impl<S: Service> Server<S> {
         let &Parameters { heartbeat_interval, election_timeout, election_timeout_range, .. } = parameters;
         let &Parameters { pre_vote, snapshot_interval, reads, mistake, .. } = parameters;
         let (members, initial) = (members.to_vec(), state_machine.clone());
+        let timeout = S::CONNECTIONS.map(|connections| (connections.timeout)(&state_machine));
         Server {
             heartbeat_interval,
             election_timeout,
@@ -150,7 +151,7 @@ impl<S: Service> Server<S> {
             held: Vec::new(),
             may_disrupt: 0,
             may_have_granted: false,
-            sockets: S::CONNECTIONS.map(|_| Box::default()),
+            sockets: timeout.map(|timeout| Box::new(Sockets::with_timeout(timeout))),
         }
     }
 
@@ -223,7 +224,7 @@ impl<S: Service> Server<S> {
 
     // ---- Messages ----
 
-    fn on_rpc(&mut self, from: NodeId, rpc: Rpc<S>, ctx: &mut Context<Self>) {
+    pub(super) fn on_rpc(&mut self, from: NodeId, rpc: Rpc<S>, ctx: &mut Context<Self>) {
         if self.ignores(&rpc) {
             return;
         }
@@ -248,7 +249,7 @@ impl<S: Service> Server<S> {
             // "Reply false if term < currentTerm", so that the old leader hears of the new term.
             Rpc::AppendEntries { .. } | Rpc::InstallSnapshot { .. } | Rpc::Heartbeat { .. } => {
                 ctx.sync();
-                ctx.send(from, Rpc::Appended { term: self.current_term, success: false, index: 0 }.into());
+                self.reply(from, Rpc::Appended { term: self.current_term, success: false, index: 0 }, ctx);
             }
             Rpc::Appended { success, index, .. } if is_current => {
                 self.on_appended(from, success, index, ctx);
@@ -275,8 +276,7 @@ impl<S: Service> Process for Server<S> {
     fn on_message(&mut self, from: NodeId, message: Message<S>, ctx: &mut Context<Self>) {
         match message {
             Message::Rpc(rpc) => self.on_rpc(from, rpc, ctx),
-            Message::Client(message) if S::closed().as_ref() == Some(&message) => self.on_closed(from, ctx),
-            Message::Client(message) => self.on_client(from, message, ctx),
+            Message::Client(message) => self.on_service_message(from, message, ctx),
         }
     }
 
@@ -317,14 +317,11 @@ impl<S: Service> Process for Server<S> {
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        if let Some(message) = S::closed() {
-            ctx.broadcast(self.others(ctx), Message::Client(message));
-        }
         self.sockets.iter_mut().for_each(|sockets| sockets.abort(ctx));
     }
 
     fn refuse(message: &Message<S>) -> Option<Message<S>> {
-        Self::refuse_frame(message)
+        S::CONNECTIONS.and_then(|_| message.refuse())
     }
 
     fn status(&self) -> Option<Status> {

@@ -21,8 +21,9 @@ pub trait Service: Value + Eq + Serialize + DeserializeOwned {
     /// The messages between clients and servers.
     type Message: Value + Eq;
 
-    /// How clients talk to servers over TCP. By default they send plain messages, which may be lost.
-    const CONNECTIONS: Option<Connections<Self::Message>> = None;
+    /// How clients and servers talk over TCP. A follower then notices at once that the process of its leader has ended. By default they
+    /// send plain messages, which may be lost, and notice only silence.
+    const CONNECTIONS: Option<Connections<Self>> = None;
 
     /// Returns the command that the leader appends to its log for a client's message, if any.
     fn command(&self, message: Self::Message, ctx: &Context<Server<Self>>) -> Option<Self::Command>;
@@ -39,12 +40,6 @@ pub trait Service: Value + Eq + Serialize + DeserializeOwned {
     /// Returns what a new leader does when it has applied everything that earlier leaders have committed.
     fn resume(&self) -> Vec<Effect<Self::Message>> {
         Vec::new()
-    }
-
-    /// Returns the message that the other servers get when the process of a server ends, if connections tell them. A follower then
-    /// looks for another leader at once. By default, servers notice only silence.
-    fn closed() -> Option<Self::Message> {
-        None
     }
 
     /// Replaces the state by that of a snapshot.

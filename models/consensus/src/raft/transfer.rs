@@ -23,7 +23,7 @@ impl<S: Service> Server<S> {
         let Role::Leader(progress) = &mut self.role else { return };
         if self.successor == Some(to) && progress.match_index.get(&to) == Some(&last) {
             progress.has_handed_over = true;
-            ctx.send(to, Rpc::TimeoutNow { term }.into());
+            self.call(to, Rpc::TimeoutNow { term }, ctx);
         }
     }
 

@@ -1,5 +1,6 @@
 //! A broker: has a replica of each partition.
 
+use super::consumer::REQUEST_TIMEOUT;
 use super::log::Change;
 use super::{Message, Partition, Replica};
 use netsplit::prelude::*;
@@ -32,11 +33,7 @@ pub enum BrokerTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for BrokerTimer {
-    fn from(timer: transport::Timer) -> Self {
-        BrokerTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(BrokerTimer);
 
 /// The gauge with the number of committed records that no consumer has asked for.
 pub const LAG: &str = "consumer lag";
@@ -46,6 +43,9 @@ pub const TRUNCATED: &str = "truncated";
 
 /// The name of the record that counts restarts.
 const INCARNATION: &str = "incarnation";
+
+/// Kafka's default for `broker.session.timeout.ms`.
+pub(super) const SESSION_TIMEOUT: Duration = Duration::from_secs(9);
 
 /// A broker.
 #[derive(Clone, Debug, Hash)]
@@ -62,7 +62,17 @@ impl Broker {
     /// Creates a broker with a replica of each partition.
     pub fn new(partitions: u64, options: BrokerOptions) -> Self {
         let replicas = (0..partitions).map(|partition| Replica::new(partition, options)).collect();
-        Broker { options, incarnation: 0, replicas, sockets: Sockets::default(), gauges: [0; 2] }
+        let broker =
+            Broker { options, incarnation: 0, replicas, sockets: Sockets::default(), gauges: [0; 2] };
+        broker.with_timeouts(REQUEST_TIMEOUT, SESSION_TIMEOUT)
+    }
+
+    /// Sets when it gives up silent connections. It waits for the controller for half of its session, so that it can connect again
+    /// before the session is over (KAFKA-14392).
+    pub(super) fn with_timeouts(mut self, request_timeout: Duration, session_timeout: Duration) -> Self {
+        self.sockets = Sockets::with_timeout(request_timeout);
+        self.sockets.set_timeout(self.options.controller, session_timeout / 2);
+        self
     }
 
     /// Returns its replica of each partition.
@@ -82,7 +92,8 @@ impl Broker {
     }
 
     fn heartbeat(&mut self, ctx: &mut Context<Self>) {
-        ctx.send(self.options.controller, Message::BrokerHeartbeat { incarnation: self.incarnation });
+        let heartbeat = Message::BrokerHeartbeat { incarnation: self.incarnation };
+        self.sockets.request(self.options.controller, heartbeat, ctx);
         ctx.set_timer(BrokerTimer::Heartbeat, self.options.broker_heartbeat_interval);
     }
 }
@@ -97,30 +108,34 @@ impl Process for Broker {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
         let Broker { replicas, sockets, .. } = self;
-        match message {
-            Message::Metadata { incarnation, partitions } if incarnation == self.incarnation => {
-                for (partition, registration) in partitions {
-                    replicas[partition as usize].register(registration, sockets, ctx);
+        for message in sockets.requests(from, message, ctx) {
+            match message {
+                Message::Metadata { incarnation, partitions } if incarnation == self.incarnation => {
+                    for (partition, registration) in partitions {
+                        replicas[partition as usize].register(registration, sockets, ctx);
+                    }
                 }
-            }
-            Message::Produce { partition, acks, is_idempotent, records } => {
-                replicas[partition as usize].on_produce(from, acks, is_idempotent, records, sockets, ctx);
-            }
-            Message::Fetch { partition, leader_epoch, position } => {
-                replicas[partition as usize].on_fetch(from, leader_epoch, position, sockets, ctx);
-            }
-            Message::FetchResponse { partition, leader_epoch, position, records, high_watermark } => {
-                replicas[partition as usize].on_records(leader_epoch, position, records, high_watermark, ctx);
-            }
-            Message::DivergingEpoch { partition, leader_epoch, position, end } => {
-                replicas[partition as usize].on_diverging(leader_epoch, position, end, ctx);
-            }
-            Message::Frame(frame) => {
-                for message in sockets.messages(from, *frame, ctx) {
-                    self.on_message(from, message, ctx);
+                Message::Produce { partition, acks, is_idempotent, records } => {
+                    replicas[partition as usize].on_produce(from, acks, is_idempotent, records, sockets, ctx);
                 }
+                Message::Fetch { partition, leader_epoch, position } => {
+                    replicas[partition as usize].on_fetch(from, leader_epoch, position, sockets, ctx);
+                }
+                Message::FetchResponse { partition, leader_epoch, position, records, high_watermark } => {
+                    replicas[partition as usize].on_records(
+                        leader_epoch,
+                        position,
+                        records,
+                        high_watermark,
+                        sockets,
+                        ctx,
+                    );
+                }
+                Message::DivergingEpoch { partition, leader_epoch, position, end } => {
+                    replicas[partition as usize].on_diverging(leader_epoch, position, end, sockets, ctx);
+                }
+                _ => {}
             }
-            _ => {}
         }
         self.report_gauges(ctx);
     }
@@ -128,8 +143,10 @@ impl Process for Broker {
     fn on_timer(&mut self, timer: BrokerTimer, ctx: &mut Context<Self>) {
         match timer {
             BrokerTimer::Heartbeat => self.heartbeat(ctx),
-            BrokerTimer::Fetch(partition) => self.replicas[partition as usize].fetch(ctx),
-            BrokerTimer::Lag(partition, follower) => self.replicas[partition as usize].on_lag(follower, ctx),
+            BrokerTimer::Fetch(partition) => self.replicas[partition as usize].fetch(&mut self.sockets, ctx),
+            BrokerTimer::Lag(partition, follower) => {
+                self.replicas[partition as usize].on_lag(follower, &mut self.sockets, ctx);
+            }
             BrokerTimer::Transport(timer) => _ = self.sockets.on_timer(timer, ctx),
         }
     }
@@ -150,13 +167,7 @@ impl Process for Broker {
         self.report_gauges(ctx);
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     fn status(&self) -> Option<Status> {
         let led =

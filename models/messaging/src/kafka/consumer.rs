@@ -36,13 +36,9 @@ pub enum ConsumerTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for ConsumerTimer {
-    fn from(timer: transport::Timer) -> Self {
-        ConsumerTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(ConsumerTimer);
 
-/// The time after which a client gives up a silent connection: Kafka's default for `request.timeout.ms`.
+/// The time after which a silent connection is given up: Kafka's default for `request.timeout.ms`.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A partition that the group has given to this consumer.
@@ -208,10 +204,8 @@ impl Process for Consumer {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        if let Message::Frame(frame) = message {
-            for message in self.sockets.messages(from, *frame, ctx) {
-                self.on_response(from, message, ctx);
-            }
+        for message in self.sockets.responses(from, message, ctx) {
+            self.on_response(from, message, ctx);
         }
     }
 
@@ -224,13 +218,7 @@ impl Process for Consumer {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.sockets.restart(ctx);

@@ -3,7 +3,9 @@
 use super::{Message, Partition, PartitionRegistration};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
+use netsplit_models_common::transport::{self, Sockets};
 use serde::{Deserialize, Serialize};
+use std::fmt;
 use std::time::Duration;
 
 /// What the controller knows of a broker.
@@ -32,12 +34,44 @@ struct Image {
     eligible: Map<Partition, Eligible>,
 }
 
+impl Image {
+    fn metadata(&self, broker: NodeId) -> Message {
+        Message::Metadata {
+            incarnation: self.brokers[&broker].incarnation,
+            partitions: self.partitions.clone(),
+        }
+    }
+}
+
 /// The name of the record with the image.
 const IMAGE: &str = "image";
 
-/// Ends the session of a broker that sends no heartbeats.
+/// The timers of the controller.
+#[derive(Clone, Hash, PartialEq, Eq)]
+pub struct ControllerTimer(Timer);
+
+/// The former name of [`ControllerTimer`].
+#[deprecated(note = "renamed to `ControllerTimer`")]
+pub type SessionOver = ControllerTimer;
+
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
-pub struct SessionOver(NodeId);
+enum Timer {
+    /// Ends the session of a broker that sends no heartbeats.
+    SessionOver(NodeId),
+    Transport(transport::Timer),
+}
+
+impl From<transport::Timer> for ControllerTimer {
+    fn from(timer: transport::Timer) -> Self {
+        ControllerTimer(Timer::Transport(timer))
+    }
+}
+
+impl fmt::Debug for ControllerTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
 
 /// The controller.
 #[derive(Clone, Debug, Hash)]
@@ -51,6 +85,7 @@ pub struct Controller {
     /// For how many intervals the leaders were changed.
     intervals: u128,
     image: Image,
+    sockets: Sockets<Message>,
 }
 
 impl Controller {
@@ -79,6 +114,7 @@ impl Controller {
             leader_change_interval: Duration::ZERO,
             intervals: 0,
             image,
+            sockets: Sockets::default(),
         }
     }
 
@@ -94,7 +130,7 @@ impl Controller {
         if incarnation < known.incarnation {
             return;
         }
-        ctx.set_timer(SessionOver(broker), self.broker_session_timeout);
+        ctx.set_timer(ControllerTimer(Timer::SessionOver(broker)), self.broker_session_timeout);
         if incarnation == known.incarnation && !known.is_fenced {
             return self.tell(broker, ctx);
         }
@@ -208,50 +244,60 @@ impl Controller {
         }
     }
 
-    fn publish(&self, ctx: &mut Context<Self>) {
+    /// Saves the image, and sends it to the brokers that are connected. The others get it with their next heartbeat.
+    fn publish(&mut self, ctx: &mut Context<Self>) {
         ctx.write(IMAGE, &self.image);
         ctx.sync();
         for &broker in self.image.brokers.keys() {
-            self.tell(broker, ctx);
+            self.sockets.send_if_connected(broker, self.image.metadata(broker), ctx);
         }
     }
 
-    fn tell(&self, broker: NodeId, ctx: &mut Context<Self>) {
-        let BrokerRegistration { incarnation, .. } = self.image.brokers[&broker];
-        ctx.send(broker, Message::Metadata { incarnation, partitions: self.image.partitions.clone() });
+    fn tell(&mut self, broker: NodeId, ctx: &mut Context<Self>) {
+        self.sockets.answer(broker, self.image.metadata(broker), ctx);
     }
 }
 
 impl Process for Controller {
     type Message = Message;
-    type Timer = SessionOver;
+    type Timer = ControllerTimer;
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         for (&broker, _) in self.image.brokers.iter().filter(|(_, known)| !known.is_fenced) {
-            ctx.set_timer(SessionOver(broker), self.broker_session_timeout);
+            ctx.set_timer(ControllerTimer(Timer::SessionOver(broker)), self.broker_session_timeout);
         }
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        match message {
-            Message::BrokerHeartbeat { incarnation } => {
-                self.on_heartbeat(from, incarnation, ctx);
-                self.change_leaders(ctx);
+        for message in self.sockets.requests(from, message, ctx) {
+            match message {
+                Message::BrokerHeartbeat { incarnation } => {
+                    self.on_heartbeat(from, incarnation, ctx);
+                    self.change_leaders(ctx);
+                }
+                Message::AlterPartition { partition, partition_epoch, isr } => {
+                    self.on_alter_partition(from, partition, partition_epoch, isr, ctx);
+                }
+                _ => {}
             }
-            Message::AlterPartition { partition, partition_epoch, isr } => {
-                self.on_alter_partition(from, partition, partition_epoch, isr, ctx);
-            }
-            _ => {}
         }
     }
 
-    fn on_timer(&mut self, SessionOver(broker): SessionOver, ctx: &mut Context<Self>) {
-        self.fence(broker);
-        self.publish(ctx);
+    fn on_timer(&mut self, ControllerTimer(timer): ControllerTimer, ctx: &mut Context<Self>) {
+        match timer {
+            Timer::SessionOver(broker) => {
+                self.fence(broker);
+                self.publish(ctx);
+            }
+            Timer::Transport(timer) => _ = self.sockets.on_timer(timer, ctx),
+        }
     }
+
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Gives all brokers that were alive another session.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        self.sockets.restart(ctx);
         if let Some(image) = ctx.read(IMAGE).expect("the image was written as one") {
             self.image = image;
         }

@@ -1,6 +1,6 @@
 //! The Kafka model: its parameters, its nodes, its properties and its planted mistakes.
 
-use super::broker::BrokerOptions;
+use super::broker::{BrokerOptions, SESSION_TIMEOUT};
 use super::checks::{
     Acknowledged, Progress, first_leader, leaders_have_acknowledged_records, no_record_is_skipped, works,
 };
@@ -56,7 +56,7 @@ netsplit_command::parameters! {
         /// interval between heartbeats of a broker to the controller
         broker_heartbeat_interval: Duration = seconds(2),
         /// time without a heartbeat after which a broker loses its leadership
-        broker_session_timeout: Duration = seconds(9),
+        broker_session_timeout: Duration = SESSION_TIMEOUT,
         /// number of producers
         producers: usize = 2,
         /// when a record is acknowledged: none (as it is sent), leader, or all (replicas in sync)
@@ -71,7 +71,7 @@ netsplit_command::parameters! {
         keys: u64 = 12,
         /// largest number of records in a request
         batch_size: usize = 100,
-        /// time after which a client gives up a silent connection, and a producer asks who leads
+        /// time after which a client or a follower gives up a silent connection, and a producer asks who leads
         request_timeout: Duration = REQUEST_TIMEOUT,
         /// time after which a producer sends a refused request again
         retry_backoff: Duration = milliseconds(100),
@@ -185,8 +185,10 @@ impl Model for Kafka {
             broker_heartbeat_interval: parameters.broker_heartbeat_interval,
             truncates_to_high_watermark: parameters.mistake == Mistake::TruncatesToHighWatermark,
         };
-        sim.add_group("broker", parameters.brokers, |_, _| Broker::new(parameters.partitions, options));
         let &Parameters { partitions, broker_session_timeout, unclean_leader_election, .. } = parameters;
+        sim.add_group("broker", parameters.brokers, |_, _| {
+            Broker::new(partitions, options).with_timeouts(parameters.request_timeout, broker_session_timeout)
+        });
         let mut controller =
             Controller::new(&brokers, partitions, broker_session_timeout, unclean_leader_election);
         controller.leader_change_interval = parameters.leader_change_interval;
@@ -195,8 +197,8 @@ impl Model for Kafka {
         sim.add("controller", controller);
         if parameters.consumers > 0 {
             let mut coordinator = GroupCoordinator::new(partitions, parameters.consumer_session_timeout);
-            coordinator.protocol = parameters.group_protocol;
-            coordinator.static_membership = parameters.static_membership;
+            coordinator.options.protocol = parameters.group_protocol;
+            coordinator.options.static_membership = parameters.static_membership;
             let options = parameters.consumer(sim.add("coordinator", coordinator).id());
             sim.add_group("consumer", parameters.consumers, |_, _| {
                 let mut consumer = Consumer::new(&brokers, partitions, options.clone());

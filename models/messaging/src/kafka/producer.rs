@@ -50,11 +50,7 @@ pub enum ProducerTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for ProducerTimer {
-    fn from(timer: transport::Timer) -> Self {
-        ProducerTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(ProducerTimer);
 
 /// The operation of the application.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
@@ -291,13 +287,7 @@ impl Process for Producer {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Sends no more: it has lost its numbers, and must not use them for other records.
     fn on_restart(&mut self, _: &mut Context<Self>) {}

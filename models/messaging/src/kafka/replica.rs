@@ -103,7 +103,7 @@ impl Replica {
         if is_new_epoch {
             match self.registration.leader == Some(ctx.id()) {
                 true => self.lead(ctx),
-                false => self.follow(ctx),
+                false => self.follow(sockets, ctx),
             }
         } else if let Some(leadership) = &mut self.leadership {
             // The controller refuses what was asked for under the old partition epoch.
@@ -201,23 +201,28 @@ impl Replica {
             let needed = self.high_watermark.max(leadership.start);
             if position.offset >= needed && !self.registration.isr.contains(&from) {
                 leadership.joining.insert(from);
-                self.alter_isr(None, ctx);
+                self.alter_isr(None, sockets, ctx);
             }
         }
         self.complete(sockets, ctx);
     }
 
     /// Enabled when a follower has not caught up for too long. Asks again until the controller has answered.
-    pub(super) fn on_lag(&mut self, follower: NodeId, ctx: &mut Context<Broker>) {
+    pub(super) fn on_lag(
+        &mut self,
+        follower: NodeId,
+        sockets: &mut Sockets<Message>,
+        ctx: &mut Context<Broker>,
+    ) {
         let Some(leadership) = &self.leadership else { return };
         if self.registration.isr.contains(&follower) || leadership.joining.contains(&follower) {
-            self.alter_isr(Some(follower), ctx);
+            self.alter_isr(Some(follower), sockets, ctx);
             ctx.set_timer(BrokerTimer::Lag(self.partition, follower), self.options.replica_lag_time_max);
         }
     }
 
     /// Asks the controller to add the joining followers to the ISR, and to remove `lagging`.
-    fn alter_isr(&self, lagging: Option<NodeId>, ctx: &mut Context<Broker>) {
+    fn alter_isr(&self, lagging: Option<NodeId>, sockets: &mut Sockets<Message>, ctx: &mut Context<Broker>) {
         let joining = self.leadership.iter().flat_map(|leadership| &leadership.joining);
         let isr = self.registration.isr.iter().chain(joining).copied().filter(|&id| Some(id) != lagging);
         let message = Message::AlterPartition {
@@ -225,7 +230,7 @@ impl Replica {
             partition_epoch: self.registration.partition_epoch,
             isr: isr.collect(),
         };
-        ctx.send(self.options.controller, message);
+        sockets.request(self.options.controller, message, ctx);
     }
 
     /// Raises the high watermark to the end of the shortest log in sync, and answers those who wait for records.
@@ -263,20 +268,20 @@ impl Replica {
 
     // ---- Following ----
 
-    fn follow(&mut self, ctx: &mut Context<Broker>) {
+    fn follow(&mut self, sockets: &mut Sockets<Message>, ctx: &mut Context<Broker>) {
         self.leadership = None;
         if self.options.truncates_to_high_watermark {
             self.write(Change::Truncate(self.high_watermark), ctx);
         }
-        self.fetch(ctx);
+        self.fetch(sockets, ctx);
     }
 
     /// Asks the leader for the next records. This also tells it which ones the follower has.
-    pub(super) fn fetch(&mut self, ctx: &mut Context<Broker>) {
+    pub(super) fn fetch(&mut self, sockets: &mut Sockets<Message>, ctx: &mut Context<Broker>) {
         let (partition, position) = (self.partition, self.log.end());
         if let Some(leader) = self.registration.leader {
             let leader_epoch = Some(self.registration.leader_epoch);
-            ctx.send(leader, Message::Fetch { partition, leader_epoch, position });
+            sockets.request(leader, Message::Fetch { partition, leader_epoch, position }, ctx);
             ctx.set_timer(BrokerTimer::Fetch(partition), self.options.replica_fetch_wait_max);
         }
     }
@@ -294,12 +299,13 @@ impl Replica {
         position: OffsetAndEpoch,
         records: Vec<Record>,
         high_watermark: Offset,
+        sockets: &mut Sockets<Message>,
         ctx: &mut Context<Broker>,
     ) {
         if self.is_awaited(leader_epoch, position) {
             self.write(Change::Append(records), ctx);
             self.high_watermark = high_watermark.min(self.log.end().offset);
-            self.fetch(ctx);
+            self.fetch(sockets, ctx);
         }
     }
 
@@ -309,13 +315,14 @@ impl Replica {
         leader_epoch: u64,
         position: OffsetAndEpoch,
         end: OffsetAndEpoch,
+        sockets: &mut Sockets<Message>,
         ctx: &mut Context<Broker>,
     ) {
         if self.is_awaited(leader_epoch, position) {
             let end = self.log.last_common(end).offset;
             self.write(Change::Truncate(end), ctx);
             self.high_watermark = self.high_watermark.min(end);
-            self.fetch(ctx);
+            self.fetch(sockets, ctx);
         }
     }
 }

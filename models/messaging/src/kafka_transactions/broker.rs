@@ -91,20 +91,17 @@ impl Process for Broker {
     type Timer = transport::Timer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        match message {
-            Message::Produce { .. } => self.on_produce(from, message, ctx),
-            Message::WriteTxnMarkers { partition, producer, commits } => {
-                self.on_marker(from, partition, producer, commits, ctx);
-            }
-            Message::Fetch { partition, offset, isolation_level } => {
-                self.waiting.insert((from, partition), (offset, isolation_level));
-            }
-            Message::Frame(frame) => {
-                for message in self.sockets.messages(from, *frame, ctx) {
-                    self.on_message(from, message, ctx);
+        for message in self.sockets.requests(from, message, ctx) {
+            match message {
+                Message::Produce { .. } => self.on_produce(from, message, ctx),
+                Message::WriteTxnMarkers { partition, producer, commits } => {
+                    self.on_marker(from, partition, producer, commits, ctx);
                 }
+                Message::Fetch { partition, offset, isolation_level } => {
+                    self.waiting.insert((from, partition), (offset, isolation_level));
+                }
+                _ => {}
             }
-            _ => {}
         }
         self.answer_fetches(ctx);
     }
@@ -113,13 +110,7 @@ impl Process for Broker {
         self.sockets.on_timer(timer, ctx);
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Reads its logs. A torn entry was never synced.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {

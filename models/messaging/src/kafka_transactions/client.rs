@@ -37,11 +37,7 @@ pub enum ClientTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for ClientTimer {
-    fn from(timer: transport::Timer) -> Self {
-        ClientTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(ClientTimer);
 
 /// The gauge with the number of results that a client has read twice.
 pub const COUNTED_AGAIN: &str = "results counted again";
@@ -217,10 +213,8 @@ impl Process for Client {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        if let Message::Frame(frame) = message {
-            for message in self.sockets.messages(from, *frame, ctx) {
-                self.on_response(message, ctx);
-            }
+        for message in self.sockets.responses(from, message, ctx) {
+            self.on_response(message, ctx);
         }
     }
 
@@ -233,13 +227,7 @@ impl Process for Client {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Stops: it has lost its numbers and counts.
     fn on_restart(&mut self, _: &mut Context<Self>) {}

@@ -34,11 +34,7 @@ pub enum CoordinatorTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for CoordinatorTimer {
-    fn from(timer: transport::Timer) -> Self {
-        CoordinatorTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(CoordinatorTimer);
 
 /// The transaction coordinator.
 #[derive(Clone, Debug, Hash)]
@@ -52,8 +48,13 @@ pub struct TransactionCoordinator {
 
 impl TransactionCoordinator {
     /// Creates a coordinator without transactions.
-    pub fn new(cluster: Cluster, transaction_timeout: Duration, retry_interval: Duration) -> Self {
-        let (transactions, sockets) = Default::default();
+    pub fn new(
+        cluster: Cluster,
+        transaction_timeout: Duration,
+        retry_interval: Duration,
+        request_timeout: Duration,
+    ) -> Self {
+        let (transactions, sockets) = (Map::new(), Sockets::with_timeout(request_timeout));
         TransactionCoordinator { cluster, transaction_timeout, retry_interval, transactions, sockets }
     }
 
@@ -121,13 +122,13 @@ impl TransactionCoordinator {
         self.write_markers(id, ctx);
     }
 
-    fn write_markers(&self, id: NodeId, ctx: &mut Context<Self>) {
+    fn write_markers(&mut self, id: NodeId, ctx: &mut Context<Self>) {
         let Transaction { epoch, partitions, commits, .. } = &self.transactions[&id];
         if let Some(commits) = *commits {
             for &partition in partitions {
                 let producer = ProducerEpoch { id, epoch: *epoch };
                 let message = Message::WriteTxnMarkers { partition, producer, commits };
-                ctx.send(self.cluster.leader(partition), message);
+                self.sockets.request(self.cluster.leader(partition), message, ctx);
             }
             ctx.set_timer(CoordinatorTimer::Markers(id), self.retry_interval);
         }
@@ -158,21 +159,18 @@ impl Process for TransactionCoordinator {
     type Timer = CoordinatorTimer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        match message {
-            Message::InitProducerId { correlation_id } => self.on_init(from, correlation_id, ctx),
-            Message::AddPartitionsToTxn { epoch, partitions } => {
-                self.on_add_partitions(from, epoch, partitions, ctx);
-            }
-            Message::EndTxn { epoch } => self.on_end(from, epoch, ctx),
-            Message::WriteTxnMarkersResponse { partition, producer } => {
-                self.on_marker(partition, producer, ctx);
-            }
-            Message::Frame(frame) => {
-                for message in self.sockets.messages(from, *frame, ctx) {
-                    self.on_message(from, message, ctx);
+        for message in self.sockets.requests(from, message, ctx) {
+            match message {
+                Message::InitProducerId { correlation_id } => self.on_init(from, correlation_id, ctx),
+                Message::AddPartitionsToTxn { epoch, partitions } => {
+                    self.on_add_partitions(from, epoch, partitions, ctx);
                 }
+                Message::EndTxn { epoch } => self.on_end(from, epoch, ctx),
+                Message::WriteTxnMarkersResponse { partition, producer } => {
+                    self.on_marker(partition, producer, ctx);
+                }
+                _ => {}
             }
-            _ => {}
         }
     }
 
@@ -184,20 +182,14 @@ impl Process for TransactionCoordinator {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Goes on with what was decided, and gives open transactions their full time again.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.sockets.restart(ctx);
         self.transactions =
             ctx.read(TRANSACTIONS).expect("the transactions were written as one").unwrap_or_default();
-        for (&id, known) in &self.transactions {
+        for (id, known) in self.transactions.clone() {
             if known.commits.is_some() {
                 self.write_markers(id, ctx);
             } else if !known.partitions.is_empty() {

@@ -4,7 +4,7 @@
 //! transaction ends, and nobody gets them meanwhile.
 
 use super::{Message, ProducerEpoch, TopicPartition};
-use crate::kafka::group::{Group, GroupTimer, MemberId, SessionOver};
+use crate::kafka::group::{Assignment, Group, GroupOptions, GroupTimer, SessionOver};
 use crate::kafka::{GroupProtocol, Offset, Partition};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
@@ -29,8 +29,7 @@ const STATE: &str = "state";
 /// The coordinator of one group, with `group.protocol=classic`.
 #[derive(Clone, Debug, Hash)]
 pub struct GroupCoordinator {
-    partitions: u64,
-    session_timeout: Duration,
+    options: GroupOptions,
     /// Whether it takes offsets only from the member that has the partition. To take all is a planted mistake.
     fences: bool,
     state: State,
@@ -41,8 +40,12 @@ impl GroupCoordinator {
     /// Creates the coordinator of an empty group.
     pub fn new(partitions: u64, session_timeout: Duration, fences: bool) -> Self {
         GroupCoordinator {
-            partitions,
-            session_timeout,
+            options: GroupOptions {
+                partitions,
+                session_timeout,
+                protocol: GroupProtocol::Classic,
+                static_membership: false,
+            },
             fences,
             state: State::default(),
             sockets: Sockets::default(),
@@ -62,20 +65,17 @@ impl GroupCoordinator {
     fn on_heartbeat(&mut self, from: NodeId, member_epoch: u64, ctx: &mut Context<Self>) {
         let group = &mut self.state.group;
         let before = group.clone();
-        let id = group.find_or_join(from, member_epoch, GroupProtocol::Classic, false);
-        ctx.set_timer(GroupTimer::Session(SessionOver(id)), self.session_timeout);
-        group.confirm(id, member_epoch);
-        let is_shared_out = group.share_out(self.partitions);
+        let Some(id) = group.find_or_join(from, member_epoch, self.options) else { return };
+        let assignments = group.on_heartbeat(id, member_epoch, self.options, ctx);
         if *group != before {
             self.save(ctx);
         }
-        self.answer(|member| is_shared_out || member == id, ctx);
+        self.announce(assignments, ctx);
     }
 
-    fn answer(&mut self, is_asking: impl Fn(MemberId) -> bool, ctx: &mut Context<Self>) {
-        for (&id, member) in self.state.group.members.iter().filter(|(id, _)| is_asking(**id)) {
-            let (member_epoch, partitions) = (member.epoch, member.assignment.clone());
-            self.sockets.answer(id.0, Message::Assignment { member_epoch, partitions }, ctx);
+    fn announce(&mut self, assignments: Vec<Assignment>, ctx: &mut Context<Self>) {
+        for Assignment { consumer, member_epoch, partitions } in assignments {
+            self.sockets.answer(consumer, Message::Assignment { member_epoch, partitions }, ctx);
         }
     }
 
@@ -133,50 +133,37 @@ impl Process for GroupCoordinator {
     type Timer = GroupTimer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        match message {
-            Message::Heartbeat { member_epoch } => self.on_heartbeat(from, member_epoch, ctx),
-            Message::OffsetFetch { epoch, partitions } => self.on_fetch(from, epoch, &partitions, ctx),
-            Message::OffsetCommit { epoch, is_transactional, offsets } => {
-                self.on_commit(from, epoch, is_transactional, offsets, ctx);
-            }
-            Message::WriteTxnMarkers { producer, commits, .. } => {
-                self.on_marker(from, producer, commits, ctx)
-            }
-            Message::Frame(frame) => {
-                for message in self.sockets.messages(from, *frame, ctx) {
-                    self.on_message(from, message, ctx);
+        for message in self.sockets.requests(from, message, ctx) {
+            match message {
+                Message::Heartbeat { member_epoch } => self.on_heartbeat(from, member_epoch, ctx),
+                Message::OffsetFetch { epoch, partitions } => self.on_fetch(from, epoch, &partitions, ctx),
+                Message::OffsetCommit { epoch, is_transactional, offsets } => {
+                    self.on_commit(from, epoch, is_transactional, offsets, ctx);
                 }
+                Message::WriteTxnMarkers { producer, commits, .. } => {
+                    self.on_marker(from, producer, commits, ctx)
+                }
+                _ => {}
             }
-            _ => {}
         }
     }
 
     fn on_timer(&mut self, timer: GroupTimer, ctx: &mut Context<Self>) {
         match timer {
             GroupTimer::Session(SessionOver(id)) => {
-                self.state.group.leave(id, GroupProtocol::Classic);
-                let is_shared_out = self.state.group.share_out(self.partitions);
+                let assignments = self.state.group.leave(id, self.options);
                 self.save(ctx);
-                self.answer(|_| is_shared_out, ctx);
+                self.announce(assignments, ctx);
             }
             GroupTimer::Transport(timer) => _ = self.sockets.on_timer(timer, ctx),
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
-
-    /// Gives all members another session.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.sockets.restart(ctx);
         self.state = ctx.read(STATE).expect("the state was written as one").unwrap_or_default();
-        for &id in self.state.group.members.keys() {
-            ctx.set_timer(GroupTimer::Session(SessionOver(id)), self.session_timeout);
-        }
+        self.state.group.renew_sessions(self.options, ctx);
     }
 }

@@ -66,7 +66,7 @@ netsplit_command::parameters! {
         session_timeout: Duration = seconds(45),
         /// time after which a request without an answer is sent again
         retry_interval: Duration = milliseconds(200),
-        /// time after which a client or a processor gives up a silent connection
+        /// time after which a silent connection is given up
         request_timeout: Duration = REQUEST_TIMEOUT,
         /// planted mistake, for the zoo
         mistake: Mistake = Mistake::None,
@@ -164,7 +164,12 @@ impl Model for KafkaTransactions {
         sim.add_group("broker", parameters.brokers, |_, _| Broker::default());
         sim.add(
             "transaction-coordinator",
-            TransactionCoordinator::new(cluster.clone(), transaction_timeout, retry_interval),
+            TransactionCoordinator::new(
+                cluster.clone(),
+                transaction_timeout,
+                retry_interval,
+                parameters.request_timeout,
+            ),
         );
         let fences = parameters.mistake != Mistake::NoFencing;
         sim.add("group-coordinator", GroupCoordinator::new(partitions, session_timeout, fences));

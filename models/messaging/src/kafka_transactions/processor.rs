@@ -49,11 +49,7 @@ pub enum ProcessorTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for ProcessorTimer {
-    fn from(timer: transport::Timer) -> Self {
-        ProcessorTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(ProcessorTimer);
 
 /// What it does. It has one request open at a time, except when it writes.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
@@ -335,10 +331,8 @@ impl Process for Processor {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        if let Message::Frame(frame) = message {
-            for message in self.sockets.messages(from, *frame, ctx) {
-                self.on_response(message, ctx);
-            }
+        for message in self.sockets.responses(from, message, ctx) {
+            self.on_response(message, ctx);
         }
     }
 
@@ -354,13 +348,7 @@ impl Process for Processor {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Message) -> Option<Message> {
-        message.refuse()
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.sockets.restart(ctx);

@@ -24,11 +24,7 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Timer {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);
 
 /// The application of a subscriber. It sees by their numbers which readings are missing, and which it has had before.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]

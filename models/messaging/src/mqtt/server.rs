@@ -74,11 +74,7 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Timer {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);
 
 /// The packets to send when the state is durable.
 type Outbox = Vec<(NodeId, Packet)>;

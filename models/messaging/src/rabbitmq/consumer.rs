@@ -1,11 +1,11 @@
 //! A consumer: processes the messages of a queue one after the other, and acknowledges each.
 
-use super::{DeliveryTag, Message, Node, Parameters, VirtualHost};
+use super::{DeliveryTag, Message, Parameters, VirtualHost};
 use crate::raft;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::sorted::Set;
-use netsplit_models_common::transport::{self, Sockets};
+use netsplit_models_common::transport::{self, Framed, Sockets};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -22,11 +22,7 @@ pub enum ConsumerTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for ConsumerTimer {
-    fn from(timer: transport::Timer) -> Self {
-        ConsumerTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(ConsumerTimer);
 
 /// A delivery that is not processed.
 #[derive(Clone, Debug, Hash)]
@@ -157,10 +153,8 @@ impl Process for Consumer {
     }
 
     fn on_message(&mut self, node: NodeId, message: Self::Message, ctx: &mut Context<Self>) {
-        if let raft::Message::Client(Message::Frame(frame)) = message {
-            for message in self.sockets.messages(node, *frame, ctx) {
-                self.on_delivery(node, &message, ctx);
-            }
+        for message in self.sockets.responses(node, message, ctx) {
+            self.on_delivery(node, &message, ctx);
         }
     }
 
@@ -187,7 +181,7 @@ impl Process for Consumer {
             raft::Message::Client(Message::Deliver { delivery_tag, .. }) => {
                 Some(raft::Message::Client(Message::Closed(*delivery_tag)))
             }
-            _ => Node::refuse(message),
+            _ => message.refuse(),
         }
     }
 

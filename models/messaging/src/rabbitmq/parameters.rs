@@ -147,6 +147,8 @@ netsplit_command::parameters! {
         heartbeat_interval: Duration = milliseconds(50),
         /// shortest silence of the leader before an election, the longest is twice that; if its process ends, the others notice at once
         election_timeout: Duration = seconds(5),
+        /// time after which a node gives up a silent connection to another node, and connects again
+        net_ticktime: Duration = seconds(60),
         /// planted mistake, for the zoo
         mistake: Mistake = Mistake::None,
     }
@@ -241,6 +243,7 @@ impl Parameters {
             ("heartbeat", self.heartbeat),
             ("consume_interval", self.consume_interval),
             ("heartbeat_interval", self.heartbeat_interval),
+            ("net_ticktime", self.net_ticktime),
         ] {
             crate::validate_span(name, span)?;
         }

@@ -1,11 +1,11 @@
 //! A publisher: publishes each message until it is confirmed.
 
-use super::{Message, Node, Parameters, VirtualHost};
+use super::{Message, Parameters, VirtualHost};
 use crate::raft;
 use netsplit::client::{Arrivals, Burst, NoReply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Outcome, Value};
-use netsplit_models_common::transport::{self, Event, Sockets};
+use netsplit_models_common::transport::{self, Event, Framed, Sockets};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -22,11 +22,7 @@ pub enum PublisherTimer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for PublisherTimer {
-    fn from(timer: transport::Timer) -> Self {
-        PublisherTimer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(PublisherTimer);
 
 /// A message without a confirm.
 #[derive(Clone, Copy, Debug, Hash)]
@@ -182,8 +178,8 @@ impl Process for Publisher {
     }
 
     fn on_message(&mut self, node: NodeId, message: Self::Message, ctx: &mut Context<Self>) {
-        let raft::Message::Client(Message::Frame(frame)) = message else { return };
-        for event in self.sockets.receive(node, *frame, ctx) {
+        let Ok(frame) = message.into_frame() else { return };
+        for event in self.sockets.receive(node, frame, ctx) {
             match event {
                 Event::Packet(answer) => self.on_answer(node, &answer, ctx),
                 Event::Opened | Event::Closed => self.on_closed(node, ctx),
@@ -210,13 +206,7 @@ impl Process for Publisher {
         }
     }
 
-    fn on_kill(&mut self, ctx: &mut Context<Self>) {
-        self.sockets.abort(ctx);
-    }
-
-    fn refuse(message: &Self::Message) -> Option<Self::Message> {
-        Node::refuse(message)
-    }
+    netsplit_models_common::close_on_kill!(sockets);
 
     /// Publishes no more: it has lost its numbers, and must not use them for other messages.
     fn on_restart(&mut self, _: &mut Context<Self>) {}

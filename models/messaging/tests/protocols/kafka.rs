@@ -1,5 +1,7 @@
 //! The partitioned log: what is known of acknowledgements, elections and order, and sweeps.
 
+mod connections;
+
 use netsplit::client::Arrivals;
 use netsplit::distribution::constant;
 use netsplit::metrics::Metrics;

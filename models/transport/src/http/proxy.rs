@@ -17,11 +17,7 @@ pub enum Timer {
     Transport(transport::Timer),
 }
 
-impl From<transport::Timer> for Timer {
-    fn from(timer: transport::Timer) -> Timer {
-        Timer::Transport(timer)
-    }
-}
+netsplit_models_common::transport_timer!(Timer);
 
 /// The gauge with the number of requests that wait for a connection.
 pub const WAITING: &str = "waiting for a connection";

@@ -6,17 +6,21 @@ use crate::rabbitmq::queue::Consumer;
 use crate::rabbitmq::{DeliveryTag, Message};
 use crate::raft::{Connections, Effect, Server, Service};
 use netsplit::prelude::*;
+use netsplit_models_common::transport::Framed;
 
 impl Service for VirtualHost {
     type Command = Command;
     type Message = Message;
 
     /// A consumer must reach the leader itself, or deliveries would not reach it.
-    const CONNECTIONS: Option<Connections<Message>> = Some(Connections {
-        message: Message::from,
-        frame: |message| if let Message::Frame(frame) = message { Some(frame) } else { None },
+    const CONNECTIONS: Option<Connections<Self>> = Some(Connections {
+        from_frame: Message::from,
+        into_frame: Message::into_frame,
+        from_rpc: |rpc| Message::Raft(Box::new(rpc)),
+        into_rpc: |message| if let Message::Raft(rpc) = message { Ok(*rpc) } else { Err(message) },
         closed: Message::Disconnected,
         may_redirect: |message| matches!(message, Message::Publish { .. }),
+        timeout: |host| host.options.net_ticktime,
     });
 
     /// Messages that would change nothing need no command.
@@ -122,10 +126,6 @@ impl Service for VirtualHost {
         let consumers = self.consumers().map(|consumer| self.hears_of(consumer.id));
         let expires = positions.filter_map(|position| self.expires_later(position));
         delivered.chain(consumers).chain(expires).collect()
-    }
-
-    fn closed() -> Option<Message> {
-        Some(Message::NodeClosed)
     }
 
     fn restore(&mut self, snapshot: &Self) {

@@ -1,4 +1,4 @@
-//! The connections of publishers and consumers.
+//! The connections of publishers and consumers, and between nodes.
 
 use super::cluster;
 use netsplit::client::{Client, ClientOptions};
@@ -55,4 +55,42 @@ fn a_client_without_a_connection_gets_its_confirms() {
     let client = sim.add("plain", Client::with_workload(Confirms, workload, &nodes, options));
     sim.run_for(seconds(30));
     assert!(sim.world()[client].is_done() && sim.world()[client].last_took_place());
+}
+
+/// The next heartbeat would repeat the entries after 50 ms, but it waits behind the packet that was lost.
+#[test]
+fn a_short_cut_of_the_leader_delays_confirms_until_tcp_retransmits() {
+    let mut sim =
+        cluster(&Parameters { publishers: 1, interval: milliseconds(10).into(), ..Parameters::default() });
+    sim.run_for(seconds(2));
+    let leader = leader_of::<VirtualHost>(sim.world()).expect("a leader");
+    let followers: Vec<NodeId> = sim.world().role("rabbit").filter(|&node| node != leader).collect();
+    let metrics = sim.observe(Metrics::default());
+    sim.partition(leader, &followers);
+    sim.run_for(milliseconds(50));
+    sim.heal();
+    sim.run_for(seconds(1));
+    assert_eq!(leader_of::<VirtualHost>(sim.world()), Some(leader));
+    let longest = sim.observer(metrics).operations().iter().filter_map(Operation::latency).max();
+    assert!(Some(milliseconds(200)) < longest && longest < Some(milliseconds(400)), "{longest:?}");
+}
+
+/// TCP retransmits after 3 s and 6.2 s.
+#[test]
+fn a_follower_that_was_cut_off_for_four_seconds_waits_for_tcp_or_for_a_new_connection() {
+    for (net_ticktime, expected) in [(seconds(60), 6), (milliseconds(3_500), 4)] {
+        let mut sim = cluster(&Parameters { net_ticktime, ..Parameters::default() });
+        sim.run_for(seconds(2));
+        let leader = leader_of::<VirtualHost>(sim.world()).expect("a leader");
+        let follower = sim.world().nodes_of::<Node>().find(|node| node.id() != leader).expect("a follower");
+        let start = sim.now();
+        sim.partition(leader, follower);
+        sim.run_for(seconds(4));
+        sim.heal();
+        let before = sim.world()[follower].commit_index();
+        while sim.world()[follower].commit_index() == before {
+            sim.step();
+        }
+        assert_eq!(sim.now().since(start).as_secs(), expected, "{net_ticktime:?}");
+    }
 }
