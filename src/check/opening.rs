@@ -36,10 +36,14 @@ const BUDGETS: [Budget; 4] = [
 
 /// A search that needs more states, but finds a vote that a crash has erased. Long sweeps have the time for it.
 const DEEPER: [Budget; 1] = [Budget { timers: 2, crashes: 1, drops: 0 }];
-/// A state takes about as long as ten events of a timed run. This search takes about a twentieth of the time of the seeds.
+/// A state takes about as long as three events of a timed run. This search takes about a sixtieth of the time of the seeds.
 const EVENTS_PER_STATE: u64 = 200;
 /// The most states of this search. They take about 140 bytes each.
 const MOST_STATES: u64 = 1_000_000;
+
+/// Two runs measure the scenario for the further searches. So that they stay within a tenth of a short sweep, too, so many seeds
+/// earn no time for searching.
+const SEEDS_FOR_MEASURING: u64 = 25;
 
 /// Why there is neither a search nor a walk. A walk would give each node a time of its own, which real programs do not survive.
 const READS_CLOCK: &str = "no exhaustive search and no random walks, because a process reads its clock";
@@ -64,8 +68,8 @@ pub struct Found {
 }
 
 impl Experiment<'_> {
-    /// Searches at most `states` states. Then searches further, takes random walks and spreads delays, for about a tenth of the time that
-    /// these seeds take. Returns a run that violates a property and that could have been one of the sweep. Does nothing with zero
+    /// Searches at most `states` states. Then searches further, takes random walks and spreads delays, for at most about a tenth of the time
+    /// that these seeds take. Returns a run that violates a property and that could have been one of the sweep. Does nothing with zero
     /// states, and ends when `goes_on` returns false.
     pub fn before_seeds(
         &self,
@@ -90,6 +94,7 @@ impl Experiment<'_> {
         if states == 0 {
             return None;
         }
+        let seeds = &(seeds.start..seeds.end.saturating_sub(SEEDS_FOR_MEASURING).max(seeds.start));
         self.without_time(states, seeds, threads, goes_on).map_err(say).ok().flatten().or_else(|| {
             let spread = may_spread(seeds).then(|| self.spread(seeds.start))??;
             let (case, violated) = spread.search(spread.beside(seeds), threads, goes_on)?;

@@ -34,7 +34,7 @@ pub enum Way {
     Search,
     /// By a random walk, in which links and clocks have random speeds.
     Walk,
-    /// By a run in which each link has its own delay, up to twice the time-outs of the nodes.
+    /// By a run in which single messages or links are slow, by up to three times the time-outs of the nodes.
     Spread,
 }
 

@@ -1,41 +1,55 @@
-//! Runs with spread delays: timed runs in which each link is slow by its own amount, up to twice the time-outs that the nodes set.
-//! (Feature `explorer`.)
+//! Runs with spread delays: timed runs in which single messages or single links are slow, by up to three times the time-outs that the
+//! nodes set. (Feature `explorer`.)
 //!
 //! Under a seed, messages mostly take far less than a time-out, and a partition loses them. Hard bugs need a message that outlives
 //! an election. These runs have time, so they also serve processes that read their clock.
 
 use super::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use super::seeds::first_failing;
-use super::shrink::{Case, Spell};
+use super::shrink::{Case, Listener, Spell};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Fault, FaultKind, FaultPlan};
+use crate::faults::fault::{Change, Edit, Fault, FaultKind, FaultPlan};
 use crate::faults::nemesis::{SLOWEST, magnitude};
 use crate::judging::judge::Checked;
 use crate::network::links::Links;
+use crate::network::{Address, Fate};
 use crate::observe::record::{Observer, Record, What};
 use crate::simulation::Engine;
-use std::ops::Range;
+use std::collections::BTreeMap;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-/// There is one run for so many seeds. Processes that read their clock have no other search, and get its time, too.
-const SEEDS_PER_RUN: u64 = 40;
-const SEEDS_PER_RUN_WITH_CLOCKS: u64 = 12;
+/// There is one run for so many seeds, which takes about a twentieth of their time. Processes that read their clock have no other
+/// search, and get its time, too.
+const SEEDS_PER_RUN: u64 = 28;
+const SEEDS_PER_RUN_WITH_CLOCKS: u64 = 16;
+/// One of so many runs slows links instead of messages. It takes up to three times as long.
+const RUNS_PER_SLOW_LINKS: u64 = 12;
+/// One of so many runs has the faults of the nemesis, too. Coprime to the number above, so that both kinds of runs get them.
+const RUNS_PER_NEMESIS: u64 = 5;
 /// Long sweeps do not need more runs.
 const MOST_RUNS: u64 = 10_000;
 /// The most links that are slow in one run. Each message is compared with all of them.
 const MOST_LINKS: usize = 32;
-/// The longest delay is so many times the shortest.
+/// The longest delay is so many time-outs.
+const TIMEOUTS: u64 = 3;
+/// The longest delay of a link is so many times the shortest.
 const RANGE: u64 = 128;
+/// The bounds on how many of the first messages of a link can be late.
+const MESSAGES: RangeInclusive<u64> = 12..=256;
 
-/// Observes the time-outs of a run, and whether a process reads its clock.
+/// Observes the time-outs and the traffic of a run, and whether a process reads its clock.
 struct Habits {
     /// Longer timers are not time-outs that can expire several times during the faults.
     limit: Duration,
     nodes: Vec<NodeId>,
     timeout: Option<Duration>,
+    /// The most messages on one link.
+    messages: u64,
     reads_clock: bool,
 }
 
@@ -45,6 +59,7 @@ impl Observer for Habits {
             What::Set { node, after, .. } if after <= self.limit && self.nodes.contains(&node) => {
                 self.timeout = self.timeout.max(Some(after));
             }
+            What::Sent { address, .. } => self.messages = self.messages.max(address.number),
             What::Misled { by_timer: false, .. } => self.reads_clock = true,
             _ => {}
         }
@@ -64,6 +79,8 @@ pub struct Spread<'e> {
     until: u64,
     /// The longest time-out.
     timeout: u64,
+    /// How many of the first messages of a link can be late.
+    messages: u64,
     reads_clock: bool,
     /// The names of the checks that no delay may violate.
     safe: Vec<String>,
@@ -84,15 +101,30 @@ impl Experiment<'_> {
         let (case, mut observed) = (Case::new(seed, &plan, &[]), None);
         let run = self.run(&Trial { limit: Time::ZERO + end, ..Trial::case(&case) }, &mut |sim| {
             sim.detach_all();
-            let habits = Habits { limit: end / 2, nodes: nodes.clone(), timeout: None, reads_clock: false };
+            let habits = Habits {
+                limit: end / 2,
+                nodes: nodes.clone(),
+                timeout: None,
+                messages: 0,
+                reads_clock: false,
+            };
             observed = Some(sim.observe(habits));
         });
         let run = run.ok()?;
-        let &Habits { timeout, reads_clock, .. } = run.sim.observer(observed?);
+        let &Habits { timeout, messages, reads_clock, .. } = run.sim.observer(observed?);
         // A link does not change its delay more than a few hundred times.
         let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
+        let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
         let safe = self.conditions(&sim).names().chain([NO_PANIC]).map(str::to_string).collect();
-        Some(Spread { experiment: self, nodes, until: nanoseconds_of(end), timeout, reads_clock, safe })
+        Some(Spread {
+            experiment: self,
+            nodes,
+            until: nanoseconds_of(end),
+            timeout,
+            messages,
+            reads_clock,
+            safe,
+        })
     }
 }
 
@@ -115,58 +147,108 @@ impl Spread<'_> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
-        let fails = |task: u64| self.violated(&self.case(seeds.start + task)).is_some();
+        let fails =
+            |task: u64| self.violated(&self.case(seeds.start + task), &mut Engine::detach_all).is_some();
         let mut case =
             self.case(seeds.start + first_failing(seeds.end - seeds.start, threads, goes_on, &fails)?);
-        let violated = self.violated(&case)?;
+        let mut listener = None;
+        let (violated, sim) = self.violated(&case, &mut |sim| {
+            sim.detach_all();
+            listener = Some(sim.observe(Listener::default()));
+        })?;
         case.faults.retain(|spell| violated.breach.as_ref().is_none_or(|breach| spell.at <= breach.at));
+        // Only messages that were sent keep their edits, which then name their kinds.
+        let sent = sim.observer(listener?).heard(&sim).messages;
+        let mut kinds: BTreeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
+        case.edits.retain_mut(|edit| {
+            edit.kind = kinds.remove(&edit.address);
+            edit.kind.is_some()
+        });
         self.experiment.violated_by(&case, &violated.name).map(|violated| (case, violated))
     }
 
-    fn violated(&self, case: &Case) -> Option<Checked> {
-        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-        let run = self.experiment.run(&trial, &mut Engine::detach_all).ok()?;
-        run.checks.into_iter().find(|check| !check.holds() && self.safe.contains(&check.name))
+    /// Runs a case. Returns the check that it violates, and the simulation at that moment.
+    fn violated(&self, case: &Case, observe: &mut dyn FnMut(&mut Engine)) -> Option<(Checked, Engine)> {
+        // An edit has no time, and must not delay a message after the nemesis has ended.
+        let limit = if case.edits.is_empty() { Time::MAX } else { Time::from_nanoseconds(self.until) };
+        let run =
+            self.experiment.run(&Trial { stop: Stop::AtFirst, limit, ..Trial::case(case) }, observe).ok()?;
+        let violated =
+            run.checks.into_iter().find(|check| !check.holds() && self.safe.contains(&check.name))?;
+        Some((violated, run.sim))
     }
 
-    /// Draws the delays of a seed. Every second seed has its usual faults, too.
+    /// Draws the delays and the faults of a seed.
     fn case(&self, seed: u64) -> Case {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
-        if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| seed % 2 == 1) {
+        if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| seed.is_multiple_of(RUNS_PER_NEMESIS)) {
             plan.extend(&nemesis.draw(&random, &self.nodes).plan);
         }
         let mut case = Case::new(seed, &plan, &[]);
         let stream = &mut Stream::new(&random, Domain::Nemesis, u64::MAX - 1);
-        // Protocols with clocks may rely on a bound of the delay, so that of the nemesis holds for them.
-        let longest = (2 * self.timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX });
-        for links in self.links(stream) {
-            let mut time = 0;
-            while time < self.until {
-                let end = (time + magnitude(stream, self.timeout / 2, 4 * self.timeout)).min(self.until);
-                if stream.below(2) == 0 {
-                    let by = Duration::from_nanos(magnitude(stream, longest / RANGE, longest));
-                    let (at, until) = (Time::from_nanoseconds(time), Some(Time::from_nanoseconds(end)));
-                    case.faults.push(Spell {
-                        at,
-                        until,
-                        fault: Fault::SlowLinks { links: links.clone(), by },
-                    });
-                }
-                time = end;
-            }
+        match seed % RUNS_PER_SLOW_LINKS == RUNS_PER_SLOW_LINKS - 1 {
+            true => case.faults.extend(self.slow_links(stream)),
+            false => case.edits = self.late_messages(seed, stream),
         }
         case.faults.sort_by_key(|spell| spell.at);
         case
     }
 
+    /// Returns the most that a message is later than usual.
+    fn longest(&self) -> u64 {
+        // Protocols with clocks may rely on a bound of the delay, so that of the nemesis holds for them.
+        (TIMEOUTS * self.timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX })
+    }
+
+    /// Makes each link slow for half of the time, by amounts that change every few time-outs.
+    fn slow_links(&self, stream: &mut Stream<'_>) -> Vec<Spell> {
+        let (longest, mut spells) = (self.longest(), Vec::new());
+        for (from, to) in self.links(stream) {
+            let mut time = 0;
+            while time < self.until {
+                let end = (time + magnitude(stream, self.timeout / 2, 4 * self.timeout)).min(self.until);
+                if stream.below(2) == 0 {
+                    let links = Links { from: vec![from], to: vec![to], one_way: true };
+                    let by = Duration::from_nanos(magnitude(stream, longest / RANGE, longest));
+                    let (at, until) = (Time::from_nanoseconds(time), Some(Time::from_nanoseconds(end)));
+                    spells.push(Spell { at, until, fault: Fault::SlowLinks { links, by } });
+                }
+                time = end;
+            }
+        }
+        spells
+    }
+
+    /// Makes half of the messages late, as a link does that is slow for a moment. Lost messages stay lost.
+    fn late_messages(&self, seed: u64, stream: &mut Stream<'_>) -> Vec<Edit> {
+        let Ok(sim) = caught(|| (self.experiment.scenario)(seed)) else { return Vec::new() };
+        // Other seeds may have fewer nodes than the first.
+        if self.nodes.last().is_some_and(|node| node.index() >= sim.world().count()) {
+            return Vec::new();
+        }
+        let mut edits = Vec::new();
+        for (from, to) in self.links(stream) {
+            for address in (1..=self.messages).map(|number| Address { from, to, number }) {
+                if stream.below(2) == 0
+                    && let Fate::Arrives { after, .. } = sim.drawn_fate(address)
+                {
+                    // Uniform, so that most late messages outlive a time-out.
+                    let delay = Duration::from_nanos(after.saturating_add(stream.below(self.longest())));
+                    edits.push(Edit { address, kind: None, change: Change::Delay(delay) });
+                }
+            }
+        }
+        edits
+    }
+
     /// Returns each direction of each link, or some random ones if there are too many.
-    fn links(&self, stream: &mut Stream<'_>) -> Vec<Links> {
+    fn links(&self, stream: &mut Stream<'_>) -> Set<(NodeId, NodeId)> {
         let (count, others) = (self.nodes.len(), self.nodes.len().saturating_sub(1));
         let link = |number: usize| {
             let from = number / others;
             let to = (from + 1 + number % others) % count;
-            Links { from: vec![self.nodes[from]], to: vec![self.nodes[to]], one_way: true }
+            (self.nodes[from], self.nodes[to])
         };
         match count * others {
             all @ ..=MOST_LINKS => (0..all).map(link).collect(),

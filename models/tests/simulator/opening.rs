@@ -65,7 +65,7 @@ fn spread_delays_find_what_seeds_miss() {
             sim.set_delay(uniform(milliseconds(1)..=milliseconds(10)));
             sim
         };
-        let check = netsplit::check(cluster).seeds(0..1_000).faults(nemesis::slow_links().until(seconds(2)));
+        let check = netsplit::check(cluster).seeds(0..2_000).faults(nemesis::slow_links().until(seconds(2)));
         check.search_states(1).properties(Paxos.properties().into_iter().take(1))
     };
     let found = report(check(Mistake::KeepsOneBallot)).expect("a violation");
@@ -131,6 +131,8 @@ fn an_order_that_the_delays_rule_out_is_not_reported() {
 #[derive(Clone, Debug, Default, Hash)]
 struct Timekeeper {
     oldest: Duration,
+    /// The same without the first message.
+    oldest_later: Duration,
 }
 
 impl Process for Timekeeper {
@@ -142,27 +144,50 @@ impl Process for Timekeeper {
     }
     fn on_message(&mut self, _: NodeId, sent: Time, ctx: &mut Context<Self>) {
         self.oldest = self.oldest.max(ctx.now().since(sent));
+        if sent > Time::ZERO {
+            self.oldest_later = self.oldest_later.max(ctx.now().since(sent));
+        }
     }
     fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
         self.on_start(ctx);
     }
 }
 
+fn timekeepers(seed: u64) -> Simulation<Time> {
+    let mut sim = Simulation::new(seed);
+    sim.add("first", Timekeeper::default());
+    sim.add("second", Timekeeper::default());
+    sim
+}
+
 #[test]
 fn delays_are_spread_for_processes_that_read_their_clock_but_only_as_far_as_the_nemesis_goes() {
     let check = |limit| {
-        netsplit::check(|seed| {
-            let mut sim = Simulation::new(seed);
-            sim.add("first", Timekeeper::default());
-            sim.add("second", Timekeeper::default());
-            sim
-        })
-        .seeds(0..200)
-        .faults(nemesis::slow_links())
-        .always("news is fresh", move |world| world.each::<Timekeeper>().all(|node| node.oldest < limit))
+        netsplit::check(timekeepers)
+            .seeds(0..200)
+            .faults(nemesis::slow_links())
+            .always("news is fresh", move |world| world.each::<Timekeeper>().all(|node| node.oldest < limit))
     };
     let found = report(check(milliseconds(200))).expect("a violation");
     assert!(found.contains("found   by a run with spread delays"), "{found}");
     // A link can have a spread delay and one of the nemesis at once.
     assert_eq!(report(check(milliseconds(1_100))), None);
+}
+
+#[test]
+fn a_message_may_be_late_but_not_after_the_nemesis_has_ended() {
+    let check = |nemesis_ends| {
+        netsplit::check(timekeepers)
+            .seeds(0..500)
+            .faults(nemesis::slow_links().until(nemesis_ends))
+            .lasting(seconds(10))
+            .allow_inert_faults()
+            // Only the first messages are sent before two seconds.
+            .always("later news is fresh", |world| {
+                world.each::<Timekeeper>().all(|node| node.oldest_later < milliseconds(20))
+            })
+    };
+    let found = report(check(seconds(10))).expect("a violation");
+    assert!(found.contains("found   by a run with spread delays") && found.contains("delay n"), "{found}");
+    assert_eq!(report(check(seconds(1))), None);
 }
