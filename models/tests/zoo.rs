@@ -88,14 +88,14 @@ const DECISIVE: [(&str, &str, &[&str]); 6] = [
     (
         "viewstamped_truncates_log",
         "3000481",
-        &["Prepare(6, (6, 13), 14, 13)  => log.operations: 12 entries, -(4, 12)"],
+        &["Prepare(6, (6, 13), 14, 13)  => log.operations: removed (4, 12)"],
     ),
     (
         "reconfiguration_skips_installation",
         "1000115",
         &[
             "n0 timer Change  => configuration.members",
-            "n2 timer Change  => configuration.members: 2 entries",
+            "n2 timer Change  => configuration.members: [n0, n2, n3] -> [n2, n3]",
         ],
     ),
     (
@@ -108,7 +108,7 @@ const DECISIVE: [(&str, &str, &[&str]); 6] = [
     (
         "scuttlebutt_listens_to_all",
         "3000025",
-        &["+7: (80, true)", "copies[0].keys: 2 entries, +7: (73, false)"],
+        &["with 7: (80, true)", "copies[0].keys: added 7: (73, false), now 2 entries"],
     ),
 ];
 
@@ -117,7 +117,7 @@ fn the_first_25_lines_of_a_report_have_the_decisive_events() {
     for (name, seed, events) in DECISIVE {
         let output =
             said(&netsplit(&["run", &format!("zoo/{name}"), "--seed", seed, "--out", &folder(name)]));
-        let report: Vec<&str> = output.lines().skip_while(|line| !line.starts_with('`')).take(25).collect();
+        let report: Vec<&str> = output.lines().take(25).collect();
         for event in events {
             assert!(report.iter().any(|line| line.contains(event)), "{event}\n{}", report.join("\n"));
         }

@@ -8,6 +8,9 @@ const LONGEST: usize = 80;
 const ELEMENT: usize = 50;
 const LINE: usize = 110;
 
+/// Lists and maps of at most so many characters are shown whole when they change.
+const SHORT: usize = 24;
+
 /// How much is shown before the first difference of long values.
 const BEFORE: usize = 20;
 
@@ -129,26 +132,39 @@ fn labelled(name: &str, value: &str) -> String {
     if name.is_empty() { value.to_string() } else { format!("{name}: {value}") }
 }
 
-/// Returns both values, or only what differs if they are lists, maps or structs.
+/// Returns both values, or only what differs if they are long lists, maps or structs.
 fn changed(old: &str, new: &str) -> String {
-    if let (Some(old), Some(new)) = (elements(old), elements(new)) {
-        let mut pairs = old.iter().zip(&new).filter(|(old, new)| old != new);
-        if old.len() == new.len()
-            && let (Some((old, new)), None) = (pairs.next(), pairs.next())
-            && let Some(inside) = changed_inside(old, new)
-        {
-            return inside;
-        }
+    let both = || format!("{} -> {}", cut_beside(old, &[new]), cut_beside(new, &[old]));
+    let (Some(before), Some(after)) = (elements(old), elements(new)) else { return both() };
+    let mut places = (0..before.len().min(after.len())).filter(|place| before[*place] != after[*place]);
+    let only_place = places.next().filter(|_| before.len() == after.len() && places.next().is_none());
+    if let Some(inside) = only_place.and_then(|place| changed_inside(before[place], after[place])) {
+        return inside;
     }
-    if let (Some(old), Some(new)) = (elements(old), elements(new))
-        && old.len().max(new.len()) > 1
-    {
-        let gone = without(&old, &new).into_iter().map(|element| format!("-{}", cut(element, ELEMENT)));
-        let come = without(&new, &old).into_iter().map(|element| format!("+{}", cut(element, ELEMENT)));
-        let differences: Vec<String> = gone.chain(come).collect();
-        return format!("{} entries, {}", new.len(), cut(&differences.join(" "), LONGEST));
+    if before.len().max(after.len()) <= 1 || old.chars().count().max(new.chars().count()) <= SHORT {
+        return both();
     }
-    format!("{} -> {}", cut_beside(old, &[new]), cut_beside(new, &[old]))
+    let index = only_place.filter(|_| new.starts_with('[')).map(|place| format!(" at index {place}"));
+    changed_elements(&before, &after) + &index.unwrap_or_default()
+}
+
+/// Says which elements were removed and added, and how many there are now if their number has changed.
+fn changed_elements(old: &[&str], new: &[&str]) -> String {
+    let [removed, added] = [without(old, new), without(new, old)].map(|elements| {
+        cut(&elements.iter().map(|element| cut(element, ELEMENT)).collect::<Vec<_>>().join(", "), LONGEST)
+    });
+    let size = match new.len() {
+        count if count == old.len() => String::new(),
+        0 => ", now empty".to_string(),
+        1 => ", now 1 entry".to_string(),
+        count => format!(", now {count} entries"),
+    };
+    match (&*removed, &*added) {
+        ("", "") => "reordered".to_string(),
+        ("", _) => format!("added {added}{size}"),
+        (_, "") => format!("removed {removed}{size}"),
+        _ => format!("replaced {removed} with {added}{size}"),
+    }
 }
 
 /// Returns the fields that differ between two elements of a list, or two entries of a map with the same key. Returns `None` if they
@@ -254,7 +270,7 @@ mod tests {
         after.votes.insert(7, None);
         assert_eq!(
             described(&before, &after),
-            ["inner.leads: false -> true, votes: 2 entries, +7: None, inner.term: 2"]
+            ["inner.leads: false -> true, votes: {1: Some(',')} -> {1: Some(','), 7: None}, inner.term: 2"]
         );
         assert_eq!(described(&before, &before), ["inner.term: 2, votes: {1: Some(',')}"]);
         assert_eq!(described(&Node::default(), &Node::default()), ["as at the start"]);
@@ -286,7 +302,7 @@ mod tests {
         let node = |log: &str| format!("Node {{ peers: {{n1: Peer {{ id: n1, log: {log} }}}} }}");
         assert_eq!(
             describe(&node("[]"), &node("[5, 6]"), &node("[5]"), &[]),
-            ["peers: n1: log: 1 entries, -6"]
+            ["peers: n1: log: [5, 6] -> [5]"]
         );
     }
 
@@ -305,7 +321,24 @@ mod tests {
         };
         let changes = changes(&node(1, "[5, 6]"), &node(2, "[5]"));
         let changes: Vec<_> = changes.iter().map(|change| (&*change.text, change.trend)).collect();
-        assert_eq!(changes, [("term: 1 -> 2", Trend::Up), ("logs[1].of: 1 entries, -6", Trend::Down)]);
+        assert_eq!(changes, [("term: 1 -> 2", Trend::Up), ("logs[1].of: [5, 6] -> [5]", Trend::Down)]);
+    }
+
+    #[test]
+    fn a_change_of_a_long_list_or_map_is_said_in_words() {
+        let list = "[1000, 2000, 3000, 4000, 5000]";
+        for (new, said) in [
+            ("[1000, 2000, 3000, 4000, 5000, 6, 7]", "added 6, 7, now 7 entries"),
+            ("[3000]", "removed 1000, 2000, 4000, 5000, now 1 entry"),
+            ("[]", "removed 1000, 2000, 3000, 4000, 5000, now empty"),
+            ("[1000, 2000, 3000, 4001, 5000]", "replaced 4000 with 4001 at index 3"),
+            ("[1000, 2000, 3000, 9]", "replaced 4000, 5000 with 9, now 4 entries"),
+            ("[2000, 1000, 3000, 4000, 5000]", "reordered"),
+        ] {
+            assert_eq!(changed(list, new), said);
+        }
+        let map = |last: u8| format!("{{1: 1000, 2: 2000, 3: 3000, 4: {last}}}");
+        assert_eq!(changed(&map(0), &map(1)), "replaced 4: 0 with 4: 1");
     }
 
     #[test]

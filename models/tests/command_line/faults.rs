@@ -254,6 +254,7 @@ fn the_story_of_two_holders_shows_how_the_first_one_got_the_lock() {
     ];
     fs::write(folder.join("s.toml"), scenario.concat()).expect("a file");
     let said = said(&netsplit_in(&folder, &["run", "s.toml"]));
-    let (beginning, _) = said.split_once("earlier events are left out").expect(&said);
-    assert!(beginning.contains("Granted((n4, 1))"), "{said}");
+    let (drawing, rest) = said.split_once("other events are left out").expect(&said);
+    assert!(drawing.contains("Granted((n4, 1))"), "{said}");
+    assert!(rest.contains("\nThe whole run:\n"), "the summary follows the cause: {said}");
 }

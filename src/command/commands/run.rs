@@ -48,7 +48,8 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
-/// Prints the verdict first, so that it is not lost if shrinking is interrupted or a file cannot be written.
+/// Prints the verdict first, so that it is not lost if shrinking is interrupted or a file cannot be written. The cause of a violation
+/// comes before the summary of the run.
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = options.input.read(&[])?;
     let model = models.of(&scenario)?;
@@ -74,7 +75,12 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
 
     let is_violated = !finished.all_hold();
     if !options.json {
-        print_summary(&scenario, &runner, seed, &finished);
+        scenario.say_heading(scenario.content.model.get_ref(), &format!("seed {seed}"));
+        if !is_violated {
+            print_summary(&scenario, &runner, &finished);
+            say("");
+        }
+        print_verdicts(&finished);
     }
     let shrunk = options.shrink.shrink(&runner, &finished.case(seed), finished.violated());
     if !options.json && shrunk.is_none() && !finished.story.is_empty() {
@@ -87,6 +93,8 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             None if interrupt::happened() => say("\n  not shrunk: interrupted"),
             None => say("\n  not shrunk: the failure does not occur again when its faults are replayed"),
         }
+        say("\nThe whole run:");
+        print_summary(&scenario, &runner, &finished);
         say(&format!("\n  replay  {}", options.input.run_line(seed, &[])));
     }
     let saved = is_violated.then(|| {
@@ -239,9 +247,8 @@ fn staleness_json(staleness: &Staleness) -> Option<serde_json::Value> {
     }))
 }
 
-fn print_summary(scenario: &Scenario, runner: &Runner, seed: u64, finished: &Finished) {
+fn print_summary(scenario: &Scenario, runner: &Runner, finished: &Finished) {
     let metrics = &finished.metrics;
-    scenario.say_heading(scenario.content.model.get_ref(), &format!("seed {seed}"));
     if !metrics.operations().is_empty() {
         let operations = Operations::of(metrics);
         let rate = operations.ok_per_second(finished.end.as_seconds());
@@ -310,7 +317,9 @@ fn print_summary(scenario: &Scenario, runner: &Runner, seed: u64, finished: &Fin
     let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
     let inert = inert.map(|applied| format!("{} at {}", metrics.named(&applied.fault), applied.at));
     say_under("no effect", inert);
-    say("");
+}
+
+fn print_verdicts(finished: &Finished) {
     for check in &finished.checks {
         let reason = Some(finished.reason(check)).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();

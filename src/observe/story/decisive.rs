@@ -163,7 +163,9 @@ mod tests {
 
     #[test]
     fn a_value_is_not_mentioned_by_a_longer_one() {
-        assert!(mentions("log: 3 entries, -(4, 12)", "(4, 12)") && mentions("vote: n3@1.n5", "1.n5"));
+        assert!(
+            mentions("log: removed (4, 12), now 3 entries", "(4, 12)") && mentions("vote: n3@1.n5", "1.n5")
+        );
         assert!(!mentions("committed: b41", "b4") && !mentions("vote: n3@11.n5", "1.n5"));
     }
 

@@ -46,8 +46,8 @@ impl Story {
     }
 }
 
-/// Returns a row for events that are not drawn.
-pub(super) fn left_out(events: usize) -> String {
+/// Returns a row for the events before the first one that is drawn.
+fn left_out(events: usize) -> String {
     match events {
         1 => "          ... 1 earlier event is left out".to_string(),
         more => format!("          ... {more} earlier events are left out"),

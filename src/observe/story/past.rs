@@ -47,7 +47,7 @@ pub(crate) struct Moment<'m> {
 impl Story {
     /// Draws the events that led to a moment, in at most `rows` rows below the heading.
     ///
-    /// If not all of them fit, a further row says how many are left out. A reader then cannot follow the states, so each row
+    /// If not all of them fit, a last row says how many are left out. A reader then cannot follow the states, so each row
     /// also says what its event changed.
     pub(crate) fn draw_past(&self, moment: &Moment<'_>, rows: usize) -> String {
         let weighted = self.weighted(moment);
@@ -83,11 +83,11 @@ impl Story {
         // One row says what is left out.
         let drawn = self.fitting(&[first, in_turns(rankings), lost].concat(), rows - 1);
         let mut drawing = self.draw_lines(&drawn, moment, &|place| decisive.describe(place));
-        let left_out: Vec<usize> = needed.into_iter().filter(|place| !drawn.contains(place)).collect();
-        if let Some(last) = left_out.iter().max() {
-            let before = self.rows(&drawn).iter().take_while(|row| row[row.len() - 1] < *last).count();
-            drawing.insert(1 + before, super::drawing::left_out(left_out.len()));
-        }
+        drawing.extend(match needed.iter().filter(|place| !drawn.contains(place)).count() {
+            0 => None,
+            1 => Some("    (1 other event is left out, before or between these rows)".to_string()),
+            more => Some(format!("    ({more} other events are left out, before and between these rows)")),
+        });
         drawing.join("\n")
     }
 

@@ -12,7 +12,7 @@ use crate::results::page::{of_case, of_seed, page, whole};
 use crate::runner::{Observe, reason};
 use crate::system::interrupt;
 use crate::system::output::Folder;
-use crate::system::terminal::{progress_bar, report, say};
+use crate::system::terminal::{progress_bar, report, say, say_aside};
 use anyhow::{Result, bail};
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
@@ -181,7 +181,13 @@ fn search(
         bar.tick();
         !interrupt::happened()
     };
-    let found = experiment.before_seeds(options.search_states, seeds, threads, &goes_on);
+    let say_why = |why: &str| {
+        // Every program reads its clock, and nobody expects an exhaustive search of one.
+        if !row.scenario.has_programs() {
+            say_aside(&format!("netsplit: {why}"));
+        }
+    };
+    let found = experiment.beside_seeds(options.search_states, seeds, threads, &goes_on, &say_why);
     bar.finish_and_clear();
     let Some(Found { case, violated, way }) = found else { return Ok(None) };
     let shrunk = options.shrink.shrink(&row.runner, &case, Some(&violated));
