@@ -14,7 +14,7 @@ NETSPLIT = os.environ.get("NETSPLIT", HERE.parent.parent / "target/release/netsp
 LATE = 0.2
 
 # The beginnings of the lines of a trace that are read.
-OBSERVED = tuple(f'{{"event":"{event}"' for event in ("invoked", "responded", "gauge"))
+OBSERVED = tuple(f'{{"event":"{event}"' for event in ("invoked", "responded", "gauge", "noted"))
 
 
 def events_of(scenario, settings, seed):
