@@ -1,8 +1,10 @@
-//! The test of the guide's page `binaries`, as the page shows it.
+//! The code of the guide's page `binaries`, as the page shows it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 use netsplit::prelude::*;
 use netsplit_host::{Host, Packet};
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
 
 fn cluster(program: &str, seed: u64) -> Simulation<Packet> {
     let mut sim = Simulation::new(seed);
@@ -27,11 +29,22 @@ fn test_under_partitions(program: &str) {
         .run();
 }
 
+#[allow(clippy::disallowed_methods, reason = "a node sleeps in simulated time")]
+fn client() -> std::io::Result<()> {
+    std::thread::sleep(milliseconds(100));
+    let mut server = TcpStream::connect("server:7000")?;
+    writeln!(server, "add")?;
+    println!("{}", BufReader::new(server).lines().next().expect("an answer")?);
+    Ok(())
+}
+
 #[test]
-fn the_page_shows_this_test_and_it_finds_an_addition_that_counts_twice() {
-    let page = include_str!("../../guide/binaries.md");
-    let shown = page.split("```rust,ignore\n").nth(1).and_then(|block| block.split("\n#[test]").next());
-    assert!(include_str!("guide.rs").contains(shown.expect("the page has a test")));
+fn the_page_shows_this_code_and_it_finds_an_addition_that_counts_twice() {
+    let blocks: Vec<&str> =
+        include_str!("../../guide/binaries.md").split("```rust,ignore\n").skip(1).collect();
+    for (block, end) in [(blocks[0], "\n#[test]"), (blocks[1], "```")] {
+        assert!(include_str!("guide.rs").contains(block.split(end).next().expect("it has a beginning")));
+    }
 
     // Cargo builds examples with the tests.
     let counter =
@@ -42,4 +55,10 @@ fn the_page_shows_this_test_and_it_finds_an_addition_that_counts_twice() {
         return eprintln!("skipped: {message}");
     }
     assert!(message.contains("`20 additions count to 20` is violated"), "{message}");
+
+    let mut sim = Simulation::<Packet>::new(1);
+    sim.add("server", Host::program(counter.display().to_string()).args(["serve", "7000"]));
+    let client = sim.add("client", Host::function(client));
+    sim.run_for(seconds(1));
+    assert_eq!((sim[client].lines()[0].text.as_str(), sim[client].exit_status()), ("1", Some(0)));
 }
