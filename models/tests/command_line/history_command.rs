@@ -102,9 +102,9 @@ fn a_check_that_asks_for_no_time_ends_with_its_budget_too() {
         (5_000 * round..5_000 * (round + 1)).map(event).collect()
     };
     let text: String = (0..2).flat_map(|round| [events("invoke", round), events("ok", round)]).collect();
-    let flags = ["--spec", "transactions", "--budget", "10ms"];
+    let flags = ["--spec", "transactions", "--budget", "1ms"];
     let (status, out, _) = check(&written("long.edn", &text), &flags);
-    assert_eq!((status, &*out), (3, "unknown: the time limit is over; try more than --budget 10ms\n"));
+    assert_eq!((status, &*out), (3, "unknown: the time limit is over; try more than --budget 1ms\n"));
 }
 
 #[test]
