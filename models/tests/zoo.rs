@@ -113,6 +113,14 @@ const DECISIVE: [(&str, &str, &[&str]); 6] = [
 ];
 
 #[test]
+fn a_sweep_begins_with_the_cause() {
+    let output =
+        said(&netsplit(&["sweep", "zoo/lock_no_fencing", "--seeds", "7..8", "--out", &folder("cause")]));
+    let (cause, summary) = output.split_once("1 finished, 1 failing").expect(&output);
+    assert!(cause.contains("what led to it:") && !summary.contains("what led to it:"), "{output}");
+}
+
+#[test]
 fn the_first_25_lines_of_a_report_have_the_decisive_events() {
     for (name, seed, events) in DECISIVE {
         let output =

@@ -97,7 +97,8 @@ impl Experiment<'_> {
         let seeds = &(seeds.start..seeds.end.saturating_sub(SEEDS_FOR_MEASURING).max(seeds.start));
         self.without_time(states, seeds, threads, goes_on).map_err(say).ok().flatten().or_else(|| {
             let spread = may_spread(seeds).then(|| self.spread(seeds.start))??;
-            let (case, violated) = spread.search(spread.beside(seeds), threads, goes_on)?;
+            let found = spread.search(spread.beside(seeds), threads, goes_on)?;
+            let (case, violated) = spread.earliest(found, seeds.end, threads, goes_on);
             Some(Found { case, violated, way: Way::Spread })
         })
     }

@@ -33,6 +33,8 @@ const RUNS_PER_SLOW_LINKS: u64 = 12;
 const RUNS_PER_NEMESIS: u64 = 5;
 /// Long sweeps do not need more runs.
 const MOST_RUNS: u64 = 10_000;
+/// A finding with so many late messages is small enough.
+const FEW_EDITS: usize = 10;
 /// The most links that are slow in one run. Each message is compared with all of them.
 const MOST_LINKS: usize = 32;
 /// The longest delay is so many time-outs.
@@ -147,12 +149,43 @@ impl Spread<'_> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
-        let fails =
-            |task: u64| self.violated(&self.case(seeds.start + task), &mut Engine::detach_all).is_some();
+        self.search_until(Time::MAX, seeds, threads, goes_on)
+    }
+
+    /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
+    /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
+    pub(super) fn earliest(
+        &self,
+        mut found: (Case, Checked),
+        end: u64,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> (Case, Checked) {
+        let end = end.min(found.0.seed.saturating_add(MOST_RUNS));
+        while let Some(breach) = found.1.breach.as_ref().filter(|_| found.0.edits.len() > FEW_EDITS) {
+            let limit = Time::from_nanoseconds(breach.at.as_nanoseconds() / 4 * 3);
+            match self.search_until(limit, (found.0.seed + 1).min(end)..end, threads, goes_on) {
+                Some(earlier) => found = earlier,
+                None => break,
+            }
+        }
+        found
+    }
+
+    fn search_until(
+        &self,
+        limit: Time,
+        seeds: Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Option<(Case, Checked)> {
+        let fails = |task: u64| {
+            self.violated(&self.case(seeds.start + task), limit, &mut Engine::detach_all).is_some()
+        };
         let mut case =
             self.case(seeds.start + first_failing(seeds.end - seeds.start, threads, goes_on, &fails)?);
         let mut listener = None;
-        let (violated, sim) = self.violated(&case, &mut |sim| {
+        let (violated, sim) = self.violated(&case, limit, &mut |sim| {
             sim.detach_all();
             listener = Some(sim.observe(Listener::default()));
         })?;
@@ -168,9 +201,14 @@ impl Spread<'_> {
     }
 
     /// Runs a case. Returns the check that it violates, and the simulation at that moment.
-    fn violated(&self, case: &Case, observe: &mut dyn FnMut(&mut Engine)) -> Option<(Checked, Engine)> {
+    fn violated(
+        &self,
+        case: &Case,
+        limit: Time,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Option<(Checked, Engine)> {
         // An edit has no time, and must not delay a message after the nemesis has ended.
-        let limit = if case.edits.is_empty() { Time::MAX } else { Time::from_nanoseconds(self.until) };
+        let limit = if case.edits.is_empty() { limit } else { limit.min(Time::from_nanoseconds(self.until)) };
         let run =
             self.experiment.run(&Trial { stop: Stop::AtFirst, limit, ..Trial::case(case) }, observe).ok()?;
         let violated =

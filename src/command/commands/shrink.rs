@@ -124,11 +124,17 @@ pub(crate) fn scene(runner: &Runner, Shrunk { case, failure, .. }: &Shrunk) -> O
     Some(runner.scene(case, finished.violation_of(&failure.property)?))
 }
 
+/// Returns the violation of a shrunk failure, and the drawing of what led to it.
+pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
+    let scene = scene(runner, shrunk)?;
+    Some(format!("`{}` is violated: {}\n{scene}", shrunk.failure.property, shrunk.failure.how))
+}
+
 /// Prints a shrunk failure, what led to it, and its case.
 pub(crate) fn say_shrunk(runner: &Runner, shrunk: &Shrunk) {
-    let Shrunk { case, failure, before, after, runs, is_minimal } = shrunk;
-    if let Some(scene) = scene(runner, shrunk) {
-        say(&format!("\n`{}` is violated: {}\n{scene}", failure.property, failure.how));
+    let Shrunk { case, before, after, runs, is_minimal, .. } = shrunk;
+    if let Some(cause) = cause(runner, shrunk) {
+        say(&format!("\n{cause}"));
     }
     say(&format!("\n  shrunk   in {runs} runs, from {}", describe_size(before)));
     say(&format!("           to {}", describe_size(after)));

@@ -4,7 +4,7 @@ use super::table;
 use super::tally::{CheckTally, FailingCheck, Row, SweepResults, Unjudged};
 use super::values::{BAND, SIDES, latency, mean, ok_per_second, with_band, within};
 use crate::commands::run::{RANKS, rounded};
-use crate::commands::shrink::{describe_size, folded};
+use crate::commands::shrink::{cause, describe_size, folded};
 use crate::results::failure_file::replay_line;
 use crate::results::received::Per;
 use crate::system::output::say_written;
@@ -232,7 +232,12 @@ pub(crate) fn print(sweep: &SweepResults<'_>) {
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     rows[0].scenario.say_heading(&models(rows).join(", "), &format!("seeds {from}..{to}"));
     match &rows[..] {
-        [row] if row.values.is_empty() => print_metrics(row),
+        [row] if row.values.is_empty() => {
+            if let Some(cause) = row.smallest(|_| true).and_then(|shrunk| cause(&row.runner, shrunk)) {
+                say(&format!("{cause}\n"));
+            }
+            print_metrics(row);
+        }
         _ => table::print(rows),
     }
     say("");
@@ -410,7 +415,10 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
         };
         lines.push(format!("  violated  in {way} before the seeds: {check} ({reason})"));
         lines.extend(file.iter().map(|file| format!("            replay  {}", replay_line(file))));
-        lines.extend(shrunk.iter().flat_map(|shrunk| case_lines(&shrunk.case)));
+        // A seed may have shown the same with fewer faults.
+        let smallest = row.smallest(|failure| failure.check == *check).map(|shrunk| &shrunk.case);
+        let case = shrunk.as_ref().map(|shrunk| &shrunk.case).filter(|case| smallest == Some(case));
+        lines.extend(case.into_iter().flat_map(case_lines));
     }
     for kind in tally.inert_kinds().filter(|_| is_complete) {
         lines.push(format!("  violated  faults: {kind} had no effect under any seed"));

@@ -103,6 +103,14 @@ impl Row {
     pub(crate) fn holds(&self) -> bool {
         self.searched.is_none() && self.tally.holds()
     }
+
+    /// Returns the shrunk failure with the fewest faults and edits, of those that `is_wanted` accepts.
+    pub(crate) fn smallest(&self, is_wanted: impl Fn(&FailingCheck) -> bool) -> Option<&Shrunk> {
+        let failures = self.failures.iter().chain(self.searched.iter().map(|(_, found)| found));
+        let shrunk =
+            failures.filter(|failure| is_wanted(failure)).filter_map(|failure| failure.shrunk.as_ref());
+        shrunk.min_by_key(|shrunk| shrunk.after.items())
+    }
 }
 
 /// The lowest failing seed of a check.
