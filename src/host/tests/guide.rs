@@ -1,10 +1,11 @@
 //! The code of the guide's page `binaries`, as the page shows it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
-use netsplit::prelude::*;
-use netsplit_host::{Host, Packet};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
+
+use netsplit::prelude::*;
+use netsplit_host::{Host, Packet};
 
 fn cluster(program: &str, seed: u64) -> Simulation<Packet> {
     let mut sim = Simulation::new(seed);
