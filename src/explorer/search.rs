@@ -25,6 +25,9 @@ use std::sync::Arc;
 /// The number of states that are expanded before new states are merged. Tests use small batches to have several per
 /// level.
 const BATCH: usize = if cfg!(test) { 1 << 9 } else { 1 << 13 };
+/// Batches shrink in proportion if states have more steps than this, as they do if a client chooses among a thousand keys. Bounds are
+/// checked only between batches.
+const USUAL_STEPS: usize = 64;
 /// Smaller levels are expanded sequentially.
 const SMALL: usize = if cfg!(test) { 1 << 6 } else { 1 << 11 };
 
@@ -143,6 +146,7 @@ impl<'s> StateSearch<'s> {
         }
         let (mut level, mut depth) = (DepthLevel::default(), 0);
         level.append(states, self.parents.len());
+        let mut steps_per_state = USUAL_STEPS;
         while level.len() > 0 {
             depth += 1;
             let base = self.parents.len() - level.len();
@@ -151,10 +155,11 @@ impl<'s> StateSearch<'s> {
             while from < current.len() {
                 // Use smaller batches near the bound on states, to compute few successors in vain.
                 let room = self.options.max_states - self.parents.len();
-                let places = from..current.len().min(from + (room / 16).clamp(1 << 6, BATCH));
+                let size = ((room / 16).clamp(1 << 6, BATCH) * USUAL_STEPS).div_ceil(steps_per_state);
+                let (places, before) = (from..current.len().min(from + size), self.generated);
                 from = places.end;
-                match self.batch(&current, places, base, &mut next, depth, pool) {
-                    Ok(()) => {}
+                match self.batch(&current, places.clone(), base, &mut next, depth, pool) {
+                    Ok(()) => steps_per_state = USUAL_STEPS.max((self.generated - before) / places.len()),
                     Err(EarlyEnd::Bound(bound)) => {
                         let deeper = usize::from(next.len() > 0);
                         return self.explored(depth + deeper, Verdict::Unknown, Some(bound));

@@ -197,6 +197,35 @@ fn every_bound_is_reported() {
     assert_eq!(bound(digits(2).watch(|progress| progress.depth < 2)), unknown(Bound::Interrupted, 6));
 }
 
+/// Appends one of a thousand numbers, again and again.
+#[derive(Clone, Debug, Hash)]
+struct Dice(Vec<u32>);
+
+impl Process for Dice {
+    type Message = Message;
+    type Timer = ();
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.set_timer((), seconds(1));
+    }
+    fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<Self>) {}
+    fn on_timer(&mut self, _: (), ctx: &mut Context<Self>) {
+        self.0.push(ctx.choose(1_000));
+        self.on_start(ctx);
+    }
+}
+
+#[test]
+fn a_search_with_many_random_outcomes_does_little_work_beyond_its_bound() {
+    let dice = |seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add("dice", Dice(Vec::new()));
+        sim
+    };
+    let explored = explore(dice).max_states(2_000).run();
+    assert_eq!(explored.stopped, Some(Bound::States));
+    assert!(explored.generated < 10_000, "{}", explored.generated);
+}
+
 #[test]
 fn every_order_finds_the_same_states_and_only_depth_first_may_miss_a_shortest_path() {
     for messages in ORDERS {
