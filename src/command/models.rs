@@ -5,7 +5,7 @@ mod maelstrom;
 mod programs;
 
 use crate::model::{Count, Model};
-use crate::parameters::Parameters;
+use crate::parameters::{Field, Parameters};
 use crate::scenario::Scenario;
 use crate::scenario::nodes::MAELSTROM;
 use crate::scenario::overrides::Setting;
@@ -228,7 +228,7 @@ impl<M: Model> AnyModel for M {
         Ok(fields.iter().map(|field| (field.name, field.value.show(), field.help)).collect())
     }
     fn choices(&self) -> Vec<Vec<String>> {
-        M::Parameters::default().fields().iter().map(|field| field.value.choices()).collect()
+        M::Parameters::default().fields().into_iter().map(Field::choices).collect()
     }
     fn targets(&self) -> Vec<(&'static str, Target)> {
         Model::targets(self)

@@ -1,7 +1,10 @@
 //! The parameters of models, with their defaults and help.
 
+use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
+use netsplit::distribution::{Decimal, Distribution};
 use netsplit::time::{format_span, span};
 use serde::{Serialize, de::DeserializeOwned};
+use std::marker::PhantomData;
 use std::time::Duration;
 use toml::de::{Error, ValueDeserializer};
 
@@ -23,10 +26,6 @@ pub(super) trait Parameter {
     fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error>;
     /// Returns the value in the syntax of a scenario.
     fn show(&self) -> String;
-    /// Returns the values that it can have, in the syntax of a scenario, if they have names.
-    fn choices(&self) -> Vec<String> {
-        Vec::new()
-    }
 }
 
 struct Plain<'p, T>(&'p mut T);
@@ -38,16 +37,6 @@ impl<T: Serialize + DeserializeOwned> Parameter for Plain<'_, T> {
     }
     fn show(&self) -> String {
         toml::Value::try_from(&*self.0).map(|value| value.to_string()).unwrap_or_default()
-    }
-    fn choices(&self) -> Vec<String> {
-        let read = |text: &str| ValueDeserializer::parse(text).and_then(T::deserialize).map(drop);
-        if read("true").is_ok() {
-            return vec!["true".to_string(), "false".to_string()];
-        }
-        // Serde lists the variants of an enum in the error for an unknown one. Some of them need more than a name.
-        let error = read("\"?\"").err().map(|error| error.message().to_string()).unwrap_or_default();
-        let names = error.strip_prefix("unknown variant").unwrap_or_default().split('`').skip(3).step_by(2);
-        names.map(|name| format!("\"{name}\"")).filter(|name| read(name).is_ok()).collect()
     }
 }
 
@@ -77,7 +66,47 @@ impl<'p> Field<'p> {
     pub fn span(name: &'static str, help: &'static str, value: &'p mut Duration) -> Self {
         Field { name, help: help.trim(), value: Box::new(Span(value)) }
     }
+
+    /// Returns the values that it can have, in the syntax of a scenario, if they have names. Changes its value.
+    pub(super) fn choices(mut self) -> Vec<String> {
+        let mut read = |text: &str| ValueDeserializer::parse(text).and_then(|value| self.value.read(value));
+        if read("true").is_ok() {
+            return vec!["true".to_string(), "false".to_string()];
+        }
+        // Serde lists the variants of an enum in the error for an unknown one. Some of them need more than a name.
+        let error = read("\"?\"").err().map(|error| error.message().to_string()).unwrap_or_default();
+        let names = error.strip_prefix("unknown variant").unwrap_or_default().split('`').skip(3).step_by(2);
+        names.map(|name| format!("\"{name}\"")).filter(|name| read(name).is_ok()).collect()
+    }
 }
+
+/// `Of::<T>::field` is [`Field::new`], but compiled here for the usual types. Reading them would otherwise be compiled, with
+/// optimization, in each crate of models.
+#[doc(hidden)]
+pub struct Of<T>(PhantomData<T>);
+
+/// What [`Of`] does for other types: inherent functions come before those of traits.
+#[doc(hidden)]
+pub trait OtherType<T: Serialize + DeserializeOwned> {
+    fn field<'p>(name: &'static str, help: &'static str, value: &'p mut T) -> Field<'p> {
+        Field::new(name, help, value)
+    }
+}
+
+impl<T: Serialize + DeserializeOwned> OtherType<T> for Of<T> {}
+
+macro_rules! usual_types {
+    ($($type:ty),+) => {$(
+        impl Of<$type> {
+            #[inline(never)]
+            pub fn field<'p>(name: &'static str, help: &'static str, value: &'p mut $type) -> Field<'p> {
+                Field::new(name, help, value)
+            }
+        }
+    )+};
+}
+
+usual_types!(bool, u32, u64, usize, Decimal, Distribution, Arrivals, ClientOptions, KeyValueOptions);
 
 /// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of the fields
 /// are shown by `netsplit list`.
@@ -128,5 +157,9 @@ macro_rules! parameters {
         }
     };
     (@Duration $name:expr, $help:expr, $value:expr) => { $crate::parameters::Field::span($name, $help, $value) };
-    (@$type:ident $name:expr, $help:expr, $value:expr) => { $crate::parameters::Field::new($name, $help, $value) };
+    (@$type:ident $name:expr, $help:expr, $value:expr) => {{
+        #[allow(unused_imports, reason = "usual types do without it")]
+        use $crate::parameters::OtherType as _;
+        $crate::parameters::Of::<$type>::field($name, $help, $value)
+    }};
 }

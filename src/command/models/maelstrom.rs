@@ -154,7 +154,7 @@ impl AnyModel for Maelstrom {
         Ok(parameters.fields().iter().map(|field| (field.name, field.value.show(), field.help)).collect())
     }
     fn choices(&self) -> Vec<Vec<String>> {
-        Parameters::default().fields().iter().map(|field| field.value.choices()).collect()
+        Parameters::default().fields().into_iter().map(Field::choices).collect()
     }
     fn targets(&self) -> Vec<(&'static str, Target)> {
         Vec::new()
