@@ -4,7 +4,7 @@ use crate::system::output::PartialFile;
 use anyhow::{Result, bail};
 use netsplit::page::{Format, Recording};
 use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 use std::cell::RefCell;
 use std::io::{self, Write};
 use std::path::Path;
@@ -73,50 +73,55 @@ impl Observer for Trace {
 /// A node's state is written after each of its events, up to this length.
 const LONGEST_STATE: usize = 4_096;
 
-fn line(record: Record<'_>) -> Json {
-    let mut fields = match record.what {
+fn line(record: Record<'_>) -> String {
+    // A long run has millions of events, and a map for each would take most of the time.
+    macro_rules! fields {
+        ($event:literal, $($name:literal: $value:expr),+) => {
+            format!(concat!("\"event\":\"", $event, "\"", $(",\"", $name, "\":{}"),+), $(json!($value)),+)
+        };
+    }
+    let fields = match record.what {
         What::Added { node, name, client } => {
-            json!({"event": "added", "node": node, "name": name, "client": client})
+            fields!("added", "node": node, "name": name, "client": client)
         }
-        What::Started { node } => json!({"event": "started", "node": node}),
+        What::Started { node } => fields!("started", "node": node),
         What::Sent { address, message } => {
-            json!({"event": "sent", "message": address.to_string(), "kind": kind_of(message), "text": format!("{message:?}")})
+            fields!("sent", "message": address.to_string(), "kind": kind_of(message), "text": format!("{message:?}"))
         }
-        What::Duplicated { address } => json!({"event": "duplicated", "message": address.to_string()}),
+        What::Duplicated { address } => fields!("duplicated", "message": address.to_string()),
         What::Dropped { address, copy, reason, .. } => {
             let reason = format!("{reason:?}").to_lowercase();
-            json!({"event": "dropped", "message": address.to_string(), "copy": copy, "reason": reason})
+            fields!("dropped", "message": address.to_string(), "copy": copy, "reason": reason)
         }
         What::Delivered { address, copy, .. } => {
-            json!({"event": "delivered", "message": address.to_string(), "copy": copy})
+            fields!("delivered", "message": address.to_string(), "copy": copy)
         }
-        What::Fired { node, timer } => json!({"event": "fired", "node": node, "timer": format!("{timer:?}")}),
-        What::Syncing { node, writes } => json!({"event": "syncing", "node": node, "writes": writes}),
-        What::Synced { node } => json!({"event": "synced", "node": node}),
+        What::Fired { node, timer } => fields!("fired", "node": node, "timer": format!("{timer:?}")),
+        What::Syncing { node, writes } => fields!("syncing", "node": node, "writes": writes),
+        What::Synced { node } => fields!("synced", "node": node),
         What::Fault { fault, lost_writes, lost_state } => {
-            json!({"event": "fault", "fault": fault, "text": fault.to_string(), "lost_writes": lost_writes, "lost_state": lost_state})
+            fields!("fault", "fault": fault, "text": fault.to_string(), "lost_writes": lost_writes, "lost_state": lost_state)
         }
-        What::Waits { node } => json!({"event": "waits", "node": node}),
-        What::Misled { node, by_timer } => json!({"event": "misled", "node": node, "by_timer": by_timer}),
-        What::Slowed { address } => json!({"event": "slowed", "message": address.to_string()}),
+        What::Waits { node } => fields!("waits", "node": node),
+        What::Misled { node, by_timer } => fields!("misled", "node": node, "by_timer": by_timer),
+        What::Slowed { address } => fields!("slowed", "message": address.to_string()),
         What::Set { node, timer, after } => {
-            json!({"event": "set", "node": node, "timer": format!("{timer:?}"), "after": after.as_nanos() as u64})
+            fields!("set", "node": node, "timer": format!("{timer:?}"), "after": after.as_nanos() as u64)
         }
         What::State { node, state, status } => {
-            json!({"event": "state", "node": node, "state": text_up_to(state, LONGEST_STATE), "status": status.map(|status| &status.text)})
+            fields!("state", "node": node, "state": text_up_to(state, LONGEST_STATE), "status": status.map(|status| &status.text))
         }
-        What::Drew { node, count } => json!({"event": "drew", "node": node, "count": count}),
-        What::Noted { node, text } => json!({"event": "noted", "node": node, "text": text}),
+        What::Drew { node, count } => fields!("drew", "node": node, "count": count),
+        What::Noted { node, text } => fields!("noted", "node": node, "text": text),
         What::Gauge { node, name, value } => {
-            json!({"event": "gauge", "node": node, "name": name, "value": value})
+            fields!("gauge", "node": node, "name": name, "value": value)
         }
         What::Invoked { client, operation, value } => {
-            json!({"event": "invoked", "client": client, "operation": operation, "value": format!("{value:?}")})
+            fields!("invoked", "client": client, "operation": operation, "value": format!("{value:?}"))
         }
         What::Responded { client, operation, outcome, value } => {
-            json!({"event": "responded", "client": client, "operation": operation, "outcome": outcome, "value": format!("{value:?}")})
+            fields!("responded", "client": client, "operation": operation, "outcome": outcome, "value": format!("{value:?}"))
         }
     };
-    fields["nanoseconds"] = json!(record.time.as_nanoseconds());
-    fields
+    format!("{{{fields},\"nanoseconds\":{}}}", record.time.as_nanoseconds())
 }
