@@ -5,12 +5,14 @@ use crate::installation::{FOLDERS, PATH, find, installation, interpreter};
 use crate::program::Program;
 use crate::random::Random;
 use crate::system::{ClockPage, Mount, Start, Thread, filter, make_pipe};
+use std::collections::BTreeMap;
 use std::ffi::CString;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, symlink};
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// The parts of the real system that every program sees.
@@ -66,6 +68,10 @@ pub(crate) struct Container {
     disk: Disk,
     /// When its folder was created, as the real kernel stamps files, in nanoseconds since 1970.
     created: u64,
+    /// The device of its folder.
+    device: u64,
+    /// The inodes that programs see, by the real ones.
+    inodes: Mutex<BTreeMap<u64, u64>>,
 }
 
 /// The folders in which programs keep their files.
@@ -96,6 +102,8 @@ impl Container {
             random: Vec::new(),
             disk: Disk::default(),
             created: (status.mtime() * 1_000_000_000 + status.mtime_nsec()) as u64,
+            device: status.dev(),
+            inodes: Mutex::default(),
         };
         container.write_settings(host_name, hosts)?;
         container.show_system()?;
@@ -107,6 +115,16 @@ impl Container {
 
     pub(crate) fn created(&self) -> u64 {
         self.created
+    }
+
+    /// Returns the inode that programs see. Their own files are numbered in the order in which they ask.
+    pub(crate) fn inode(&self, device: u64, real: u64) -> u64 {
+        if device != self.device {
+            return real;
+        }
+        let mut inodes = self.inodes.lock().expect("nobody panics with it");
+        let next = inodes.len() as u64 + 1;
+        *inodes.entry(real).or_insert(next)
     }
 
     /// Creates a log for a start of the program: `server-1.log`.

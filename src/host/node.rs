@@ -20,11 +20,13 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::Termination;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
 /// The characters of a line that pages show.
 const NOTE: usize = 500;
+/// What is said when the real time has chosen the next thread.
+const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// The address of the first node.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 
@@ -200,7 +202,7 @@ impl Host {
         self.seen.ended
     }
 
-    /// Returns how often the real time decided which thread ran next, because one computed for a second without a system call. Only runs
+    /// Returns how often the real time decided which thread ran next, because one computed for seconds without a system call. Only runs
     /// without guesses repeat exactly.
     pub fn guesses(&self) -> u64 {
         self.seen.guesses
@@ -282,6 +284,11 @@ impl Host {
         }
         self.seen.heard = heard;
         self.seen.guesses += guesses;
+        if guesses > 0 {
+            ctx.note(GUESS);
+            static SAID: Once = Once::new();
+            SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
+        }
         for packet in packets {
             let to = u32::from(*packet.to.ip()).wrapping_sub(u32::from(FIRST)) as usize;
             // There is nobody at other addresses.

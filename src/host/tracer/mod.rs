@@ -11,7 +11,7 @@
 //! | `files.rs`, `poll.rs` | those on descriptors; `epoll`, `poll` and `select` |
 //! | `transfer.rs` | reads and writes that wait for all of their bytes |
 //! | `low.rs` | simulated descriptors with the numbers of real ones |
-//! | `times.rs` | the times of files |
+//! | `status.rs` | the times and inodes of files |
 //! | `futex.rs` | locks |
 //! | `log.rs` | describes calls, to compare two runs |
 //! | `memory.rs` | values in the memory of programs |
@@ -25,8 +25,8 @@ mod log;
 mod low;
 mod memory;
 mod poll;
+mod status;
 mod threads;
-mod times;
 mod transfer;
 mod watch;
 
@@ -177,7 +177,7 @@ struct Machine {
     call_time: u64,
     /// How many looks at descriptors in a row were answered at once, without reading or writing in between.
     looks: u32,
-    /// How often the watch has interrupted a thread that computes, since the last system call.
+    /// For how many turns of the watch threads have computed, since the last system call.
     interruptions: u32,
     random: Random,
     /// The process with which everything ends.

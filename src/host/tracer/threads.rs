@@ -185,7 +185,7 @@ impl Machine {
 
     /// The watch has interrupted a thread. Alone, it only goes on, so that the real time has no influence.
     fn interrupted(&mut self, was_computing: bool) -> Next {
-        self.interruptions += u32::from(was_computing);
+        self.interruptions += if was_computing { self.watch.hasten() } else { 0 };
         if !was_computing {
             // It waits in the real kernel.
             self.clock += WAIT;

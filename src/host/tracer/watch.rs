@@ -1,10 +1,10 @@
-//! Interrupts a thread that computes for a second without a stop, or that waits in a call which the tracer does not know. How busy the
+//! Interrupts a thread that computes for long without a stop, or that waits in a call which the tracer does not know. How busy the
 //! machine is makes no difference.
 
 use crate::system::{self, Thread};
 use std::collections::BTreeMap;
 use std::fs::read_to_string;
-use std::sync::atomic::{AtomicI32, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -12,6 +12,8 @@ use std::time::Duration;
 const PERIOD: Duration = Duration::from_millis(100);
 /// The processor time of a thread's turn, in nanoseconds.
 pub(super) const TURN: u64 = 1_000_000_000;
+/// The first interruption comes after so many turns, because the run may not repeat from then on. Java's compiler can take two.
+const FIRST_TURNS: u32 = 5;
 /// The signal that interrupts a thread. Nothing else uses it.
 pub(super) const KICK: i32 = libc::SIGSTKFLT;
 
@@ -24,6 +26,8 @@ pub(super) struct Watch {
     count: AtomicU64,
     /// Twice the count at the last interruption, and one more if the thread computed and did not wait.
     interrupted: AtomicU64,
+    /// Whether a thread has been interrupted because it computed.
+    is_hasty: AtomicBool,
 }
 
 static WATCHED: Mutex<Vec<Weak<Watch>>> = Mutex::new(Vec::new());
@@ -48,6 +52,17 @@ impl Watch {
     pub(super) fn was_computing(&self) -> Option<bool> {
         let interrupted = self.interrupted.load(Relaxed);
         (interrupted / 2 == self.count.load(Relaxed)).then_some(interrupted % 2 == 1)
+    }
+
+    /// Returns for how many turns the interrupted thread has computed. Later ones get only one.
+    pub(super) fn hasten(&self) -> u32 {
+        let turns = self.turns();
+        self.is_hasty.store(true, Relaxed);
+        turns
+    }
+
+    fn turns(&self) -> u32 {
+        if self.is_hasty.load(Relaxed) { 1 } else { FIRST_TURNS }
     }
 
     pub(super) fn end(&self) {
@@ -82,7 +97,7 @@ fn keep() {
             let sleeps = file("stat").rsplit(") ").next().is_some_and(|rest| rest.starts_with('S'));
             let (first, start, last) = seen.get(&thread).copied().unwrap_or((count, spent, 0));
             // A thread that has ended meanwhile has no time.
-            let was_computing = spent.saturating_sub(start) > TURN;
+            let was_computing = spent.saturating_sub(start) > TURN * u64::from(watch.turns());
             if first != count {
                 seen.insert(thread, (count, spent, spent));
             } else if was_computing || sleeps && spent == last {

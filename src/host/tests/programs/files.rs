@@ -113,3 +113,13 @@ fn files_have_simulated_times() {
 1767225603 1767225603 1767225603\n1767225602 1767225603 1767225602";
     assert_eq!(run(shell(script)).0, lines(expected));
 }
+
+#[test]
+fn files_have_the_same_inodes_in_every_run() {
+    need_python!();
+    // `stat` and Python ask with different calls.
+    let script = "touch a b; ln a c; stat -c %i a b c; python3 -c 'import os; print(os.stat(\"b\").st_ino)'";
+    let (first, _) = run(shell(script));
+    assert!(first[0] != first[1] && first[0] == first[2] && first[1] == first[3], "{first:?}");
+    assert_eq!(run(shell(script)).0, first);
+}

@@ -135,3 +135,21 @@ fn twice_names_the_first_call_that_differs() {
     assert!(message.contains("n0 (node) differs first"), "{message}");
     assert_eq!(message.matches("clock_nanosleep(").count(), 2, "{message}");
 }
+
+#[test]
+fn a_thread_that_waits_by_spinning_makes_way_and_the_run_says_so() {
+    need_python!();
+    // The C function spins without Python's lock, and without a system call.
+    let script = "
+import ctypes, threading
+c, lock = ctypes.CDLL(None), ctypes.byref(ctypes.c_int())
+c.pthread_spin_init(lock, 0), c.pthread_spin_lock(lock)
+threading.Thread(target=lambda: (c.pthread_spin_lock(lock), print('got it'))).start()
+c.sched_yield(), c.pthread_spin_unlock(lock)";
+    let mut sim: Simulation<Packet> = Simulation::new(1);
+    let node = sim.add("node", python(script));
+    let story = sim.observe(netsplit::story::Story::whole());
+    sim.run_for(seconds(1));
+    assert!(sim.world()[node].has_printed("got it") && sim.world()[node].guesses() > 0);
+    assert!(sim.observer(story).draw().contains("the run may not repeat"));
+}
