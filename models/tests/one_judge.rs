@@ -8,6 +8,10 @@ use netsplit_command::Models;
 use netsplit_command::model::{Model, Setup};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+/// With a scenario of this name, the model is not deterministic.
+const FICKLE: &str = "fickle.toml";
 
 /// Changes between on and off.
 #[derive(Clone, Debug, Hash, Default)]
@@ -60,6 +64,10 @@ impl Model for Blink {
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
+        if std::env::args().any(|word| word.ends_with(FICKLE)) {
+            static WAS_ASKED: AtomicBool = AtomicBool::new(false);
+            return vec![Property::always("it was asked before", |_| WAS_ASKED.swap(true, Relaxed))];
+        }
         vec![
             Property::eventually_after_heal("it is on", |world| world.each::<Blinker>().all(|node| node.on)),
             Property::eventually_after_heal("it is off", |world| {
@@ -76,7 +84,8 @@ fn main() -> ExitCode {
     }
     the_library_calls_it_a_violation();
     the_commands_call_it_a_violation();
-    println!("test result: ok. 2 passed; 0 failed");
+    a_violation_that_does_not_repeat_loses_no_results();
+    println!("test result: ok. 3 passed; 0 failed");
     ExitCode::SUCCESS
 }
 
@@ -104,6 +113,16 @@ fn the_commands_call_it_a_violation() {
         let output = netsplit(&[command, &saved]);
         assert_eq!(output.status.code(), Some(status), "{output:?}");
     }
+}
+
+fn a_violation_that_does_not_repeat_loses_no_results() {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
+    std::fs::copy(folder.join("blink.toml"), folder.join(FICKLE)).expect("a file");
+    let (scenario, out) = (format!("one_judge/{FICKLE}"), "one_judge/fickle");
+    let output = netsplit(&["sweep", &scenario, "--seeds", "0..3", "--search-states", "0", "--out", out]);
+    expect_violation(&output);
+    let summary = std::fs::read_to_string(folder.join("fickle/summary.json")).expect("a summary");
+    assert!(summary.contains("not deterministic") && summary.contains("\"failure_file\": null"), "{summary}");
 }
 
 fn netsplit(arguments: &[&str]) -> Output {

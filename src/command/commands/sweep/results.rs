@@ -13,7 +13,7 @@ use crate::runner::{Observe, reason};
 use crate::system::interrupt;
 use crate::system::output::Folder;
 use crate::system::terminal::{progress_bar, report, say, say_aside};
-use anyhow::{Result, bail};
+use anyhow::Result;
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Found;
@@ -198,6 +198,9 @@ fn search(
     Ok(Some((way, FailingCheck { check, seed: case.seed, reason, file, shrunk })))
 }
 
+/// The reason of a violation that a second run of its seed does not show.
+const NOT_REPEATED: &str = "the model is not deterministic: only one of two runs of this seed violates it";
+
 /// The checks of a failing seed, the path of its failure file, and the shrunk failure.
 type Explained = (Vec<Checked>, Option<String>, Option<Shrunk>);
 
@@ -219,8 +222,10 @@ fn explain(
         if let Entry::Vacant(vacant) = runs.entry(seed) {
             let finished = row.runner.run(&Trial::of(seed), &observe)?;
             let shrunk = options.shrink.shrink(&row.runner, &finished.case(seed), finished.violated());
-            let failure = FailureFile::new(&row.scenario, seed, &finished);
-            let file = failure.with_shrunk(&row.runner, shrunk.as_ref()).save(folder.as_deref_mut());
+            let file = finished.violated().and_then(|_| {
+                let failure = FailureFile::new(&row.scenario, seed, &finished);
+                failure.with_shrunk(&row.runner, shrunk.as_ref()).save(folder.as_deref_mut())
+            });
             if folder.is_some() {
                 let line = plan.input.run_line(seed, &row.values);
                 let whole = whole(&row.scenario, &finished, seed, line)?;
@@ -229,17 +234,12 @@ fn explain(
             vacant.insert((finished.checks, file, shrunk));
         }
         let (checks, file, shrunk) = &runs[&seed];
-        let Some(again) = checks.iter().find(|again| again.name == check.name && !again.holds()) else {
-            bail!(
-                "the model is not deterministic: only one of two runs of seed {seed} violates \"{}\"",
-                check.name
-            );
-        };
+        let again = checks.iter().find(|again| again.name == check.name && !again.holds());
         failures.push(FailingCheck {
             check: check.name.clone(),
             seed,
-            reason: reason(again),
-            file: file.clone(),
+            reason: again.map_or(NOT_REPEATED.to_string(), reason),
+            file: again.and(file.clone()),
             shrunk: shrunk.clone().filter(|shrunk| shrunk.failure.property == check.name),
         });
     }
