@@ -1,7 +1,7 @@
 //! Counts the instructions that a message costs in the simulator and in the floor, with valgrind. Unlike times,
 //! counts are stable on a busy machine, so they reveal small regressions; they say nothing about cache misses.
 //!
-//! `cargo bench --bench instructions` prints `NAME netsplit_instructions floor_instructions ratio`, for one
+//! `cargo bench -p netsplit-instructions` prints `NAME netsplit_instructions floor_instructions ratio`, for one
 //! message. Each workload runs with N and with 2 N messages, and the difference excludes the setup.
 //!
 //! `--check` fails if a count is more than 5 % above the one in `pinned.txt`, and `--pin` updates that file. Counts
@@ -61,7 +61,7 @@ fn per_message(who: &str, nodes: u32, each: u32, messages: u64) -> f64 {
 }
 
 fn pinned_path() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/instructions/pinned.txt")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("pinned.txt")
 }
 
 /// Reads the pinned counts: each line has a name and the instructions per message.

@@ -1,7 +1,7 @@
 //! Writes the site: `cargo run --release -p netsplit-site -- FOLDER`. Any web server can serve the folder, and it works without one.
 //!
 //! It has the lessons of `reports/` with their runs, a page for each scenario, and the known bugs as exercises. Pages run the
-//! simulator in the browser.
+//! simulator in the browser. With `--draft` after the folder, it is not optimized: it compiles sooner, and is several times as large.
 
 use anyhow::{Context, Result, bail};
 use netsplit::page::{Engine, Page};
@@ -15,13 +15,17 @@ const TARGET: &str = "wasm32-unknown-unknown";
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
-    let [folder] = &arguments[..] else {
-        bail!("expected the folder to write, as in `cargo run --release -p netsplit-site -- site`");
+    let (folder, is_draft) = match &arguments[..] {
+        [folder] if !folder.starts_with('-') => (folder, false),
+        [folder, flag] if flag == "--draft" => (folder, true),
+        _ => bail!(
+            "expected the folder to write, as in `cargo run --release -p netsplit-site -- site [--draft]`"
+        ),
     };
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize()?;
     let site = Path::new(folder);
     fs::create_dir_all(site.join("scenarios")).with_context(|| format!("{folder}: cannot write the site"))?;
-    let engine = fs::read(engine(&root)?)?;
+    let engine = fs::read(engine(&root, is_draft)?)?;
     // Browsers do not let pages read other files of their folder, but let them run scripts.
     fs::write(site.join("netsplit.wasm.js"), format!("netsplitEngine=\"{}\"", base64(&engine)))?;
     fs::write(site.join("netsplit.wasm"), engine)?;
@@ -32,9 +36,10 @@ fn main() -> Result<()> {
 }
 
 /// Compiles the simulator for the browser and returns the file.
-fn engine(root: &Path) -> Result<PathBuf> {
+fn engine(root: &Path, is_draft: bool) -> Result<PathBuf> {
+    let (profile, folder) = if is_draft { ("dev", "debug") } else { ("site", "site") };
     let cargo = env::var("CARGO").unwrap_or_else(|_| "cargo".to_string());
-    let arguments = ["build", "--profile", "site", "--target", TARGET, "-p", "netsplit-site", "--lib"];
+    let arguments = ["build", "--profile", profile, "--target", TARGET, "-p", "netsplit-site", "--lib"];
     let built = Command::new(cargo).args(arguments).current_dir(root).status()?;
     if !built.success() {
         bail!(
@@ -42,7 +47,7 @@ fn engine(root: &Path) -> Result<PathBuf> {
         );
     }
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
-    Ok(target.join(TARGET).join("site/netsplit_site.wasm"))
+    Ok(target.join(TARGET).join(folder).join("netsplit_site.wasm"))
 }
 
 fn base64(bytes: &[u8]) -> String {
