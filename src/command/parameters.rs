@@ -158,7 +158,6 @@ macro_rules! parameters {
     };
     (@Duration $name:expr, $help:expr, $value:expr) => { $crate::parameters::Field::span($name, $help, $value) };
     (@$type:ident $name:expr, $help:expr, $value:expr) => {{
-        #[allow(unused_imports, reason = "usual types do without it")]
         use $crate::parameters::OtherType as _;
         $crate::parameters::Of::<$type>::field($name, $help, $value)
     }};

@@ -12,7 +12,7 @@ use std::time::Duration;
 const PERIOD: Duration = Duration::from_millis(100);
 /// The processor time of a thread's turn, in nanoseconds.
 pub(super) const TURN: u64 = 1_000_000_000;
-/// The first interruption comes after so many turns, because the run may not repeat from then on. Java's compiler can take two.
+/// The first interruption comes after so many turns, because the run may not repeat from then on. Java's compiler can need more than one.
 const FIRST_TURNS: u32 = 5;
 /// The signal that interrupts a thread. Nothing else uses it.
 pub(super) const KICK: i32 = libc::SIGSTKFLT;
