@@ -85,7 +85,7 @@ impl<'p> Field<'p> {
 #[doc(hidden)]
 pub struct Of<T>(PhantomData<T>);
 
-/// What [`Of`] does for other types: inherent functions come before those of traits.
+/// The fallback of [`Of`] for other types: name resolution prefers inherent functions to those of traits.
 #[doc(hidden)]
 pub trait OtherType<T: Serialize + DeserializeOwned> {
     fn field<'p>(name: &'static str, help: &'static str, value: &'p mut T) -> Field<'p> {

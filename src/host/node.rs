@@ -25,7 +25,7 @@ use std::time::Duration;
 
 /// The characters of a line that pages show.
 const NOTE: usize = 500;
-/// What is said when the real time has chosen the next thread.
+/// The warning for a run in which a thread was preempted by real processor time.
 const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// The address of the first node.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
