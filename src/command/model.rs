@@ -1,6 +1,6 @@
 //! The interface between models and the command line.
 //!
-#![doc = include_str!("model.md")]
+#![cfg_attr(any(doc, doctest), doc = include_str!("docs/model.md"))]
 
 use crate::parameters::Parameters;
 use netsplit::distribution::{Distribution, constant};

@@ -3,7 +3,7 @@
 
 mod automerge;
 mod common;
-#[path = "../../../src/guide/crates/connection.rs"]
+#[path = "../../../docs/crates/connection.rs"]
 mod connection;
 mod foca;
 mod omnipaxos;

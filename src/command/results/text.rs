@@ -115,7 +115,7 @@ fn linked<'t>(url: CowStr<'t>, used: &mut Vec<String>) -> CowStr<'t> {
     if url.contains("://") || url.starts_with('#') {
         return url;
     }
-    if let Some(page) = url.strip_prefix("../src/guide/").and_then(|file| file.strip_suffix(".md")) {
+    if let Some(page) = url.strip_prefix("../docs/").and_then(|file| file.strip_suffix(".md")) {
         return format!("https://docs.rs/netsplit/latest/netsplit/guide/{page}/index.html").into();
     }
     if url.starts_with("../") {

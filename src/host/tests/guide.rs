@@ -43,7 +43,7 @@ fn client() -> std::io::Result<()> {
 #[test]
 fn the_page_shows_this_code_and_it_finds_an_addition_that_counts_twice() {
     let blocks: Vec<&str> =
-        include_str!("../../guide/binaries.md").split("```rust,ignore\n").skip(1).collect();
+        include_str!("../../../docs/binaries.md").split("```rust,ignore\n").skip(1).collect();
     for (block, end) in [(blocks[0], "\n#[test]"), (blocks[1], "```")] {
         assert!(include_str!("guide.rs").contains(block.split(end).next().expect("it has a beginning")));
     }

@@ -41,7 +41,7 @@ fn tables() -> String {
 
 #[test]
 fn the_page_of_syscalls_is_current() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../guide/syscalls.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/syscalls.md");
     let page = std::fs::read_to_string(path).expect("the guide has the page");
     let (written, generated) = page.split_once(MARKER).expect("the page has the marker");
     if std::env::var_os("NETSPLIT_BLESS").is_some() {

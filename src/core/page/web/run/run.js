@@ -52,7 +52,7 @@ import { statesOf } from "./states.js";
 /** @typedef {{name: string, svg: string}} Figure */
 
 /**
- * A run as the page contains it. `src/page/mod.rs` describes it.
+ * A run as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} RunJson
  * @property {string} name
  * @property {string} seed

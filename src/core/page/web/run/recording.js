@@ -23,7 +23,7 @@ export const ROW = Object.freeze({
 });
 
 /**
- * The recording as the page contains it. `src/page/mod.rs` describes it.
+ * The recording as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} RecordingJson
  * @property {number} end
  * @property {number | null} [full]
@@ -124,7 +124,7 @@ function answers(count, kind, of, number) {
 }
 
 /**
- * Groups rows into steps, which `src/page/mod.rs` defines. Nodes that start at the same time share a step.
+ * Groups rows into steps, which `src/core/page/mod.rs` defines. Nodes that start at the same time share a step.
  * @param {Omit<Recording, "step" | "steps" | "first" | "cause" | "waited">} rows
  */
 function stepsOf({ count, time, kind, node, of, texts, text }) {

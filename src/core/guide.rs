@@ -19,37 +19,37 @@
 //! Two pages are references for programs as nodes: the model of [crashes] and disk faults, and the supported [syscalls].
 
 pub mod protocol {
-    #![doc = include_str!("protocol.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/protocol.md"))]
 }
 
 pub mod test {
-    #![doc = include_str!("test.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/test.md"))]
 }
 
 pub mod sweep {
-    #![doc = include_str!("sweep.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/sweep.md"))]
 }
 
 pub mod replay {
-    #![doc = include_str!("replay.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/replay.md"))]
 }
 
 pub mod explain {
-    #![doc = include_str!("explain.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/explain.md"))]
 }
 
 pub mod watch {
-    #![doc = include_str!("watch.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/watch.md"))]
 }
 
 #[cfg(feature = "explorer")]
 pub mod search {
-    #![doc = include_str!("search.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/search.md"))]
 }
 
 #[cfg(feature = "plot")]
 pub mod figures {
-    #![doc = include_str!("figures.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/figures.md"))]
 }
 
 pub mod model {
@@ -60,65 +60,65 @@ pub mod model {
 }
 
 pub mod clusters {
-    #![doc = include_str!("clusters.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters.md"))]
     //!
     //! # Slurm
     //!
     //! ```sh
-    #![doc = include_str!("clusters/slurm.sh")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/slurm.sh"))]
     //! ```
     //!
     //! # Kubernetes
     //!
     //! ```yaml
-    #![doc = include_str!("clusters/kubernetes.yaml")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/kubernetes.yaml"))]
     //! ```
     //!
     //! # HyperQueue
     //!
     //! ```python
-    #![doc = include_str!("clusters/hq.py")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/hq.py"))]
     //! ```
     //!
     //! # GNU parallel
     //!
     //! ```sh
-    #![doc = include_str!("clusters/parallel.sh")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/parallel.sh"))]
     //! ```
 }
 
 pub mod programs {
-    #![doc = include_str!("programs.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/programs.md"))]
 }
 
 pub mod crashes {
-    #![doc = include_str!("crashes.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crashes.md"))]
 }
 
 pub mod syscalls {
-    #![doc = include_str!("syscalls.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/syscalls.md"))]
 }
 
 pub mod binaries {
-    #![doc = include_str!("binaries.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/binaries.md"))]
 }
 
 pub mod maelstrom {
-    #![doc = include_str!("maelstrom.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/maelstrom.md"))]
 }
 
 pub mod course {
-    #![doc = include_str!("course.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/course.md"))]
 }
 
 pub mod crates {
-    #![doc = include_str!("crates.md")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crates.md"))]
     //!
     //! # Connections
     //!
     //! A crate that asks for connections, like those of TCP, can have these:
     //!
     //! ```
-    #![doc = include_str!("crates/connection.rs")]
+    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crates/connection.rs"))]
     //! ```
 }

@@ -5,7 +5,7 @@ import { counted } from "../run/format.js";
 /** @import { Changes } from "./changes.js" */
 
 /**
- * A task as the page contains it. `src/page/mod.rs` describes it.
+ * A task as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} Task
  * @property {string} text
  * @property {string[]} hints
