@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs the solution of an exercise, perhaps with a planted mistake: `node.py raft_kv local-reads`."""
+"""Runs the solution of an exercise, optionally with an injected bug: `node.py raft_kv local-reads`."""
 import importlib
 import sys
 
-# Not spelled like the folders of hand-outs: a folder that an argument names is copied to each node.
+# Not spelled like the starter code's directories: a directory named in an argument is copied to each node.
 EXERCISES = ["two_phase_commit", "fenced_lock", "raft_kv", "sharded_kv"]
 
 exercise, mistake = (sys.argv[1:] + [None, None])[:2]

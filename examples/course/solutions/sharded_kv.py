@@ -29,7 +29,7 @@ class Solution(raft_kv.Solution):
         return self.machine.get(f"place {key}", [key % len(self.groups), 0])
 
     def leaving(self):
-        """Returns the hand-overs that the other group has not confirmed."""
+        """Returns the handoffs that the other group has not acknowledged."""
         return self.machine.get("leaving", [])
 
     def tell(self, group, body):
@@ -85,7 +85,7 @@ class Solution(raft_kv.Solution):
         self.tell(request["from"], {"type": "installed", "key": key, "moves": request["moves"]})
 
     def follow(self, request, group):
-        """Passes a request on. Each entry is applied by several leaders in turn, so only the one that logged it may do that."""
+        """Forwards a request. Each entry is applied by several leaders in turn, so only the one that logged it may do that."""
         hops = request.get("hops", 0)
         if self.role != "leader" or self.term_at(self.applied) != self.term:
             return None

@@ -354,8 +354,8 @@ fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
         printed(&output)
     };
     let [first, second, size, last] = ["1", "2", "4", "5"].map(shown);
-    assert!(first.contains("is violated") && !first.contains("Answer the type"), "{first}");
-    assert!(second.contains("Answer the type") && second.contains("--hint 3"), "{second}");
+    assert!(first.contains("is violated") && !first.contains("Reply to"), "{first}");
+    assert!(second.contains("Reply to") && second.contains("--hint 3"), "{second}");
     assert!(size.contains("enough to fail: 0 faults, 0 messages, 1 operation,"), "{size}");
     assert!(!size.contains("what led to it"), "{size}");
     assert!(last.contains("what led to it") && last.contains("replay "), "{last}");

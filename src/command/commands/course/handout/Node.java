@@ -11,13 +11,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A node. It answers `init`; README.md says what else it will be asked. */
+/** A node. It answers `init`; README.md says which other requests it must handle. */
 public class Node {
     /** The name of this node, and the names of all nodes. */
     String own;
     List<Object> all;
 
-    /** Called for each message. Whole numbers are of the type Long. */
+    /** Called for each message. Integers have type Long. */
     void handle(String sender, Map<String, Object> body) {
         switch ((String) body.get("type")) {
             case "init":
@@ -79,7 +79,7 @@ public class Node {
     }
 }
 
-/** Reads and writes JSON: maps, lists, texts, numbers, true, false and null. */
+/** Reads and writes JSON: maps, lists, strings, numbers, true, false and null. */
 class Json {
     private final String text;
     private int at = 0;
@@ -98,7 +98,7 @@ class Json {
         return (List<Object>) value;
     }
 
-    /** Returns an object with these names and values, in turn. */
+    /** Returns an object built from alternating keys and values. */
     static Map<String, Object> object(Object name, Object value, Object... more) {
         var fields = new LinkedHashMap<String, Object>();
         fields.put((String) name, value);
@@ -135,7 +135,7 @@ class Json {
         return written.append('"').toString();
     }
 
-    /** Returns the next character that is no space, without going on. */
+    /** Returns the next non-whitespace character without consuming it. */
     private char peek() {
         while (Character.isWhitespace(text.charAt(at))) {
             at++;
@@ -143,7 +143,7 @@ class Json {
         return text.charAt(at);
     }
 
-    /** Returns whether there is another value before `end`, and goes to it. */
+    /** Returns whether there is another value before `end`, and advances to it. */
     private boolean hasNext(char end) {
         if (peek() == ',') {
             at++;

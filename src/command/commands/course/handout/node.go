@@ -1,4 +1,4 @@
-// A node. It answers `init`; README.md says what else it will be asked.
+// A node. It answers `init`; README.md says which other requests it must handle.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Body is what a message says. Its numbers are of the type float64.
+// Body is the payload of a message. Its numbers have type float64.
 type Body map[string]any
 
 type Message struct {

@@ -1,4 +1,4 @@
-//! A node. It answers `init`; README.md says what else it will be asked.
+//! A node. It answers `init`; README.md says which other requests it must handle.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -63,7 +63,7 @@ fn main() {
     }
 }
 
-/// A value of JSON. All numbers of the tests are whole.
+/// A JSON value. All numbers in the tests are integers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(dead_code)]
 enum Json {
@@ -159,7 +159,7 @@ struct Reader {
 }
 
 impl Reader {
-    /// Returns the next character that is no space, without going on.
+    /// Returns the next non-whitespace character without consuming it.
     fn peek(&mut self) -> char {
         while self.characters[self.at].is_whitespace() {
             self.at += 1;
@@ -167,7 +167,7 @@ impl Reader {
         self.characters[self.at]
     }
 
-    /// Reads the values up to `end`, which commas separate.
+    /// Reads comma-separated values up to `end`.
     fn until(&mut self, end: char, mut read: impl FnMut(&mut Reader)) {
         self.at += 1;
         while self.peek() != end {
@@ -204,16 +204,16 @@ impl Reader {
                 match word.as_str() {
                     "null" => Json::Null,
                     "true" | "false" => Json::Bool(word == "true"),
-                    number => Json::Number(number.parse().expect("a whole number")),
+                    number => Json::Number(number.parse().expect("an integer")),
                 }
             }
         }
     }
 
     fn text(&mut self) -> String {
-        // As UTF-16, since escapes are.
+        // Collected as UTF-16, because `\u` escapes are UTF-16 code units.
         let mut units = Vec::new();
-        assert_eq!(self.peek(), '"', "at the begin of a text");
+        assert_eq!(self.peek(), '"', "at the start of a string");
         loop {
             self.at += 1;
             let c = match self.characters[self.at] {
