@@ -111,7 +111,7 @@ fn all_arrives(world: &World) -> bool {
 fn main() {
     for probes in [false, true] {
         let check = netsplit::check(move |seed| transfer(seed, probes))
-            .lasting(seconds(1))
+            .duration(seconds(1))
             .eventually_after_heal("all blocks arrive", all_arrives);
         let faults = [SingleFault::Lost, SingleFault::Late, SingleFault::Doubled];
         let faults = check.single_faults(1, &faults).expect("the transfer ends if nothing is lost");

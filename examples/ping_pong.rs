@@ -30,7 +30,7 @@ impl Process for Server {
 fn main() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Server::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
 
     sim.send(client, server, Message::Ping);
     sim.run();

@@ -95,7 +95,7 @@ fn holds_under(plan: &FaultPlan, syncs: bool) -> bool {
         sim.add_clients("writer", 1, writer);
         sim
     };
-    let check = netsplit::check(stage).seeds(1..2).plan(plan).lasting(seconds(1)).threads(1);
+    let check = netsplit::check(stage).seeds(1..2).plan(plan).duration(seconds(1)).threads(1);
     check.always("what is acknowledged is kept", nothing_is_lost).report().violation.is_none()
 }
 

@@ -54,7 +54,7 @@ fn begin() -> (Simulation<Message>, Cluster, TransactionId) {
     let mut sim = Simulation::new(7);
     sim.set_delay(DELAY);
     let cluster = add_cluster(&mut sim, &Parameters::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     let transaction = TransactionId { client: client.id(), operation: 1 };
     sim.send(client, cluster.participants[0], Message::Begin(transaction));
     (sim, cluster, transaction)

@@ -153,7 +153,7 @@ fn a_backup_that_takes_over_knows_what_was_told() {
         // With so few seeds, only the saved failure can make this fail.
         _ => netsplit::check(after::cluster).seeds(0..1).always(name, after::knows_what_was_told),
     };
-    check.lasting(seconds(2)).plan(&plan).run();
+    check.duration(seconds(2)).plan(&plan).run();
 }
 
 fn run_it(model: &str) -> (bool, String) {

@@ -35,7 +35,7 @@ fn one(nodes: u32, each: u32, seed: u64, messages: u64, attach: Attach) {
 
 /// Returns a check over `seeds` seeds, with about 200 messages between five nodes each.
 fn sweep<'a>(seeds: u64) -> Sweep<'a> {
-    netsplit::check(|seed| workloads::forwarders(5, 1, seed)).seeds(0..seeds).lasting(milliseconds(200))
+    netsplit::check(|seed| workloads::forwarders(5, 1, seed)).seeds(0..seeds).duration(milliseconds(200))
 }
 
 /// A property that reads all five nodes and always holds.

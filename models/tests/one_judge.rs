@@ -92,7 +92,7 @@ fn main() -> ExitCode {
 fn the_library_calls_it_a_violation() {
     let blink =
         |seed| Blink.simulation(&Parameters::default(), &Setup::default(), seed).expect("it is in range");
-    let check = netsplit::check(blink).seeds(0..3).lasting(seconds(1)).within(seconds(5));
+    let check = netsplit::check(blink).seeds(0..3).duration(seconds(1)).within(seconds(5));
     let violation =
         check.properties(Blink.properties()).report().violation.expect("they never hold together");
     assert_eq!(violation.seed, 0);

@@ -93,7 +93,7 @@ fn a_check_prints_the_tests_that_are_compiled_and_run_below() {
             "all_is_counted",
             "is violated",
             netsplit::check(lossy_counter)
-                .lasting(seconds(1))
+                .duration(seconds(1))
                 .within(seconds(5))
                 .eventually_after_heal("the count is three", counts_to_three),
         ),
@@ -136,7 +136,7 @@ fn an_answer_is_remembered_seed_4() {
         sim
     })
     .seeds(4..5)
-    .lasting(seconds(1))
+    .duration(seconds(1))
     .within(seconds(60))
     .shrink_runs(0)
     .always("an answer is not forgotten", remembers)
@@ -158,7 +158,7 @@ fn all_is_counted_seed_0() {
         sim
     })
     .seeds(0..1)
-    .lasting(seconds(1))
+    .duration(seconds(1))
     .within(seconds(5))
     .shrink_runs(0)
     .eventually_after_heal("the count is three", counts_to_three)
@@ -181,7 +181,7 @@ fn reads_are_linearizable_seed_0() {
         sim
     })
     .seeds(0..1)
-    .lasting(seconds(10))
+    .duration(seconds(10))
     .within(seconds(60))
     .shrink_runs(0)
     .linearizable(netsplit::checker::specifications::Store)
@@ -202,7 +202,7 @@ fn what_has_no_name_is_left_to_be_written_seed_4() {
         sim
     })
     .seeds(4..5)
-    .lasting(seconds(1))
+    .duration(seconds(1))
     .within(seconds(60))
     .shrink_runs(0)
     .always("nobody counts to three", |_| -> bool { todo!("as in the check") })

@@ -25,7 +25,7 @@
 //!
 //! let mut sim = Simulation::new(7);
 //! let server = sim.add("server", Responder::default());
-//! let client = sim.add_client("client");
+//! let client = sim.add_mailbox("client");
 //!
 //! sim.partition(client, server);
 //! sim.send(client, server, Message::Ping);

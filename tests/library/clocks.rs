@@ -56,7 +56,7 @@ fn stage() -> Stage {
     let mut sim = Simulation::new(1);
     sim.set_delay(milliseconds(0));
     let node = sim.add("node", Sleeper::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     let impact = sim.observe(Impact::default());
     sim.run();
     Stage { sim, node, client, impact }
@@ -316,7 +316,7 @@ fn digest(seed: u64, reading: bool) -> String {
     let mut sim = Simulation::new(seed);
     let digest = sim.observe_digest();
     let nodes = sim.add_group("node", 3, |_, _| Sleeper::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.jump_clock(nodes[0], Offset::ahead(milliseconds(20)));
     sim.schedule(milliseconds(20), Fault::DriftClock { node: nodes[1].id(), parts_per_million: 300_000 });
     sim.schedule(milliseconds(80), Fault::SetClock(nodes[1].id()));

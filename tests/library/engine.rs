@@ -69,7 +69,7 @@ fn stage(seed: u64) -> (Simulation<Message>, Server, Client) {
     let mut sim = Simulation::new(seed);
     sim.set_delay(milliseconds(0));
     let node = sim.add("node", Node::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     (sim, node, client)
 }
 
@@ -224,7 +224,7 @@ impl Observer for Arrivals {
 fn arrivals(edit: Option<Edit>) -> (Arrivals, usize) {
     let mut sim = Simulation::new(3);
     let node = sim.add("node", Node::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.set_loss(0.1);
     sim.set_duplication(0.1);
     sim.set_sync_latency(milliseconds(0));

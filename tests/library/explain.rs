@@ -143,7 +143,7 @@ fn knows_five(world: &World) -> bool {
 
 #[test]
 fn every_single_fault_of_a_message_is_tried() {
-    let check = netsplit::check(telling).lasting(seconds(1)).eventually_after_heal("it knows 5", knows_five);
+    let check = netsplit::check(telling).duration(seconds(1)).eventually_after_heal("it knows 5", knows_five);
     let faults = check.single_faults(1, &SingleFault::ALL).expect("the run passes");
     let fatal: Vec<(SingleFault, String)> =
         faults.weaknesses.iter().map(|weak| (weak.fault, weak.message.address.to_string())).collect();
@@ -159,7 +159,7 @@ fn every_single_fault_of_a_message_is_tried() {
 
 #[test]
 fn a_run_that_fails_has_no_single_faults() {
-    let check = netsplit::check(telling).lasting(seconds(1)).always("it knows 5", knows_five);
+    let check = netsplit::check(telling).duration(seconds(1)).always("it knows 5", knows_five);
     let failure = check.single_faults(1, &SingleFault::ALL).expect_err("it knows nothing at first");
     assert!(matches!(failure, Failure { property, .. } if property == "it knows 5"));
 }
@@ -211,7 +211,7 @@ fn two_versions_are_compared_under_the_same_delays() {
             sim.add("noise", Noise);
             sim
         })
-        .lasting(seconds(1))
+        .duration(seconds(1))
     };
     let same = version(true).compare(1, &version(true));
     assert!(same.rows.is_empty() && same.same_before > 100, "{same}");

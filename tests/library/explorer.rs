@@ -37,7 +37,7 @@ impl Process for Node {
 fn stage(seed: u64) -> Simulation<Message> {
     let mut sim = Simulation::new(seed);
     let node = sim.add("node", Node::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.send(client, node, Message::Left);
     sim.send(client, node, Message::Right);
     sim
@@ -76,7 +76,7 @@ fn the_loss_rate_of_the_network_is_ignored() {
         let mut sim = Simulation::new(seed);
         sim.set_loss(1.0);
         let node = sim.add("node", Node::default());
-        let client = sim.add_client("client");
+        let client = sim.add_mailbox("client");
         sim.send(client, node, Message::Left);
         sim
     };

@@ -73,7 +73,7 @@ impl Process for Own {
 fn asked<P: Process<Message = String>>(node: P) -> Simulation<String> {
     let mut sim = Simulation::new(5);
     let node = sim.add("node", node);
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     (0..3).for_each(|_| sim.send(client, node, "add".to_string()));
     sim
 }
@@ -92,7 +92,7 @@ fn a_node_starts_again_with_what_it_has_stored() {
     let mut sim = Simulation::new(5);
     let node = sim.add("node", driven());
     assert!(sim[node].node().is_none(), "it starts with the run");
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.send(client, node, "add".to_string());
     sim.run();
     let total = sim[node].0.total;

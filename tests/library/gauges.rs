@@ -43,7 +43,7 @@ fn counted(counter: Counter, observe: impl FnOnce(&mut Simulation<()>)) -> Simul
     sim.set_delay(milliseconds(0));
     observe(&mut sim);
     let counter = sim.add("counter", counter);
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     for _ in 0..2 {
         sim.send(client, counter, ());
         sim.run_for(milliseconds(10));

@@ -28,7 +28,7 @@ impl Process for Responder {
 fn a_partition_silences_the_server_until_it_heals() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
 
     sim.partition(client, server);
     sim.send(client, server, Message::Ping);
@@ -46,7 +46,7 @@ fn a_partition_silences_the_server_until_it_heals() {
 fn a_one_way_partition_lets_the_request_through_and_not_the_answer() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
 
     sim.partition_one_way(server, client);
     sim.send(client, server, Message::Ping);
@@ -59,7 +59,7 @@ fn a_one_way_partition_lets_the_request_through_and_not_the_answer() {
 fn a_message_on_its_way_is_cut_by_a_partition_that_begins_before_it_arrives() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.set_delay(milliseconds(10));
 
     sim.send(client, server, Message::Ping);
@@ -73,7 +73,7 @@ fn a_message_on_its_way_is_cut_by_a_partition_that_begins_before_it_arrives() {
 fn a_crashed_server_answers_nothing_and_forgets() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.send(client, server, Message::Ping);
     sim.run();
     assert_eq!(sim[server].pings, 1);
@@ -91,7 +91,7 @@ fn a_crashed_server_answers_nothing_and_forgets() {
 fn a_paused_server_answers_when_it_goes_on() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.pause(server);
     sim.send(client, server, Message::Ping);
     sim.run();
@@ -106,7 +106,7 @@ fn a_paused_server_answers_when_it_goes_on() {
 fn loss_and_duplication_come_at_their_rate() {
     let mut sim = Simulation::new(7);
     let server = sim.add("server", Responder::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.set_loss(0.2);
     sim.set_duplication(0.5);
     for _ in 0..10_000 {

@@ -55,7 +55,7 @@ fn a_killed_process_loses_no_write_and_its_operating_system_answers() {
     for seed in 0..20 {
         let mut sim: Simulation<Message> = Simulation::new(seed);
         let server = sim.add("server", Server::default());
-        let client = sim.add_client("client");
+        let client = sim.add_mailbox("client");
         for number in 1..=3 {
             sim.send(client, server, Message::Store(number));
             sim.run_for(milliseconds(100));

@@ -32,7 +32,7 @@ fn stage() -> (Simulation<u8>, Handle<Server>, Handle<Mailbox<u8>>) {
     let mut sim = Simulation::new(1);
     sim.set_delay(milliseconds(0));
     let server = sim.add("server", Server::default());
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     (sim, server, client)
 }
 

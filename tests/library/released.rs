@@ -75,11 +75,15 @@ fn the_names_of_the_first_release_work() {
     let check: netsplit::check::Check<'_> = netsplit::check(|seed| {
         let mut sim = Simulation::new(seed);
         sim.add("counter", Counter::default());
+        sim.add_client("client");
         sim
     });
     check
         .seeds(0..1)
         .opening_states(0)
+        .lasting(seconds(1))
         .always("there is a counter", |world| world.each::<Counter>().count() == 1)
         .run();
+    let sweep = netsplit::plot::sweep::Sweep { title: "Title", keys: &[], settings: Vec::new() };
+    assert_eq!(sweep.title, "Title");
 }

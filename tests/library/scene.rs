@@ -164,7 +164,7 @@ fn a_handler_that_draws_from_the_system_is_named_before_a_failure_is_reported_or
             .expect_err("it differs");
         panic.downcast_ref::<String>().expect("a message").clone()
     };
-    let check = || netsplit::check(dice).seeds(0..3).lasting(seconds(1));
+    let check = || netsplit::check(dice).seeds(0..3).duration(seconds(1));
     let is_lucky = |world: &World| world.each::<Dice>().all(|dice| dice.drawn.len() < 5);
     assert_eq!(check().report().violation, None, "nothing fails, and nothing is compared");
     for report in [throws(check().twice()), throws(check().always("no luck", is_lucky))] {

@@ -13,7 +13,7 @@ use netsplit::time::{Duration, Time};
 fn stage() -> (Simulation<u8>, [Handle<Mailbox<u8>>; 3]) {
     let mut sim = Simulation::new(1);
     sim.set_delay(milliseconds(10));
-    let clients = ["a", "b", "c"].map(|name| sim.add_client(name));
+    let clients = ["a", "b", "c"].map(|name| sim.add_mailbox(name));
     (sim, clients)
 }
 
@@ -95,7 +95,7 @@ fn links_between_roles_and_the_time_that_a_role_needs_hold_for_nodes_that_are_ad
     let far = netsplit::network::Link { delay: milliseconds(70).into(), ..Default::default() };
     sim.network_mut().link_roles("near", "far", far);
     sim.set_processing_time_of_role("far", milliseconds(5));
-    let [near, far, other] = ["near", "far", "other"].map(|name| sim.add_client(name));
+    let [near, far, other] = ["near", "far", "other"].map(|name| sim.add_mailbox(name));
     assert_eq!(delay(&mut sim, near, far), milliseconds(75));
     assert_eq!(delay(&mut sim, far, near), milliseconds(10));
     assert_eq!(delay(&mut sim, other, far), milliseconds(15));

@@ -38,7 +38,7 @@ fn check(in_all: bool) -> Sweep<'static> {
         sim
     };
     let is_ready = |world: &World| world.each::<Server>().all(|server| server.is_ready);
-    let check = netsplit::check(scenario).seeds(0..4).lasting(seconds(1)).search_states(0);
+    let check = netsplit::check(scenario).seeds(0..4).duration(seconds(1)).search_states(0);
     check.eventually_after_heal("all are ready", is_ready)
 }
 

@@ -92,7 +92,7 @@ fn sweep((name, check, overhead, faults): &Subject, seeds: Range<u64>) {
 /// Runs each seed without the faults of a sweep, and once more for each message that is lost, late or doubled. Prints those that the
 /// crate does not survive. If it promises to survive crashes, the receiver of each message crashes, too.
 fn single_faults((name, check, _, sweep): &Subject, seeds: Range<u64>) {
-    let check = check().lasting(seconds(2));
+    let check = check().duration(seconds(2));
     let crashes = sweep().kinds().contains("crashes");
     let faults: Vec<_> =
         SingleFault::ALL.into_iter().filter(|fault| crashes || *fault != SingleFault::Crash).collect();

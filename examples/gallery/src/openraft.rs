@@ -217,7 +217,7 @@ fn cluster(seed: u64) -> Simulation<Numbered<Call>> {
 }
 
 pub fn check() -> Sweep<'static> {
-    netsplit::check(cluster).lasting(seconds(8)).always("a majority has what is applied", |world| {
+    netsplit::check(cluster).duration(seconds(8)).always("a majority has what is applied", |world| {
         let replicas = || world.each::<Replayed<Replica>>().filter_map(Replayed::node);
         let applied = replicas().map(|replica| replica.store.applied()).max().unwrap_or(0);
         replicas().filter(|replica| replica.store.last() >= applied).count() as u64 > REPLICAS / 2

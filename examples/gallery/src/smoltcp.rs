@@ -210,7 +210,7 @@ fn cluster(seed: u64) -> Simulation<Packet> {
 }
 
 fn check_of(cluster: fn(u64) -> Simulation<Packet>) -> Sweep<'static> {
-    let check = netsplit::check(cluster).lasting(seconds(1)).within(seconds(600));
+    let check = netsplit::check(cluster).duration(seconds(1)).within(seconds(600));
     check.eventually_after_heal("all bytes arrive", |world| {
         let mut hosts = world.each::<Replayed<Host>>().filter_map(Replayed::node);
         hosts.all(|host| host.done == BYTES && (!cfg!(feature = "newest") || host.is_closed()))

@@ -1,10 +1,13 @@
 //! A network connection, as protocols over TCP need it: packets arrive in order, each once, or not at all.
 
+#![allow(deprecated, reason = "it implements the deprecated types")]
+
 use netsplit::sorted::Map;
 use std::fmt;
 
 /// A packet with its connection, and its number there.
 #[derive(Clone, Copy, Hash, PartialEq, Eq)]
+#[deprecated(note = "use `transport::Transport`")]
 pub struct Frame<P> {
     pub(crate) connection: u64,
     pub(crate) number: u64,
@@ -21,6 +24,7 @@ impl<P: fmt::Debug> fmt::Debug for Frame<P> {
 /// One end of a connection. It sends nothing again: when a packet is lost, all later ones wait, and the connection is
 /// broken until somebody notices.
 #[derive(Clone, Debug, Hash)]
+#[deprecated(note = "use `transport::Transport`")]
 pub struct Connection<P> {
     id: u64,
     sent: u64,

@@ -1,5 +1,6 @@
 //! Queues, brokers, logs and streams for the netsplit simulator.
 
+#[doc(hidden)]
 pub mod connection;
 pub mod kafka;
 pub mod kafka_transactions;

@@ -63,7 +63,8 @@ pub type Transport = transport::Transport<Packet>;
 /// A packet on a connection.
 pub type Frame = transport::Frame<Packet>;
 
-/// One end of a connection, as it was before [`Transport`].
+#[doc(hidden)]
+#[allow(deprecated, reason = "an alias of a deprecated type")]
 #[deprecated = "clients and servers use `Transport`"]
 pub type Connection = crate::connection::Connection<Packet>;
 

@@ -180,7 +180,7 @@ fn a_message_may_be_late_but_not_after_the_nemesis_has_ended() {
         netsplit::check(timekeepers)
             .seeds(0..500)
             .faults(nemesis::slow_links().until(nemesis_ends))
-            .lasting(seconds(10))
+            .duration(seconds(10))
             .allow_inert_faults()
             // Only the first messages are sent before two seconds.
             .always("later news is fresh", |world| {

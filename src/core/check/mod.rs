@@ -77,7 +77,7 @@ pub struct Sweep<'a> {
     search_states: usize,
 }
 
-/// The former name of [`Sweep`].
+#[doc(hidden)]
 #[deprecated(note = "use `Sweep`")]
 pub type Check<'a> = Sweep<'a>;
 
@@ -176,9 +176,16 @@ impl<'a> Sweep<'a> {
 
     /// Sets the length of the first phase. By default, it ends with the nemesis, or after ten seconds. Call this after [`faults`](Self::faults).
     #[must_use]
-    pub fn lasting(mut self, duration: Duration) -> Self {
+    pub fn duration(mut self, duration: Duration) -> Self {
         self.duration = duration;
         self.ending()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "use `duration`")]
+    #[must_use]
+    pub fn lasting(self, duration: Duration) -> Self {
+        self.duration(duration)
     }
 
     /// Sets how soon after healing the eventual properties must hold. One minute by default.
@@ -229,7 +236,7 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// The former name of [`search_states`](Self::search_states).
+    #[doc(hidden)]
     #[deprecated(note = "use `search_states`")]
     #[must_use]
     pub fn opening_states(self, states: usize) -> Self {

@@ -29,7 +29,7 @@ impl Sweep<'_> {
             }
         }
         lines.push(format!(".seeds({}..{})", case.seed, case.seed.saturating_add(1)));
-        lines.push(format!(".lasting({})", span(self.duration)));
+        lines.push(format!(".duration({})", span(self.duration)));
         lines.push(format!(".within({})", span(self.within)));
         lines.push(".shrink_runs(0)".to_string());
         lines.extend(self.judged_by(property));

@@ -6,7 +6,7 @@
 //!
 //! let mut sim = Simulation::<()>::new(7);
 //! let recording = sim.observe(Recording::default());
-//! sim.add_client("client");
+//! sim.add_mailbox("client");
 //! sim.run();
 //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
 //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };

@@ -160,7 +160,7 @@ mod tests {
         let mut sim = Simulation::new(1);
         sim.bounds = Bounds { most_events: 800, most_bytes: 100_000, check_above: 0 };
         sim.set_delay(delay);
-        let sink = sim.add_client("sink");
+        let sink = sim.add_mailbox("sink");
         sim.set_processing_time(sink, processing);
         sim.add("source", Source { size });
         sim.run_for(seconds(1));

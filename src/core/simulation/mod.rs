@@ -117,12 +117,18 @@ impl<M: Value> Simulation<M> {
         self.add_nodes(role, count, false, make)
     }
 
-    /// Adds a client that is controlled by the scenario, through [`send`](Simulation::send) and
+    /// Adds a client without a process: the test sends for it with [`send`](Simulation::send), and reads its messages with
     /// [`received`](Simulation::received).
     ///
     /// Clients are not part of the system under test: no nemesis touches them.
-    pub fn add_client(&mut self, name: &str) -> Handle<Mailbox<M>> {
+    pub fn add_mailbox(&mut self, name: &str) -> Handle<Mailbox<M>> {
         self.add_single(name, true, Mailbox { received: Vec::new() })
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "use `add_mailbox`, or `add_client_running` for a client that runs a process")]
+    pub fn add_client(&mut self, name: &str) -> Handle<Mailbox<M>> {
+        self.add_mailbox(name)
     }
 
     /// Adds a client called `name` that runs a process of its own.

@@ -61,7 +61,7 @@ fn cluster(test: &Test, host: &Host, seed: u64) -> Simulation<Packet> {
 fn run(test: &Test, host: &Host) -> String {
     let check = netsplit::check(|seed| cluster(test, host, seed))
         .seeds(1..3)
-        .lasting(test.duration())
+        .duration(test.duration())
         .shrink_runs(0)
         .allow_inert_faults()
         .faults(netsplit::nemesis::partitions().every(seconds(2)).until(test.time_limit))
@@ -188,5 +188,5 @@ fn a_node_may_ask_a_service_during_init_and_print_null_for_an_empty_list() {
     };
     let host = Host::program("python3").args(["-c", ASKS_FIRST]);
     let check = netsplit::check(|seed| cluster(&test, &host, seed));
-    check.seeds(1..2).lasting(test.duration()).properties(test.properties()).run();
+    check.seeds(1..2).duration(test.duration()).properties(test.properties()).run();
 }

@@ -4,7 +4,7 @@ use super::{Run, assert_nothing_overlaps, assert_well_formed, partition, scatter
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::plot::Figure;
-use netsplit::plot::sweep::{self, Key, Runs, Sweep};
+use netsplit::plot::sweep::{self, Key, Runs, SweepData};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::record::What;
@@ -41,7 +41,7 @@ fn key(name: &str, values: &[&str]) -> Key {
 fn a_line_for_each_setting_has_its_name_and_the_faults_of_all_runs() {
     let settings = [runs(&["abd"], 20, false, 0..8), runs(&["dynamo"], 20, true, 0..8)];
     let keys = [key("model", &["abd", "dynamo"])];
-    let sweep = Sweep { title: "Two stores", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Two stores", keys: &keys, settings: settings.iter().collect() };
     let suitable =
         ["latency-cdf", "latency-over-time", "availability", "throughput", "availability-against-staleness"];
     assert_eq!(sweep::suitable(&sweep), suitable);
@@ -75,7 +75,7 @@ fn a_line_for_each_setting_has_its_name_and_the_faults_of_all_runs() {
 fn the_order_of_runs_changes_no_figure() {
     let figures = |seeds: Vec<u64>| {
         let runs = runs(&[], 20, true, seeds.into_iter());
-        let sweep = Sweep { title: "Title", keys: &[], settings: vec![&runs] };
+        let sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] };
         let names = sweep::suitable(&sweep);
         names.into_iter().map(|name| sweep::figure(name, &sweep).expect(name)).collect::<Vec<_>>()
     };
@@ -86,7 +86,7 @@ fn the_order_of_runs_changes_no_figure() {
 fn percentiles_are_ordered_by_the_measured_load() {
     let settings = [runs(&["3"], 30, true, 0..6), runs(&["1"], 10, true, 0..6)];
     let keys = [key("clients", &["3", "1"])];
-    let sweep = Sweep { title: "Load", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Load", keys: &keys, settings: settings.iter().collect() };
     let figure = sweep::figure("latency-against-load", &sweep).expect("a figure");
     assert_nothing_overlaps(&figure.svg);
     let cells: Vec<Vec<&str>> = figure.csv.lines().map(|line| line.split(',').collect()).collect();
@@ -106,7 +106,7 @@ fn a_heat_map_has_a_cell_with_its_number_for_each_pair_of_values() {
     let settings: Vec<Runs> =
         pairs.enumerate().map(|(place, pair)| runs(&pair, 5 + place as u64, place > 2, 0..6)).collect();
     let keys = [key("clients", &across), key("think_time", &up)];
-    let sweep = Sweep { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
     for (name, cells) in [
         ("heat-map-availability", ["0.8", "1"]),
         ("heat-map-staleness", ["0", "0.102"]),
@@ -130,7 +130,7 @@ fn throughput_has_a_line_over_the_first_parameter_for_each_value_of_the_others()
     let settings: Vec<Runs> =
         pairs.iter().zip([10, 20, 15, 40]).map(|(pair, load)| runs(pair, load, true, 0..6)).collect();
     let keys = [key("window", &["1", "2"]), key("protocol", &["a", "b"])];
-    let sweep = Sweep { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
     let figure = sweep::figure("throughput-against-parameter", &sweep).expect("a figure");
     assert_nothing_overlaps(&figure.svg);
     let rows: Vec<&str> = figure.csv.lines().collect();
@@ -151,7 +151,7 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     let names: Vec<String> = (0..40).map(|index| format!("a setting with the number {index}")).collect();
     let settings: Vec<Runs> = names.iter().map(|name| runs(&[name], 2, true, 0..2)).collect();
     let keys = [key("setting", &names.iter().map(String::as_str).collect::<Vec<_>>())];
-    let sweep = Sweep { title: "Many", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Many", keys: &keys, settings: settings.iter().collect() };
     let figure = sweep::figure("availability", &sweep).expect("a figure");
     assert_nothing_overlaps(&figure.svg);
     assert!(figure.svg.contains(" more"), "what does not fit is counted");
@@ -165,7 +165,8 @@ fn a_figure_without_data_says_so() {
     let (one, two) = ([key("a", &["1"])], [key("a", &["1"]), key("b", &["2"])]);
     for name in sweep::names() {
         let (keys, runs) = if name.starts_with("heat") { (&two[..], &other) } else { (&one[..], &nothing) };
-        let figure = sweep::figure(name, &Sweep { title: "Title", keys, settings: vec![runs] }).expect(name);
+        let figure =
+            sweep::figure(name, &SweepData { title: "Title", keys, settings: vec![runs] }).expect(name);
         assert_well_formed(&figure.svg);
         assert!(
             figure.svg.contains(">\nno ")
@@ -197,7 +198,7 @@ fn without_an_end(value: &str) -> Runs {
 }
 
 fn figure(name: &str, key: Key, settings: &[Runs]) -> Figure {
-    let sweep = Sweep { title: "Load 0.8", keys: &[key], settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Load 0.8", keys: &[key], settings: settings.iter().collect() };
     let figure = sweep::figure(name, &sweep).expect(name);
     assert_well_formed(&figure.svg);
     assert_nothing_overlaps(&figure.svg);
@@ -227,7 +228,7 @@ fn latency_against_load_is_suitable_if_loads_differ() {
     let keys = [key("back_off", &["1", "3"])];
     let suits = |loads: [u64; 2]| {
         let settings = [runs(&["1"], loads[0], true, 0..2), runs(&["3"], loads[1], true, 0..2)];
-        let sweep = Sweep { title: "Title", keys: &keys, settings: settings.iter().collect() };
+        let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
         sweep::suitable(&sweep).contains(&"latency-against-load")
     };
     assert_eq!([[40, 40], [40, 42], [43, 40]].map(suits), [false, false, true]);
@@ -253,7 +254,7 @@ fn a_setting_in_which_nothing_ended_and_a_gap_are_named() {
 fn a_figure_says_what_is_varied_and_that_its_band_is_that_of_the_median() {
     let clients = key("clients", &["1", "3"]);
     let settings = [runs(&["1"], 10, true, 0..6), runs(&["3"], 30, true, 0..5)];
-    let sweep = Sweep { title: "Load 0.8", keys: &[clients], settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Load 0.8", keys: &[clients], settings: settings.iter().collect() };
     for name in sweep::suitable(&sweep) {
         let svg = sweep::figure(name, &sweep).expect(name).svg;
         assert!(svg.contains("varied: clients"), "{name}");
@@ -277,7 +278,7 @@ fn better_cells_are_lighter_and_an_empty_cell_says_none() {
     let none = Runs::new(&["3".to_string(), "b".to_string()], seconds(10), Some(seconds(1)));
     settings.push(none);
     let keys = [key("clients", &clients), key("kind", &["a", "b"])];
-    let sweep = Sweep { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
     // Checks the number beside the lightest square of the legend. The slowest setting takes more than 190 ms.
     for (name, best) in [("availability", "1"), ("latency", "ms"), ("staleness", "0")] {
         let figure = sweep::figure(&format!("heat-map-{name}"), &sweep).expect(name);
@@ -338,7 +339,7 @@ fn gauges_have_a_line_for_each_setting() {
         assert!(figure.svg.contains(text), "{text}");
     }
     let keys = [key("clients", &["1", "2", "3"])];
-    let sweep = Sweep { title: "Title", keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
     assert!(sweep::suitable(&sweep).contains(&"gauges-over-time"));
 }
 
@@ -379,7 +380,7 @@ fn the_second_gauge_has_a_dashed_line_in_the_colour_of_its_setting() {
     let varied = figure("gauges-over-time", key("clients", &["1", "2"]), &settings);
     assert!(dashed(&varied, "0072B2") && dashed(&varied, "D55E00"), "each setting has a dashed line");
     let alone = setting(None);
-    let sweep = Sweep { title: "Title", keys: &[], settings: vec![&alone] };
+    let sweep = SweepData { title: "Title", keys: &[], settings: vec![&alone] };
     let alone = sweep::figure("gauges-over-time", &sweep).expect("a figure");
     assert!(!dashed(&alone, "0072B2") && !dashed(&alone, "D55E00"), "each count has a colour");
     for text in ["handed out", "line", "count, all nodes together"] {

@@ -23,7 +23,7 @@ fn paxos_commit(participants: usize, faults: usize) -> (u64, u64, Duration) {
     let parameters =
         paxos_commit::Parameters { participants, tolerated_faults: faults, ..Default::default() };
     let resources = paxos_commit::add_nodes(&mut sim, &parameters);
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.set_delay(DELAY);
     sim.set_sync_latency(milliseconds(0));
     let metrics = sim.observe(Metrics::default());

@@ -33,7 +33,7 @@ fn stage(participants: usize) -> Stage {
 fn stage_with(parameters: &Parameters, seed: u64) -> Stage {
     let mut sim = Simulation::new(seed);
     let Cluster { coordinator, participants } = add_cluster(&mut sim, parameters);
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     sim.set_delay(DELAY);
     sim.set_sync_latency(milliseconds(0));
     let metrics = sim.observe(Metrics::default());
@@ -405,7 +405,7 @@ fn one_refusal_aborts_everywhere() {
     sim.add("coordinator", Coordinator::new(vec![willing, unwilling], seconds(1)));
     sim.add("participant", Participant::new(coordinator, vec![unwilling], seconds(1), 0));
     sim.add("participant", Participant::new(coordinator, vec![willing], seconds(1), 100));
-    let client = sim.add_client("client");
+    let client = sim.add_mailbox("client");
     let transaction = TransactionId { client: client.id(), operation: 1 };
 
     sim.send(client, willing, Message::Begin(transaction));

@@ -43,7 +43,7 @@ fn some_round_is(at_least: u64) -> impl Fn(&World) -> bool {
 fn an_acceptor_keeps_its_promise_through_a_crash() {
     let mut sim = Simulation::new(1);
     let acceptor = sim.add("acceptor", Acceptor::default());
-    let proposer = sim.add_client("proposer");
+    let proposer = sim.add_mailbox("proposer");
     let (lower, higher) = (ballot(4, proposer), ballot(5, proposer));
 
     sim.send(proposer, acceptor, Message::Prepare(higher));
@@ -60,7 +60,7 @@ fn an_acceptor_keeps_its_promise_through_a_crash() {
 fn an_acceptor_reports_its_vote_after_a_crash() {
     let mut sim = Simulation::new(1);
     let acceptor = sim.add("acceptor", Acceptor::default());
-    let proposer = sim.add_client("proposer");
+    let proposer = sim.add_mailbox("proposer");
     let vote = Vote { ballot: ballot(1, proposer), value: proposer.id() };
     let higher = ballot(2, proposer);
 
@@ -78,7 +78,7 @@ fn an_acceptor_reports_its_vote_after_a_crash() {
 fn an_acceptor_that_crashes_before_its_promise_is_durable_has_told_nobody() {
     let mut sim = Simulation::new(1);
     let acceptor = sim.add("acceptor", Acceptor::default());
-    let proposer = sim.add_client("proposer");
+    let proposer = sim.add_mailbox("proposer");
     sim.send(proposer, acceptor, Message::Prepare(ballot(1, proposer)));
     sim.run_until(|world| world.is_syncing(acceptor));
     sim.crash(acceptor);
@@ -90,7 +90,7 @@ fn an_acceptor_that_crashes_before_its_promise_is_durable_has_told_nobody() {
 fn an_acceptor_answers_a_duplicate_as_it_answered_the_first() {
     let mut sim = Simulation::new(1);
     let acceptor = sim.add("acceptor", Acceptor::default());
-    let proposer = sim.add_client("proposer");
+    let proposer = sim.add_mailbox("proposer");
     for _ in 0..2 {
         sim.send(proposer, acceptor, Message::Prepare(ballot(1, proposer)));
     }
@@ -212,7 +212,7 @@ fn the_duel_ends_if_the_second_begins_too_early_or_too_late() {
 fn the_duel_ends_under_random_back_off_for_a_thousand_seeds() {
     netsplit::check(|seed| duel(seed, milliseconds(5), milliseconds(100), milliseconds(10)))
         .seeds(0..1_000)
-        .lasting(seconds(0))
+        .duration(seconds(0))
         .within(seconds(2))
         .properties(Paxos.properties())
         .run();

@@ -137,7 +137,7 @@ fn a_primary_that_is_cut_off_confirms_writes_only_if_it_does_not_wait() {
     {
         let parameters = Parameters { clients: 1, ..parameters(scheme) };
         let mut sim = Replication.simulation(&parameters, &Setup::default(), 1).expect("valid parameters");
-        let client = sim.add_client("writer");
+        let client = sim.add_mailbox("writer");
         sim.run_for(milliseconds(300));
         let [primary, others @ ..] = [0, 1, 2, 3].map(NodeId::new);
         sim.partition(primary, others);
@@ -164,7 +164,7 @@ fn a_replica_that_has_restarted_does_not_take_itself_for_the_tail() {
     let workload = KeyValueOptions { read_share: Decimal::ONE, ..KeyValueOptions::default() };
     let parameters = Parameters { workload, ..parameters(Scheme::Chain) };
     let mut sim = Replication.simulation(&parameters, &Setup::default(), 1).expect("valid parameters");
-    let client = sim.add_client("writer");
+    let client = sim.add_mailbox("writer");
     sim.run_for(milliseconds(300));
     let [head, middle, _, master] = [0, 1, 2, 3].map(NodeId::new);
     let view = sim.world().get::<Master>(master).expect("it is up").view().clone();

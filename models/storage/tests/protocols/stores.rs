@@ -51,7 +51,7 @@ impl Store {
         replica: usize,
         operation: impl FnOnce(RequestId) -> KeyValueOperation,
     ) -> Option<Message> {
-        let client = self.sim.add_client("client");
+        let client = self.sim.add_mailbox("client");
         self.operations += 1;
         let id = RequestId { client: client.id(), operation: self.operations };
         self.sim.send(client, self.replicas[replica], Message::Request { id, operation: operation(id) });
@@ -147,7 +147,7 @@ fn two_reads_during_a_write(after_read: AfterRead) -> (Option<RequestId>, Option
     // The coordinator queries all replicas, but its value only reaches itself.
     store.sim.edit(Edit::drop("n0>n1#2"));
     store.sim.edit(Edit::drop("n0>n2#2"));
-    let client = store.sim.add_client("writer");
+    let client = store.sim.add_mailbox("writer");
     let id = RequestId { client: client.id(), operation: 100 };
     let operation = KeyValueOperation::Write { key: 0, value: id };
     store.sim.send(client, store.replicas[0], Message::Request { id, operation });
@@ -196,7 +196,7 @@ fn an_answer_about_an_older_number_does_not_confirm_a_write() {
     let mut store = Store::new(3, &majorities(3));
     let (coordinator, others) = (store.replicas[0], [store.replicas[1], store.replicas[2]]);
     store.sim.crash(&others[..]);
-    let [client, replica] = ["client", "replica"].map(|role| store.sim.add_client(role));
+    let [client, replica] = ["client", "replica"].map(|role| store.sim.add_mailbox(role));
     let id = RequestId { client: client.id(), operation: 1 };
     let operation = KeyValueOperation::Write { key: 0, value: id };
     store.sim.send(client, coordinator, Message::Request { id, operation });

@@ -21,7 +21,7 @@ use netsplit::check::shrink::Shrunk;
 use netsplit::judge::Checked;
 use netsplit::page::{self, Page};
 use netsplit::plot::Figure;
-use netsplit::plot::sweep::{self, Runs, Sweep};
+use netsplit::plot::sweep::{self, Runs, SweepData};
 use netsplit::time::Time;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -103,7 +103,7 @@ pub(crate) fn conclude(
 fn draw(plan: &Plan, rows: &[Row]) -> Result<(Vec<Figure>, Vec<&'static str>)> {
     let Row { scenario, .. } = &rows[0];
     let settings: Vec<Runs> = rows.iter().map(described).collect();
-    let sweep = Sweep { title: scenario.title(), keys: &plan.vary, settings: settings.iter().collect() };
+    let sweep = SweepData { title: scenario.title(), keys: &plan.vary, settings: settings.iter().collect() };
     let listed: Vec<&str> = scenario.content.plots.iter().map(|name| name.get_ref().as_str()).collect();
     let suitable = sweep::suitable(&sweep);
     let names = if listed.is_empty() { suitable.clone() } else { listed };

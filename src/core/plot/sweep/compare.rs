@@ -1,7 +1,7 @@
 //! Figures that compare settings by totals over whole runs: load, latency, availability and staleness.
 
 use super::counts::{Counts, OverSeeds, curves, estimate_cells, share_text};
-use super::data::Sweep;
+use super::data::SweepData;
 use super::runs::{BILLION, PERCENTILES, Runs, plain};
 use crate::base::time::Duration;
 use crate::plot::axis::{Axis, three_digits};
@@ -18,7 +18,7 @@ const RELIABLE_FROM: u64 = 990_000_000;
 
 /// Draws latency percentiles over the offered load, which is the number of operations invoked per second. Points are
 /// hollow and lines dashed where many operations failed.
-pub(super) fn latency_against_load(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn latency_against_load(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let columns = PERCENTILES.map(|(name, _)| format!("{name}_ms,{name}_low_ms,{name}_high_ms"));
     let available = "availability,availability_low,availability_high";
     let mut csv = sweep.csv_header(&format!("invocations_per_s,{},{available}", columns.join(",")));
@@ -72,7 +72,7 @@ pub(super) fn latency_against_load(sweep: &Sweep) -> Result<(Drawing, String), P
 
 /// Draws the operations that succeed per second over those that are invoked per second. The line leaves the diagonal where
 /// the system is overloaded.
-pub(super) fn throughput_against_load(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn throughput_against_load(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let mut csv = sweep.csv_header("invocations_per_s,operations_per_s,operations_low,operations_high");
     let mut points: Vec<(u64, OverSeeds)> = Vec::new();
     for runs in &sweep.settings {
@@ -110,7 +110,7 @@ pub(super) fn throughput_against_load(sweep: &Sweep) -> Result<(Drawing, String)
 
 /// Draws the operations that succeed per second over the values of the first varied key, with a line for each combination
 /// of the others.
-pub(super) fn throughput_against_parameter(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn throughput_against_parameter(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let mut csv = sweep.csv_header("operations_per_s,operations_low,operations_high");
     let mut lines: Vec<(String, Vec<(f64, OverSeeds)>)> = Vec::new();
     for runs in &sweep.settings {
@@ -175,7 +175,7 @@ fn draw_percentile(
 }
 
 /// Returns whether the loads of the settings differ by more than 5 %, so that a line over them is useful.
-pub(super) fn loads_differ(sweep: &Sweep) -> bool {
+pub(super) fn loads_differ(sweep: &SweepData) -> bool {
     let loads = || sweep.settings.iter().filter_map(|runs| Some(runs.load()?.median));
     let (least, most) = (loads().min().unwrap_or(0), loads().max().unwrap_or(0));
     most > least + least / 20
@@ -185,7 +185,7 @@ pub(super) fn loads_differ(sweep: &Sweep) -> bool {
 const MAX_LABELS: usize = 12;
 
 /// Draws a point for each setting that has reads: its availability over its share of stale reads.
-pub(super) fn availability_against_staleness(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn availability_against_staleness(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     availability_against(sweep, &STALENESS, |_, most| {
         // From zero to at least 1 %.
         Axis::quantity("share of reads that were stale", 0, most.max(BILLION as u64 / 100))
@@ -193,7 +193,7 @@ pub(super) fn availability_against_staleness(sweep: &Sweep) -> Result<(Drawing, 
 }
 
 /// Draws a point for each setting: its availability over its latency.
-pub(super) fn availability_against_latency(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn availability_against_latency(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     availability_against(sweep, &LATENCY, |low, high| {
         let mut axis = Axis::latency([low, high].into_iter(), 0.05);
         axis.title.insert_str(0, "99th percentile of ");
@@ -204,7 +204,7 @@ pub(super) fn availability_against_latency(sweep: &Sweep) -> Result<(Drawing, St
 /// Draws a point for each setting, with error bars for its availability and `other`, whose axis begins and ends at its lowest
 /// and highest value.
 fn availability_against(
-    sweep: &Sweep,
+    sweep: &SweepData,
     other: &Total,
     axis: fn(u64, u64) -> Axis,
 ) -> Result<(Drawing, String), PlotError> {
@@ -301,7 +301,7 @@ const NO_VALUE: RGBColor = RGBColor(235, 235, 235);
 
 /// A measure over whole runs.
 pub(super) struct Total {
-    title: fn(&Sweep) -> String,
+    title: fn(&SweepData) -> String,
     column: &'static str,
     /// The unit of the column, in billionths.
     scale: f64,
@@ -346,7 +346,7 @@ pub(super) const STALENESS: Total = Total {
 };
 
 /// Draws a cell for each combination of two parameters, with its median over seeds as colour and number.
-pub(super) fn heat_map(sweep: &Sweep, map: &Total) -> Result<(Drawing, String), PlotError> {
+pub(super) fn heat_map(sweep: &SweepData, map: &Total) -> Result<(Drawing, String), PlotError> {
     let column = map.column;
     let mut csv = sweep.csv_header(&format!("{column},{column}_low,{column}_high"));
     let mut medians = Counts::default();

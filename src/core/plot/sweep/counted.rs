@@ -1,6 +1,6 @@
 //! A figure of what a model counts at the end of its runs, such as messages that were lost.
 
-use super::data::Sweep;
+use super::data::SweepData;
 use crate::plot::axis::{Axis, billionths};
 use crate::plot::colour::line_colour;
 use crate::plot::figure::{Drawing, PlotError, csv_cell};
@@ -12,7 +12,7 @@ use std::fmt::Write;
 const FILLED: f64 = 0.8;
 
 /// Draws a group of bars for each setting, with a bar for each count.
-pub(super) fn counted(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn counted(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let all = || sweep.settings.iter().flat_map(|runs| &runs.counted);
     let names: BTreeSet<&str> = all().map(|(name, _)| name.as_str()).collect();
     let colour = |place| line_colour(place, names.len());

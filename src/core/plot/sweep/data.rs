@@ -27,7 +27,7 @@ pub struct Key {
 
 /// The data of a sweep's figures.
 #[derive(Clone, Debug)]
-pub struct Sweep<'a> {
+pub struct SweepData<'a> {
     /// The title of each figure.
     pub title: &'a str,
     /// The varied parameters; empty for a single setting.
@@ -36,7 +36,7 @@ pub struct Sweep<'a> {
     pub settings: Vec<&'a Runs>,
 }
 
-impl Sweep<'_> {
+impl SweepData<'_> {
     /// Returns a frame with the title and the names of the varied parameters.
     pub(super) fn frame(&self, x: Axis, y: Axis) -> Frame<'_> {
         let subtitle = (!self.keys.is_empty()).then(|| format!("varied: {}", self.key_names()));

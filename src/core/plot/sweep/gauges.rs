@@ -2,7 +2,7 @@
 
 use super::compare::draw_points;
 use super::counts::estimate_cells;
-use super::data::Sweep;
+use super::data::SweepData;
 use super::over_time::{self, Line, PANELS};
 use super::runs::{BILLION, Step};
 use crate::plot::axis::Axis;
@@ -16,7 +16,7 @@ use std::fmt::Write;
 /// Draws the mean of each gauge in each window of time. With several settings, each has a colour, and all gauges but
 /// the first have dashed lines; if lines would hide each other, each setting has a panel. With one setting, each gauge has a
 /// colour.
-pub(super) fn gauges_over_time(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn gauges_over_time(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let mut csv = sweep.csv_header("gauge,window_start_s,mean,mean_low,mean_high,seeds");
     let names = names(sweep);
     let is_single = sweep.keys.is_empty();
@@ -78,7 +78,7 @@ fn hide_each_other(lines: &[Line], gauges: usize, highest: u64) -> bool {
 }
 
 /// Draws a point for each setting: the mean of the first gauge over that of the second, in the order of their names.
-pub(super) fn gauge_against_gauge(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+pub(super) fn gauge_against_gauge(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let names = names(sweep);
     let [y_name, x_name] = [(0, "a gauge"), (1, "another gauge")]
         .map(|(place, missing)| names.get(place).copied().unwrap_or(missing));
@@ -114,13 +114,13 @@ pub(super) fn gauge_against_gauge(sweep: &Sweep) -> Result<(Drawing, String), Pl
 }
 
 /// Returns whether there are gauges, and few enough that all lines look different.
-pub(super) fn are_few(sweep: &Sweep) -> bool {
+pub(super) fn are_few(sweep: &SweepData) -> bool {
     let (names, settings) = (names(sweep).len(), sweep.settings.len());
     (1..=COLOURS).contains(&names) && settings <= COLOURS && (names <= 2 || sweep.keys.is_empty())
 }
 
 /// Returns the names of all gauges, sorted.
-fn names<'r>(sweep: &Sweep<'r>) -> Vec<&'r str> {
+fn names<'r>(sweep: &SweepData<'r>) -> Vec<&'r str> {
     let names = sweep.settings.iter().flat_map(|runs| runs.gauges()).map(|(name, _)| name);
     names.collect::<BTreeSet<_>>().into_iter().collect()
 }

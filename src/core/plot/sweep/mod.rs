@@ -23,7 +23,7 @@
 //!
 //! ```
 //! use netsplit::metrics::Metrics;
-//! use netsplit::plot::sweep::{self, Key, Runs, Sweep};
+//! use netsplit::plot::sweep::{self, Key, Runs, SweepData};
 //! use netsplit::prelude::*;
 //!
 //! let key = Key { name: "replicas".to_string(), values: vec!["3".to_string(), "5".to_string()] };
@@ -36,7 +36,7 @@
 //!         runs
 //!     })
 //!     .collect();
-//! let sweep = Sweep { title: "Replicas", keys: &[key], settings: settings.iter().collect() };
+//! let sweep = SweepData { title: "Replicas", keys: &[key], settings: settings.iter().collect() };
 //! let figure = sweep::figure("availability", &sweep)?;
 //! assert!(figure.svg.contains("no operations finished"));
 //! # Ok::<(), netsplit::plot::PlotError>(())
@@ -53,7 +53,7 @@ mod runs;
 pub use super::figure::csv_cell;
 pub use counts::{Counts, OverSeeds};
 pub use counts::{estimate_cells, share_text};
-pub use data::{Key, Sweep};
+pub use data::{Key, SweepData};
 pub use runs::Runs;
 
 use super::axis::{Axis, three_digits};
@@ -64,6 +64,10 @@ use super::operations::{distribution, draw_distribution};
 use runs::Measure;
 use std::fmt::Write;
 
+#[doc(hidden)]
+#[deprecated(note = "use `SweepData`")]
+pub type Sweep<'a> = SweepData<'a>;
+
 /// A kind of figure.
 struct Kind {
     name: &'static str,
@@ -71,12 +75,12 @@ struct Kind {
     needs: &'static str,
     applies: fn(&[Key]) -> bool,
     /// Whether the figure would show anything useful.
-    is_useful: fn(&Sweep) -> bool,
+    is_useful: fn(&SweepData) -> bool,
     draw: Draw,
 }
 
 /// Draws a figure and returns it with its CSV data.
-type Draw = fn(&Sweep) -> Result<(Drawing, String), PlotError>;
+type Draw = fn(&SweepData) -> Result<(Drawing, String), PlotError>;
 
 const KINDS: [Kind; 15] = [
     over_any("latency-cdf", has_few_settings, latency_cdf),
@@ -106,7 +110,7 @@ const KINDS: [Kind; 15] = [
     over_two_keys("heat-map-staleness", has_reads, |sweep| compare::heat_map(sweep, &compare::STALENESS)),
 ];
 
-const fn over_any(name: &'static str, is_useful: fn(&Sweep) -> bool, draw: Draw) -> Kind {
+const fn over_any(name: &'static str, is_useful: fn(&SweepData) -> bool, draw: Draw) -> Kind {
     Kind { name, needs: "a sweep", applies: |_| true, is_useful, draw }
 }
 
@@ -120,16 +124,16 @@ const fn over_load(name: &'static str, draw: Draw) -> Kind {
     }
 }
 
-const fn over_two_keys(name: &'static str, is_useful: fn(&Sweep) -> bool, draw: Draw) -> Kind {
+const fn over_two_keys(name: &'static str, is_useful: fn(&SweepData) -> bool, draw: Draw) -> Kind {
     Kind { name, needs: "two varied keys", applies: |keys| keys.len() == 2, is_useful, draw }
 }
 
 /// Returns whether each setting gets a clearly different colour.
-fn has_few_settings(sweep: &Sweep) -> bool {
+fn has_few_settings(sweep: &SweepData) -> bool {
     sweep.settings.len() <= COLOURS
 }
 
-fn has_reads(sweep: &Sweep) -> bool {
+fn has_reads(sweep: &SweepData) -> bool {
     sweep.settings.iter().any(|runs| runs.stale().is_some())
 }
 
@@ -152,7 +156,7 @@ pub fn applies(name: &str, keys: &[Key]) -> Result<(), PlotError> {
 }
 
 /// Returns the names of the figures that are useful for `sweep`.
-pub fn suitable(sweep: &Sweep) -> Vec<&'static str> {
+pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
     let suits = |kind: &&Kind| (kind.applies)(sweep.keys) && (kind.is_useful)(sweep);
     KINDS.iter().filter(suits).map(|kind| kind.name).collect()
 }
@@ -161,7 +165,7 @@ pub fn suitable(sweep: &Sweep) -> Vec<&'static str> {
 ///
 /// # Errors
 /// If `name` is unknown, the figure does not [apply](applies) to the sweep, or drawing fails.
-pub fn figure(name: &str, sweep: &Sweep) -> Result<Figure, PlotError> {
+pub fn figure(name: &str, sweep: &SweepData) -> Result<Figure, PlotError> {
     let kind = kind(name, sweep.keys)?;
     let (drawing, csv) = (kind.draw)(sweep)?;
     Ok(Figure::new(kind.name, drawing, csv))
@@ -177,7 +181,7 @@ fn kind(name: &str, keys: &[Key]) -> Result<&'static Kind, PlotError> {
 }
 
 /// Draws the distribution of the latencies of all seeds together, rounded to four digits.
-fn latency_cdf(sweep: &Sweep) -> Result<(Drawing, String), PlotError> {
+fn latency_cdf(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let mut csv = sweep.csv_header("latency_ms,share");
     let mut curves = Vec::new();
     for runs in &sweep.settings {

@@ -1,7 +1,7 @@
 //! Figures of medians over time, with their confidence bands and gaps.
 
 use super::counts::{curves, estimate_cells};
-use super::data::Sweep;
+use super::data::SweepData;
 use super::runs::{BILLION, Measure, Runs, Step};
 use crate::base::time::{Duration, Time};
 use crate::plot::axis::Axis;
@@ -59,7 +59,7 @@ pub(super) fn values(lines: &[Line]) -> impl Iterator<Item = u64> + '_ {
 }
 
 /// Draws a line for each setting, with the value of `measure` in each window of time.
-pub(super) fn by_window(sweep: &Sweep, measure: Measure) -> Result<(Drawing, String), PlotError> {
+pub(super) fn by_window(sweep: &SweepData, measure: Measure) -> Result<(Drawing, String), PlotError> {
     let (column, scale, gap) = match measure {
         Measure::Availability => ("share", BILLION, "nothing ended"),
         Measure::Latency => ("latency_ms", 1e6, "nothing took place"),
@@ -137,6 +137,6 @@ pub(super) fn draw(frame: &Frame, lines: &[Line], unit: f64) -> Result<Drawing, 
 }
 
 /// Returns where the time axis ends.
-pub(super) fn end(sweep: &Sweep) -> Time {
+pub(super) fn end(sweep: &SweepData) -> Time {
     Time::ZERO + sweep.settings.iter().map(|runs| runs.duration).max().unwrap_or(Duration::ZERO)
 }

@@ -93,7 +93,7 @@ fn the_history_that_clients_print_is_judged() {
         })
         .seeds(1..2)
         .promises([netsplit_host::consistent("register")])
-        .lasting(seconds(3))
+        .duration(seconds(3))
         .run();
     };
     check([1, 1]);
@@ -131,7 +131,7 @@ fn twice_names_the_first_call_that_differs() {
         sim.add("node", shell(&script).see(&folder));
         sim
     });
-    let message = panic_of(|| check.seeds(0..1).lasting(seconds(2)).twice().run());
+    let message = panic_of(|| check.seeds(0..1).duration(seconds(2)).twice().run());
     assert!(message.contains("n0 (node) differs first"), "{message}");
     assert_eq!(message.matches("clock_nanosleep(").count(), 2, "{message}");
 }

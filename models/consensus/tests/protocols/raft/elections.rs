@@ -18,7 +18,7 @@ fn cluster(seed: u64, size: usize, down: usize, [shortest, longest]: [Duration; 
     let mut sim = Simulation::new(seed);
     sim.set_sync_latency(Duration::ZERO);
     for _ in 0..down {
-        sim.add_client("down");
+        sim.add_mailbox("down");
     }
     sim.add_group("server", size - down, |_, _| Server::new(&members, &parameters));
     sim

@@ -11,7 +11,7 @@ fn leader(peers: usize, reads: Reads) -> Cluster {
     let mut cluster = cluster(peers, Parameters { reads, pre_vote: false, ..Parameters::default() });
     cluster.elect();
     (1..=peers).for_each(|peer| cluster.acknowledge(peer, 1));
-    cluster.peers.push(cluster.sim.add_client("client"));
+    cluster.peers.push(cluster.sim.add_mailbox("client"));
     cluster
 }
 

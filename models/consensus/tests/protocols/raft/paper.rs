@@ -25,7 +25,7 @@ pub(super) fn cluster(count: usize, parameters: Parameters) -> Cluster {
     let mut sim = Simulation::new(1);
     sim.set_delay(milliseconds(1));
     let server = sim.add("server", Server::new(&members, &parameters));
-    let peers = (1..=count).map(|peer| sim.add_client(&format!("peer-{peer}"))).collect();
+    let peers = (1..=count).map(|peer| sim.add_mailbox(&format!("peer-{peer}"))).collect();
     Cluster { sim, server, peers }
 }
 
@@ -348,7 +348,7 @@ fn a_leader_does_not_change_the_members_before_it_has_committed_an_entry_from_it
 #[test]
 fn a_new_server_joins_the_cluster_as_a_non_voting_member_until_it_has_caught_up() {
     let mut cluster = with_peers(2);
-    let newcomer = cluster.sim.add_client("newcomer");
+    let newcomer = cluster.sim.add_mailbox("newcomer");
     cluster.peers.push(newcomer);
     cluster.elect();
     cluster.acknowledge(1, 1);
