@@ -1,4 +1,4 @@
-//! The programs of the README, as it shows them.
+//! The test that the README shows, and its output.
 
 use netsplit::prelude::*;
 
@@ -8,7 +8,7 @@ enum Message {
     Added,
 }
 
-/// Counts what it is asked to add.
+/// Counts requests.
 #[derive(Clone, Debug, Default, Hash)]
 struct Counter {
     total: u64,
@@ -24,7 +24,7 @@ impl Process for Counter {
     }
 }
 
-/// Asks the counter to add one, and asks again until it is answered.
+/// Sends one request, and retries until it is acknowledged.
 #[derive(Clone, Debug, Hash)]
 struct Caller {
     counter: NodeId,
@@ -77,7 +77,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
         blocks.map(str::to_string).collect::<Vec<_>>()
     };
     let programs = blocks("rust");
-    assert_eq!(programs.len(), 2);
+    assert_eq!(programs.len(), 1);
     for program in programs {
         assert!(source.contains(&program), "tests/readme.rs does not have this program:\n{program}");
     }

@@ -1,6 +1,6 @@
-"""Runs a sweep as 100 HyperQueue tasks, and merges them here. Needs a running server and workers, which share this folder.
+"""Runs a sweep as 100 HyperQueue tasks, and merges them here. Needs a running server and workers, which share this directory.
 
-Run it again to finish the parts that the merge calls missing."""
+Run it again to finish the parts that the merge reports as missing."""
 
 import subprocess
 import sys

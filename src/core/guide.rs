@@ -1,124 +1,55 @@
-//! How to do things with netsplit: a page for each task.
+//! The manual, with a module for each page. Begin with [`protocol`], or with [`start`] for the command.
 //!
-//! 1. [Write a protocol](protocol)
-//! 2. [Test it](mod@test) with a scripted scenario
-//! 3. [Sweep seeds](sweep) under faults
-//! 4. [Replay a failure](replay), and keep it as a regression test
-//! 5. [Explain a run](explain): what caused a failure, and what a run would not survive
-//! 6. [Watch a run](watch) in the browser, and change it
-//! 7. [Search every order of events](search)
-//! 8. [Draw figures](figures)
-//! 9. [Add a model](model) to the command
-//! 10. [Run a sweep on many machines](clusters)
-//! 11. [Test a published crate](crates), as it is
-//! 12. [Test programs](programs) in any language, as they are
-//! 13. [Test the binaries of your crate](binaries) from `cargo test`
-//! 14. [Test programs that speak Maelstrom's protocol](maelstrom)
-//! 15. [Give a course](course) in which students write a distributed system
-//!
-//! Two pages are references for programs as nodes: the model of [crashes] and disk faults, and the supported [syscalls].
+//! `netsplit guide` prints the same pages, and also the references of commands, scenario keys, models and environment
+//! variables.
 
-pub mod protocol {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/protocol.md"))]
+/// Declares a module for each page of `docs/`. Only rustdoc reads the files, so editing a page rebuilds nothing.
+macro_rules! pages {
+    ($($(#[$cfg:meta])* $module:ident $page:literal,)*) => {
+        // A page defines its links as `[name]: name.md`. In Markdown the first definition wins, so these replace them.
+        macro_rules! links {
+            () => {
+                concat!($("[", $page, "]: ../", stringify!($module), "/index.html\n",)* "[scenarios]: ../index.html\n\n")
+            };
+        }
+        $(
+            $(#[$cfg])*
+            #[doc = links!()]
+            #[cfg_attr(any(doc, doctest), doc = include_str!(concat!("../../docs/", $page, ".md")))]
+            pub mod $module {}
+        )*
+    };
 }
 
-pub mod test {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/test.md"))]
-}
-
-pub mod sweep {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/sweep.md"))]
-}
-
-pub mod replay {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/replay.md"))]
-}
-
-pub mod explain {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/explain.md"))]
-}
-
-pub mod watch {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/watch.md"))]
-}
-
-#[cfg(feature = "explorer")]
-pub mod search {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/search.md"))]
-}
-
-#[cfg(feature = "plot")]
-pub mod figures {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/figures.md"))]
+pages! {
+    binaries "binaries",
+    clusters "clusters",
+    course "course",
+    crashes "crashes",
+    crates "crates",
+    explain "explain",
+    #[cfg(feature = "plot")]
+    figures "figures",
+    glossary "glossary",
+    install "install",
+    limits "limits",
+    maelstrom "maelstrom",
+    programs "programs",
+    protocol "protocol",
+    replay "replay",
+    #[cfg(feature = "explorer")]
+    search "search",
+    start "start",
+    sweep "sweep",
+    syscalls "syscalls",
+    test "test",
+    watch "watch",
+    writing_scenarios "writing-scenarios",
 }
 
 pub mod model {
-    //! Add a model to the command.
+    //! # Add a model to the command
     //!
-    //! The command line is a library, [`netsplit-command`](https://docs.rs/netsplit-command), which runs the models of your
-    //! own crate, too. The page of its module `model` shows how to write one.
-}
-
-pub mod clusters {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters.md"))]
-    //!
-    //! # Slurm
-    //!
-    //! ```sh
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/slurm.sh"))]
-    //! ```
-    //!
-    //! # Kubernetes
-    //!
-    //! ```yaml
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/kubernetes.yaml"))]
-    //! ```
-    //!
-    //! # HyperQueue
-    //!
-    //! ```python
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/hq.py"))]
-    //! ```
-    //!
-    //! # GNU parallel
-    //!
-    //! ```sh
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/clusters/parallel.sh"))]
-    //! ```
-}
-
-pub mod programs {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/programs.md"))]
-}
-
-pub mod crashes {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crashes.md"))]
-}
-
-pub mod syscalls {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/syscalls.md"))]
-}
-
-pub mod binaries {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/binaries.md"))]
-}
-
-pub mod maelstrom {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/maelstrom.md"))]
-}
-
-pub mod course {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/course.md"))]
-}
-
-pub mod crates {
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crates.md"))]
-    //!
-    //! # Connections
-    //!
-    //! A crate that asks for connections, like those of TCP, can have these:
-    //!
-    //! ```
-    #![cfg_attr(any(doc, doctest), doc = include_str!("../../docs/crates/connection.rs"))]
-    //! ```
+    //! The command line is a library, `netsplit-command`, which also runs the models of your own crate.
+    //! `netsplit guide model` shows how to write one.
 }

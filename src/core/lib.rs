@@ -40,14 +40,14 @@
 //! ```
 //!
 //! The [`guide`] has a page for each task: write a protocol, test it, sweep seeds, replay a failure, search every order of
-//! events, draw figures, add a model to the command.
+//! events, draw figures, add a model to the command. It also has the [limits](guide::limits) and a [glossary](guide::glossary).
 //!
 //! # Features
 //!
 //! | feature | adds |
 //! |---|---|
 //! | none | the simulation, sweeps with [`check()`], shrinking |
-//! | `checker` | [`history`] and [`checker`]: are the answers that clients got consistent? |
+//! | `checker` | [`history`] and [`checker`]: consistency checks of client histories |
 //! | `explorer` | [`explore()`]: exhaustive search (includes `checker`) |
 //! | `files` | recorded histories of other systems, [checked by name](checker::files::CheckedFile) (includes `checker`) |
 //! | `plot` | [`plot`]: figures as SVG and PNG |
@@ -58,56 +58,7 @@
 //! The command line is a crate of its own, `netsplit-command`, and runs the models of your crate, too: see
 //! [`guide::model`].
 //!
-//! # Architecture
-//!
-//! Each folder of `src/` is a layer and imports only those above it in this table; `tests/layers.rs` enforces that.
-//!
-//! | folder | what it holds | public modules |
-//! |---|---|---|
-//! | `base` | time, clocks, random numbers, distributions, names of nodes, small maps | [`time`], [`clock`], [`random`], [`distribution`], [`node`], [`fingerprint`], [`sorted`], [`table`] |
-//! | `network` | delay and loss of links, regions, message addresses | [`network`], [`links`], [`topology`] |
-//! | `faults` | faults, plans of faults, and nemeses that draw plans | [`fault`], [`nemesis`] |
-//! | `protocol` | what a protocol is written against | [`process`], [`storage`], [`client`], [`foreign`], [`driver`] |
-//! | `observe` | records of a run, and everything that reads them | [`record`], [`digest`], [`story`], [`metrics`], [`impact`], [`staleness`] |
-//! | `consistency` | histories of what clients saw, and their checkers | [`history`], [`checker`] |
-//! | `world` | the state of all nodes and links, and its one transition function | [`world`] |
-//! | `judging` | what must hold of a run, and the one judge | [`judge`], [`property`], [`promise`] |
-//! | `page` | the HTML page of a run | [`page`] |
-//! | `simulation` | runs the world with time and randomness | [`simulation`] |
-//! | `explorer` | runs the world in every order of events | [`explorer`] |
-//! | `check` | sweeps over seeds, shrinking, regressions | [`mod@check`], [`shrink`], [`timed`], [`strategies`] |
-//! | `plot` | figures | [`plot`] |
-//! | `command` | the command line, and the interface to models | the crate `netsplit-command` |
-//!
-//! **One transition function.** `World::apply` changes the state of nodes and links, and appends effects: send a message,
-//! set a timer, wait for the disk. It draws no random numbers and schedules nothing. The simulation gives each
-//! effect a time; the explorer tries them in every order. So a protocol is written once.
-//!
-//! **Messages have no type in the engine.** Handlers are compiled for each protocol. Everything else is compiled once: a
-//! message lies in a typed `Mail` from sending until its handler takes it, and the engine passes on its number.
-//!
-//! **Randomness is addressed.** A message's address is its link and its number on that link, `n3>n1#4`. Its random numbers
-//! are a function of the seed and this address, so one message can be changed by an [`Edit`](fault::Edit) while all others
-//! keep their fate. See [`random`].
-//!
-//! **Observers read records, never the world.** Metrics, histories, digests and drawings are made from the same stream of
-//! [records](record). A run without observers records nothing.
-//!
-//! **A run has a [`digest`]** over its records. It is equal in debug and release builds, on any number of threads, and on all
-//! little-endian 64-bit platforms and WebAssembly. [`ENGINE`] is raised when a pinned digest changes.
-//!
-//! # Words
-//!
-//! | word | meaning |
-//! |---|---|
-//! | sweep | a scenario under many seeds; the function [`check()`] creates one |
-//! | property | a condition on the state of a run |
-//! | promise | a condition on the history of the clients |
-//! | check | a property or a promise, by its name; [`Checked`](judge::Checked) adds the verdict on one run |
-//! | checker | an algorithm that decides whether a history is consistent |
-//! | case | everything that a run of a scenario depends on: a seed, faults and edits |
-//! | part | one of several equal shares of a sweep, such as `7/100` |
-//! | driver | runs a process with real sockets, clocks and disks; the simulation and the explorer are not drivers |
+//! `docs/architecture.md`, which `netsplit guide architecture` prints, describes the layers and invariants of the source.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
@@ -146,7 +97,7 @@ pub use observe::{digest, impact, metrics, record, staleness, story};
 pub use protocol::{client, driver, foreign, process, storage};
 pub use simulation::Simulation;
 
-/// What a model or a test needs at its top: `use netsplit::prelude::*;`.
+/// The usual imports of a model or a test: `use netsplit::prelude::*;`.
 pub mod prelude {
     pub use crate::base::node::NodeId;
     pub use crate::base::time::{microseconds, milliseconds, nanoseconds, seconds};

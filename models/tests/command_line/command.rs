@@ -79,12 +79,12 @@ fn a_scenario_can_have_a_hundred_thousand_nodes() {
 #[test]
 fn the_example_in_the_reference_of_scenarios_runs() {
     let folder = folder("reference");
-    let scenarios = root().join("models/scenarios");
-    let reference = fs::read_to_string(scenarios.join("README.md")).expect("the reference");
-    let (_, example) = reference.split_once("```toml\n").expect("an example");
-    let (example, _) = example.split_once("```").expect("the end of the example");
-    fs::write(folder.join("example.toml"), example).expect("a file");
-    copy_scenario("aws_rtt_2019.csv", &folder);
+    let page = fs::read_to_string(root().join("docs/writing-scenarios.md")).expect("the page");
+    for (fence, file) in [("```toml\n", "example.toml"), ("```csv\n", "regions.csv")] {
+        let (_, example) = page.split_once(fence).expect("an example");
+        let (example, _) = example.split_once("```").expect("the end of the example");
+        fs::write(folder.join(file), example).expect("a file");
+    }
     let output = netsplit(&["run", &folder.join("example.toml").to_string_lossy()]);
     assert!(output.status.success(), "{}", text_of_both(&output));
 }

@@ -1,4 +1,4 @@
-//! Generates the guide's page of syscalls from the tables, and checks that the committed page is current.
+//! Generates the manual's page of syscalls from the tables, and checks that the committed page is current.
 
 use super::table::{Action, FAMILIES};
 use crate::net::options::{Known, SIMULATED, WITHOUT_EFFECT};
@@ -10,9 +10,9 @@ fn list(names: impl Iterator<Item = &'static str>) -> String {
 }
 
 fn tables() -> String {
-    let mut page = String::from("\n# Syscalls\n");
+    let mut page = String::from("\n## Syscalls\n");
     for (family, syscalls) in &FAMILIES {
-        page += &format!("\n## {family}\n\n");
+        page += &format!("\n### {family}\n\n");
         for label in ["Simulated", "Real", "Without effect", "Unsupported"] {
             let label_of = |action: &Action| match action {
                 Action::Handle { .. } => "Simulated",
@@ -33,7 +33,7 @@ fn tables() -> String {
     }
     let options = |known: &'static [Known]| list(known.iter().map(|option| option.name));
     page + &format!(
-        "\n# Socket options with integer values\n\n- **Simulated**: {}\n- **Without effect**: {}\n",
+        "\n## Socket options with integer values\n\n- **Simulated**: {}\n- **Without effect**: {}\n",
         options(SIMULATED),
         options(WITHOUT_EFFECT)
     )

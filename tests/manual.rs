@@ -1,0 +1,151 @@
+//! The manual is plain Markdown that works on a code host and in a terminal.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Pages that are not written yet, or not converted from rustdoc yet.
+const PENDING: [&str; 6] = ["architecture", "commands", "environment", "model", "models", "scenarios"];
+
+fn is_pending(path: &Path) -> bool {
+    PENDING.iter().any(|page| path.ends_with(format!("docs/{page}.md")))
+}
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn read(path: impl AsRef<Path>) -> String {
+    let path = root().join(path);
+    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn entries(directory: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(root().join(directory)).expect("a directory");
+    entries.map(|entry| entry.expect("an entry").path()).collect()
+}
+
+/// Returns the name and the text of each page in `docs/`.
+fn pages() -> Vec<(String, String)> {
+    let files = entries("docs").into_iter().filter(|path| path.extension().is_some_and(|end| end == "md"));
+    let files = files.filter(|path| !is_pending(path));
+    files.map(|path| (path.file_stem().expect("a name").display().to_string(), read(&path))).collect()
+}
+
+/// Returns the READMEs below `directory`, without those of installed packages.
+fn readmes(directory: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for path in entries(directory).iter().filter(|path| !path.is_symlink()) {
+        let name = path.file_name().expect("a name").display().to_string();
+        if name == "README.md" {
+            found.push(format!("{directory}/{name}"));
+        } else if path.is_dir() && !["target", "node_modules", "versions"].contains(&name.as_str()) {
+            found.extend(readmes(&format!("{directory}/{name}")));
+        }
+    }
+    found
+}
+
+/// Returns each line with the language of the code block that it is in, if any. Fences are left out.
+fn lines(text: &str) -> Vec<(Option<&str>, &str)> {
+    let (mut language, mut lines) = (None, Vec::new());
+    for line in text.lines() {
+        match line.trim_start().strip_prefix("```") {
+            Some(info) => language = language.is_none().then_some(info),
+            None => lines.push((language, line)),
+        }
+    }
+    lines
+}
+
+/// Returns the text without code blocks and code spans.
+fn prose(text: &str) -> String {
+    let lines: Vec<_> = lines(text).into_iter().filter(|line| line.0.is_none()).map(|line| line.1).collect();
+    lines.join("\n").split('`').step_by(2).collect()
+}
+
+/// Returns the targets of inline links and of link definitions.
+fn targets(prose: &str) -> impl Iterator<Item = &str> {
+    let inline = prose.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    let defined = prose.lines().filter_map(|line| line.strip_prefix('[')?.split_once("]: "));
+    inline.chain(defined.map(|(_, target)| target).filter(|target| !target.contains(' ')))
+}
+
+/// Returns the anchors that a code host gives to the headings of `text`.
+fn anchors(text: &str) -> Vec<String> {
+    let headings = lines(text).into_iter().filter(|(code, line)| code.is_none() && line.starts_with('#'));
+    let anchor = |heading: &str| {
+        let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        words.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), "")
+    };
+    headings.map(|(_, heading)| anchor(heading)).collect()
+}
+
+#[test]
+fn each_page_has_one_title_and_is_listed() {
+    let (index, readme) = (read("docs/README.md"), read("README.md"));
+    for (name, text) in pages() {
+        let titles = prose(&text).lines().filter(|line| line.starts_with("# ")).count();
+        assert!(text.starts_with("# ") && titles == 1, "docs/{name}.md must begin with its only title");
+        let row = format!("\n| [{name}]({name}.md) | ");
+        assert!(name == "README" || index.contains(&row), "docs/README.md has no row for {name}");
+        assert!(readme.contains(&format!("(docs/{name}.md)")), "README.md does not link docs/{name}.md");
+    }
+}
+
+#[test]
+fn code_blocks_have_a_language_and_no_hidden_lines() {
+    for (name, text) in pages() {
+        for (language, line) in lines(&text) {
+            assert_ne!(language, Some(""), "docs/{name}.md: this block needs a language: {line}");
+            let is_hidden = line.trim() == "#" || line.trim_start().starts_with("# ");
+            let is_rust = language.is_some_and(|language| language.starts_with("rust"));
+            assert!(!(is_rust && is_hidden), "docs/{name}.md: only rustdoc hides this line: {line}");
+        }
+    }
+}
+
+#[test]
+fn references_to_pages_are_defined() {
+    let pages = pages();
+    for (name, text) in &pages {
+        let prose = prose(text);
+        assert!(!prose.replace("[](", "").contains("[]"), "docs/{name}.md has a rustdoc link, [`Item`]");
+        for (other, _) in &pages {
+            let is_used = prose.split(&format!("[{other}]")).skip(1).any(|rest| !rest.starts_with('('));
+            let definition = format!("[{other}]: {other}.md");
+            assert!(!is_used || prose.contains(&definition), "docs/{name}.md must end with `{definition}`");
+        }
+    }
+}
+
+#[test]
+fn relative_links_resolve() {
+    let mut files = vec!["README.md".to_string()];
+    files.extend(pages().iter().map(|(name, _)| format!("docs/{name}.md")));
+    files.extend(["benches", "examples", "models", "reports", "src", "tests"].into_iter().flat_map(readmes));
+    let mut broken = Vec::new();
+    for file in files {
+        for target in targets(&prose(&read(&file))).filter(|target| !target.contains("://")) {
+            let (path, anchor) = target.split_once('#').unwrap_or((target, ""));
+            let from = root().join(&file);
+            let path = if path.is_empty() { from } else { from.parent().expect("a directory").join(path) };
+            if is_pending(&path) {
+                continue;
+            }
+            if !path.exists() || !(anchor.is_empty() || anchors(&read(&path)).iter().any(|a| a == anchor)) {
+                broken.push(format!("{file}: {target}"));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "broken links: {broken:#?}");
+}
+
+#[test]
+fn pages_contain_the_files_that_other_tests_run() {
+    let jobs = entries("docs/clusters").into_iter().map(|file| ("clusters", file));
+    let others = [("crates", "docs/crates/connection.rs"), ("programs", "examples/programs/redis_client.py")];
+    for (page, file) in jobs.chain(others.map(|(page, file)| (page, file.into()))) {
+        let is_current = read(format!("docs/{page}.md")).contains(&read(&file));
+        assert!(is_current, "docs/{page}.md does not contain the current {}", file.display());
+    }
+}
