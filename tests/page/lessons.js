@@ -106,11 +106,11 @@ export const ofAStudent = (fronts) => ({
     const before = await lanes();
     await page.locator(".head .name", { hasText: "node-3" }).click();
     await page.getByRole("button", { name: "Cut it off" }).click();
-    await press(page, "Copy link to hand in");
+    await press(page, "Copy link to submit");
     assert.deepEqual(await lanes(), before, "the lanes have moved");
     const link = await page.evaluate(() => navigator.clipboard.readText());
     const isHandedIn = async () => {
-      await page.getByText("Handed in: task").waitFor();
+      await page.getByText("Submission: task").waitFor();
       await page.getByText("✓ Solved with 1 change").waitFor();
       await page.getByText("three sides, three leaders").waitFor();
     };
@@ -189,7 +189,7 @@ export const ofAStudent = (fronts) => ({
     await page.keyboard.press("Enter");
     await page.getByText("✓ Solved with 1 change").waitFor();
     await page.getByRole("checkbox").click();
-    await page.getByText("only because a fault is left out").waitFor();
+    await page.getByText("only because a fault was removed").waitFor();
   },
 });
 

@@ -149,13 +149,13 @@ const OF_A_CHANGE = {
     await page.keyboard.press("Escape");
     await page.keyboard.press("Home");
     const menu = page.locator("#menu");
-    const lose = menu.getByRole("button", { name: "Lose it" });
+    const lose = menu.getByRole("button", { name: "Drop it" });
     for (let tries = 0; tries < 60 && !(await lose.isVisible()); tries++) {
       await page.keyboard.press("Escape");
       await page.keyboard.press("ArrowRight");
       await page.keyboard.press("Enter");
     }
-    await pressButton(page, "Lose it");
+    await pressButton(page, "Drop it");
     await page.locator("#changes").getByText("is lost").waitFor();
     await page.locator("#changes").getByText("Copy as test").waitFor();
     await page.keyboard.press("b");

@@ -57,7 +57,7 @@ async function work(page, session, what) {
  * @param {Page} page
  */
 async function change(page) {
-  const lose = page.locator("#menu").getByRole("button", { name: "Lose it" });
+  const lose = page.locator("#menu").getByRole("button", { name: "Drop it" });
   const times = [];
   while (times.length < 5) {
     await page.locator("#stage canvas").focus();

@@ -153,7 +153,7 @@ function drawHeader() {
     ? `✕ Violated at ${moment(violation.check.at, unit)}`
     : count
       ? held < count
-        ? `${held} of ${count} checks hold, ${count - held} not judged`
+        ? `${held} of ${count} checks hold, ${count - held} inconclusive`
         : `✓ ${count === 1 ? "The check holds" : `All ${count} checks hold`}`
       : "";
   fill(
@@ -166,7 +166,7 @@ function drawHeader() {
   fill(
     byId("price"),
     ...prices.all.slice(0, 1).map(({ name }) =>
-      button(`Not promised: ${name}`, () => showTab(2), { class: "price", title: "What this run costs (Results)" }),
+      button(`Allowed anomaly: ${name}`, () => showTab(2), { class: "price", title: "The model's guarantees allow this (Results)" }),
     ),
   );
   byId("verdict").title = violation?.check.name ?? `${page.about}, ${moment(recording.end, unit, unit.size)}`;
@@ -179,7 +179,7 @@ function drawHeader() {
     ...page.links.map(({ name, url }) => element("a", { href: url }, name)),
     hasOther &&
       button("Compare", compare, {
-        title: "Show two runs beside each other (b)",
+        title: "Show two runs side by side (b)",
         "aria-pressed": String(view.beside !== null),
       }),
   );
@@ -242,9 +242,9 @@ fill(
   byId("tools"),
   source && button("Change", toggleSetup, { title: "Change parameters, the seed and faults" }),
   details,
-  button("A+", magnify, { title: "Larger type (a)", "aria-label": "Larger type" }),
+  button("A+", magnify, { title: "Larger text (a)", "aria-label": "Larger text" }),
   button(icon("full"), toggleFullScreen, { title: "Full screen (f)", "aria-label": "Full screen" }),
-  button("?", () => byId("help").togglePopover(), { title: "Keys (?)", "aria-label": "Keys" }),
+  button("?", () => byId("help").togglePopover(), { title: "Keyboard shortcuts (?)", "aria-label": "Keyboard shortcuts" }),
 );
 
 /** The magnifications for a lecture hall, one after the other. */
@@ -360,8 +360,8 @@ const keys = [
   { keys: ["b"], does: "compare two runs", act: compare },
   { keys: ["Enter"], does: "show the answer, or change a message", act: () => question.reveal() || chooseMessage() },
   { keys: ["/"], does: "find", act: () => byId("find").focus() },
-  { keys: ["n"], does: "next hit", act: () => change((now) => nextHit(now, 1)) },
-  { keys: ["N"], does: "previous hit", act: () => change((now) => nextHit(now, -1)) },
+  { keys: ["n"], does: "next match", act: () => change((now) => nextHit(now, 1)) },
+  { keys: ["N"], does: "previous match", act: () => change((now) => nextHit(now, -1)) },
   { keys: ["+", "="], does: "zoom in", act: () => zoom(0.6) },
   { keys: ["-"], does: "zoom out", act: () => zoom(1 / 0.6) },
   {
@@ -379,9 +379,9 @@ const keys = [
   { keys: ["."], does: "faster", act: () => player.faster(1) },
   { keys: ["i"], does: "details", act: togglePanel },
   { keys: ["u", "z"], does: "undo a change", act: () => changes.undo() },
-  { keys: ["a"], does: "larger type", act: magnify },
+  { keys: ["a"], does: "larger text", act: magnify },
   { keys: ["f"], does: "full screen", act: toggleFullScreen },
-  { keys: ["?"], does: "these keys", act: () => byId("help").togglePopover() },
+  { keys: ["?"], does: "this help", act: () => byId("help").togglePopover() },
   { keys: ["Escape"], does: "show everything", act: () => change((now) => changed(now, { trace: null, message: -1 })) },
 ];
 listenToKeys(keys);

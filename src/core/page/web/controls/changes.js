@@ -206,8 +206,8 @@ export class Changes {
         this.bar,
         element("span", {}, isBusy ? "Running…" : "Changed:"),
         ...settings.map((setting) => element("code", { title: setting }, setting.replaceAll('"', ""))),
-        ...added.map((line) => chip(line, without(line), "Leave this out")),
-        ...removed.map((line) => element("s", {}, chip(line, `${text}\n${line}`, "Put this back"))),
+        ...added.map((line) => chip(line, without(line), "Remove this")),
+        ...removed.map((line) => element("s", {}, chip(line, `${text}\n${line}`, "Restore this"))),
         !added.length && !removed.length && !settings.length && `seed ${run.json.seed}`,
         this.error && element("strong", { class: "bad", role: "alert" }, this.error),
         isTold &&
@@ -236,6 +236,6 @@ export class Changes {
 function verdictOf({ violation, unit, prices }) {
   if (violation) return element("span", { class: "bad" }, `Violated, at ${moment(violation.check.at, unit)}`);
   return prices.all.length
-    ? element("span", { class: "price" }, "No promise is broken")
-    : element("span", { class: "good" }, "Nothing is violated");
+    ? element("span", { class: "price" }, "No guarantee is violated")
+    : element("span", { class: "good" }, "No violation");
 }

@@ -73,8 +73,8 @@ function layouts({ layout }, change) {
     element(
       "div",
       { class: "switch", role: "group", "aria-label": "View" },
-      choice("timeline", "Timeline", "The whole run, time to the right (c)"),
-      choice("closeup", "Close-up", "Single steps, time down (c)"),
+      choice("timeline", "Timeline", "The whole run; time runs to the right (c)"),
+      choice("closeup", "Close-up", "Single steps; time runs down (c)"),
     ),
   ];
 }
@@ -97,7 +97,7 @@ function traces({ run, trace }, change) {
   }
   if (!causes) return [];
   const show = () => change((view) => changed(view, { trace: causes, window: homeOf(view.run) }));
-  return [button("What led to the violation", show, { class: "cause", title: "Draw only its causes (w)" })];
+  return [button("What led to the violation", show, { class: "cause", title: "Show only its causes (w)" })];
 }
 
 /**
@@ -113,7 +113,7 @@ function hiddenNodes({ hidden, shown, run, trace }, change) {
   const title = hidden.size
     ? "Show them again"
     : trace?.isAlone
-      ? "They take no part in this"
+      ? "They are not involved in these events"
       : "The page shows the nodes with the most messages";
   return [
     button(
@@ -144,7 +144,7 @@ function chips({ run, folded }, change) {
       );
     const chip = button(element("span", {}, which <= SYNCS && sign(which), name), toggle, {
       "aria-pressed": isFolded ? "false" : "true",
-      title: `${kindInWords(run, which)}. Click to ${isFolded ? "show" : "fold"}, double-click to show only these.`,
+      title: `${kindInWords(run, which)}. Click to ${isFolded ? "show" : "collapse"}, double-click to show only these.`,
     });
     chip.addEventListener("dblclick", alone);
     return chip;

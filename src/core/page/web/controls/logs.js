@@ -62,7 +62,7 @@ export function logsAt(view) {
         element("tr", {}, element("th", {}, nodes[log.node].name), ...cells(log)),
       ),
     ),
-    element("p", {}, `Underlined: ${words.committed}. Framed: two logs differ.`),
+    element("p", {}, `Underlined: ${words.committed}. Boxed: two logs diverge.`),
   );
 }
 

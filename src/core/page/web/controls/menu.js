@@ -77,20 +77,20 @@ export function createMenu(parent, change, edit) {
         element(
           "div",
           { class: "acts" },
-          item("Follow", "Show what it belongs to, backwards and forwards", () =>
+          item("Follow", "Show its causes and effects", () =>
             change((now) => following(now, message)),
           ),
-          item("Go to sending", "", () => change((now) => atStep(now, recording.step[messages.row[message]]))),
+          item("Go to send", "", () => change((now) => atStep(now, recording.step[messages.row[message]]))),
           step >= 0 &&
-            item(isLost[message] ? "Go to its loss" : "Go to arrival", "", () => change((now) => atStep(now, step))),
+            item(isLost[message] ? "Go to loss" : "Go to arrival", "", () => change((now) => atStep(now, step))),
         ),
         element(
           "div",
           { class: "acts edits" },
           element("span", {}, "Change the run:"),
-          !isLost[message] && item("Lose it", "The network drops the message", alter("drop", 0)),
+          !isLost[message] && item("Drop it", "The network drops the message", alter("drop", 0)),
           item("Delay it", "It takes three times as long", alter("delay", Math.max(1e6, took * 3))),
-          item("Copy it", "A second copy arrives later", alter("duplicate", Math.max(1e6, took * 2))),
+          item("Duplicate it", "A second copy arrives later", alter("duplicate", Math.max(1e6, took * 2))),
           item("Hold it", "It does not arrive before the end", alter("delay", recording.end - sent[message] + 1e9)),
         ),
       );
@@ -125,8 +125,8 @@ export function createMenu(parent, change, edit) {
         element(
           "div",
           { class: "acts" },
-          item("Hide it", "Leave out its lane and messages", () => hide(new Set([...view.hidden, node]))),
-          item("Only its partners", "Hide nodes that it exchanges no messages with", () =>
+          item("Hide it", "Hide its lane and messages", () => hide(new Set([...view.hidden, node]))),
+          item("Only its peers", "Hide nodes that it exchanges no messages with", () =>
             hide(strangersOf(view, node)),
           ),
         ),
@@ -141,7 +141,7 @@ export function createMenu(parent, change, edit) {
                 item("Kill it", "Only its process ends", () => edit(withFault(json.case, `kill ${name}`, now))),
               ]),
           act(`pause ${name}`, "Pause it", "Resume it"),
-          act(`partition {${name}} | {${others}}`, "Cut it off", "Connect it"),
+          act(`partition {${name}} | {${others}}`, "Cut it off", "Reconnect it"),
         ),
       );
     },

@@ -47,7 +47,7 @@ export function drawMoment(parent, view, change, choose) {
       {},
       button("What happened before or after", () => change(withOrder), {
         class: "order",
-        title: "What stays faint is concurrent with this event (h)",
+        title: "Faint events are concurrent with this event (h)",
       }),
     ),
     flightSection(view, choose),
@@ -67,7 +67,7 @@ function differencesAt({ run, step }) {
     lines.push(...differences(texts[of[row]], texts[text[before]], texts[text[row]]));
   }
   const hasStates = states.fields.some((fields) => fields.length > 0);
-  if (!hasStates) return element("p", {}, "States are left out here. Repeat this run alone to see them.");
+  if (!hasStates) return element("p", {}, "States were not recorded. Rerun this seed alone to see them.");
   if (!lines.length) return null;
   const rest = lines.length - MOST_LINES;
   return element(

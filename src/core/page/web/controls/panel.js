@@ -25,7 +25,7 @@ export class Panel {
     this.content = element("div", { id: "tab" });
     fill(
       parent,
-      element("div", { class: "tabs", role: "toolbar", "aria-label": "Subject" }, ...this.buttons),
+      element("div", { class: "tabs", role: "toolbar", "aria-label": "Tabs" }, ...this.buttons),
       this.content,
     );
     this.show(0);

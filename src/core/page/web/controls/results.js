@@ -12,8 +12,8 @@ import { atStep, atTime, changed, near } from "../view/view.js";
 const WHEN = Object.freeze({
   always: "always",
   eventually: "after all faults are repaired",
-  reachable: "at some moment",
-  history: "what clients saw",
+  reachable: "at least once",
+  history: "client history",
 });
 
 /**
@@ -32,7 +32,7 @@ export function drawResults(parent, view, change, page) {
       { class: !check.holds ? "fails" : check.judged ? "holds" : "unjudged" },
       element("b", {}, check.name),
       element("span", {}, WHEN[/** @type {keyof typeof WHEN} */ (check.when)] ?? check.when),
-      !check.judged && element("p", {}, `Not judged: ${check.how}`),
+      !check.judged && element("p", {}, `Inconclusive: ${check.how}`),
       !check.holds &&
         element(
           "p",
@@ -64,7 +64,7 @@ export function drawResults(parent, view, change, page) {
       element(
         "section",
         {},
-        element("h3", {}, "Not promised, and it happened"),
+        element("h3", {}, "Allowed anomalies"),
         element("ul", { class: "checks" }, ...run.prices.all.map((price) => priceOf(price, view, change))),
       ),
     !Number.isNaN(operations.share) &&
@@ -75,18 +75,18 @@ export function drawResults(parent, view, change, page) {
         element(
           "p",
           {},
-          `${+(operations.share * 100).toFixed(1)} % of ${operations.count.toLocaleString("en")} were successful. ` +
+          `${+(operations.share * 100).toFixed(1)} % of ${operations.count.toLocaleString("en")} succeeded. ` +
             (Number.isNaN(operations.median)
               ? ""
-              : `Latency: median ${duration(operations.median)}, longest ${duration(operations.longest)}.`),
+              : `Latency: median ${duration(operations.median)}, max ${duration(operations.longest)}.`),
         ),
       ),
     ...page.figures.map(figure),
     ...json.figures.map(figure),
-    json.command && copied("Repeat this run", json.command),
+    json.command && copied("Reproduce this run", json.command),
     json.test && copied("The run as a test", json.test),
-    json.case && copied("Its case", json.case),
-    json.digest && copied("Its digest", json.digest),
+    json.case && copied("Case", json.case),
+    json.digest && copied("Digest", json.digest),
   );
 }
 

@@ -39,7 +39,7 @@ export function sourceOf(lab, seed) {
  */
 async function runOnServer(request) {
   const response = await fetch("run", { method: "POST", body: JSON.stringify(request) }).catch(() => {
-    throw new Error("The lab does not answer. Is `netsplit lab` still running?");
+    throw new Error("The lab is not responding. Is `netsplit lab` still running?");
   });
   if (!response.ok) throw new Error(await response.text());
   return response.json();
@@ -88,7 +88,7 @@ function readFromFolder(address) {
       const { netsplitEngine } = /** @type {{netsplitEngine: string}} */ (/** @type {unknown} */ (globalThis));
       resolve(Uint8Array.from(atob(netsplitEngine), (letter) => letter.charCodeAt(0)));
     };
-    script.onerror = () => reject(new Error(`${script.src} is missing: the simulator belongs beside the pages.`));
+    script.onerror = () => reject(new Error(`${script.src} is missing: publish the simulator with the pages.`));
     document.head.append(script);
   });
 }

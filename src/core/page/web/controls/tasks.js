@@ -84,7 +84,7 @@ export class Tasks {
         ? `Not yet (${task.now})`
         : task.now
       : isEvaded
-        ? "Reached, but only because a fault is left out. Put it back."
+        ? "Reached, but only because a fault was removed. Restore it."
         : `Reached, but with ${made}. Try it with ${task.most}.`;
     const status = isSolved
       ? element("b", { class: "good", role: "status" }, `✓ Solved with ${made}`)
@@ -96,7 +96,7 @@ export class Tasks {
     const expectation = element("input", {
       value: this.expected,
       placeholder: "Your prediction",
-      title: "Optional: what do you expect to happen? The link that you hand in includes it.",
+      title: "Optional: what do you expect to happen? The link that you submit includes it.",
       "aria-label": "Your prediction",
       oninput: () => (this.expected = expectation.value),
     });
@@ -106,7 +106,7 @@ export class Tasks {
         element(
           "span",
           { class: "group", role: "group", "aria-label": "Tasks" },
-          this.isHandedIn ? "Handed in: task" : "Task",
+          this.isHandedIn ? "Submission: task" : "Task",
           ...tasks.map((_, place) =>
             button(this.solved.has(place) ? `${place + 1} ✓` : String(place + 1), () => this.show(place), {
               "aria-pressed": String(place === this.place),
@@ -126,7 +126,7 @@ export class Tasks {
             this.hints >= task.hints.length &&
             task.solution.length > 0 &&
             button("Show a solution", () => changes.solve(task.solution)),
-          isSolved && copyButton(() => `${this.link()}${this.parts()}&solution`, "Copy link to hand in"),
+          isSolved && copyButton(() => `${this.link()}${this.parts()}&solution`, "Copy link to submit"),
           isSolved && next >= 0 && button("Next task", () => this.show(next), { class: "go" }),
         ),
         ...(isSolved ? [] : task.hints.slice(0, this.hints).map((text) => element("p", {}, text))),

@@ -111,7 +111,7 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
     if (outcome[index] && width > 3) frame(pen.context, from, y, width, 2 * bar, colours.fault);
     if (index === violation?.missed) frame(pen.context, from, y, width, 2 * bar, colours.bad, 2.5);
     if (width < 30 || bar < 7) continue;
-    const ending = outcome[index] === OUTCOME.open ? ", open" : outcome[index] ? ", no answer" : "";
+    const ending = outcome[index] === OUTCOME.open ? ", pending" : outcome[index] ? ", no answer" : "";
     const name = labelOf(recording, operations, index);
     const short = name.split(" ").pop() ?? "";
     // The next operation of the client is drawn over this one.

@@ -141,10 +141,10 @@ export function labelOperations({ pen, view, chart, chartHeight, left }) {
   if (!chartHeight || left < NAMES || Number.isNaN(share)) return;
   const percent = `${+(share * 100).toFixed(1)} %`;
   pen.text(percent, 29, chart + SHARE / 2, { color: colours.ink, size: 15, weight: 650 });
-  pen.text("of operations successful", 36 + pen.measure(percent, 15, 650), chart + SHARE / 2, { color: colours.soft });
+  pen.text("of operations succeeded", 36 + pen.measure(percent, 15, 650), chart + SHARE / 2, { color: colours.soft });
   if (Number.isNaN(median) || chartHeight < 2 * SHARE) return;
-  pen.text("Latency of each", 29, chart + 31, { color: colours.ink, size: 14 });
-  pen.text(`median ${duration(median)}, longest ${duration(longest)}`, 29, chart + 49, {
+  pen.text("Latency", 29, chart + 31, { color: colours.ink, size: 14 });
+  pen.text(`median ${duration(median)}, max ${duration(longest)}`, 29, chart + 49, {
     color: colours.soft,
     size: 13,
   });

@@ -334,7 +334,7 @@ function drawParting({ pen, view, left, right, y }) {
   if (!beside || beside.parting < 0) return;
   const at = y(recording.first[beside.parting]) - 9;
   pen.line([left - 14, at, right, at], colours.ink, 1.4, [7, 5]);
-  pen.text("different from here", right - 6, at - 11, {
+  pen.text("runs diverge here", right - 6, at - 11, {
     color: colours.ink,
     size: 13.5,
     weight: 600,

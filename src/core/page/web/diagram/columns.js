@@ -158,7 +158,7 @@ function drawPartition({ pen, view, x, y, origin, rows, head }, spell, labels) {
     const [one, other] = [lanes[place], lanes[place + 1]];
     if (sideOf(one) === sideOf(other) || sideOf(one) < 0 || sideOf(other) < 0) continue;
     const middle = (x[one] + x[other]) / 2;
-    const name = spell.oneWay ? "one way cut" : "partition";
+    const name = spell.oneWay ? "one-way partition" : "partition";
     pen.box(middle - 17, begin, 34, Math.max(8, end - begin), colours["fault-wash"], 8);
     const at = Math.max(begin, head) + 12;
     const width = pen.measure(name, 13, 600);

@@ -37,7 +37,7 @@ export class Stage {
     this.change = change;
     this.canvas = element("canvas", {
       tabindex: 0,
-      "aria-label": "Diagram. Arrow keys step, and the events are a table, too.",
+      "aria-label": "Diagram. Arrow keys step through the events. The Events tab lists them as a table.",
     });
     this.headBox = element("div", { class: "heads" });
     this.card = element("div", { class: "card", hidden: true });

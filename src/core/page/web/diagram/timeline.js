@@ -221,7 +221,7 @@ function drawPartingOf({ pen, view, x, bottom }, labels) {
   const { recording } = run;
   if (!beside || beside.parting < 0) return;
   const place = x(recording.time[recording.first[beside.parting]]);
-  const name = "different from here";
+  const name = "runs diverge here";
   pen.line([place, AXIS - 8, place, bottom], colours.ink, 1.4, [7, 5]);
   labels.take(place, bottom - 18, pen.measure(name, 13, 600) + 10, 16);
   pen.text(name, place + 6, bottom - 10, { color: colours.ink, size: 13, weight: 600, halo: colours.ground });
@@ -240,7 +240,7 @@ function drawUnrecorded({ pen, view, x, left, right, top, bottom }) {
   pen.box(from, top, width, bottom - top, colours.ground);
   pen.hatch(from, top, width, bottom - top, colours.rule);
   const since = moment(recorded, run.unit);
-  const label = pen.fitting([`Not recorded after ${since}: the run goes on`, "Not recorded"], width - 12, 14, 600);
+  const label = pen.fitting([`Not recorded after ${since}: the run continues`, "Not recorded"], width - 12, 14, 600);
   const style = { color: colours.ink, size: 14, weight: 600, align: /** @type {const} */ ("center"), halo: colours.ground };
   pen.text(label, from + width / 2, (top + bottom) / 2, style);
 }

@@ -32,7 +32,7 @@ export function createVerdict(card) {
     of = run;
     if (violation)
       fill(card, element("strong", {}, "Violated: ", element("q", {}, violation.check.name)), ...reasons(run));
-    else fill(card, element("strong", {}, `Nothing is violated up to ${moment(recording.end, run.unit)}`));
+    else fill(card, element("strong", {}, `No violation up to ${moment(recording.end, run.unit)}`));
   };
 }
 

@@ -16,8 +16,8 @@ import { ROW } from "./recording.js";
 
 /** Why messages are dropped, by the word in the recording. `%` stands for the receiver. */
 const REASONS = Object.freeze({
-  loss: "the network loses it",
-  partition: "a partition is in the way",
+  loss: "the network drops it",
+  partition: "a partition blocks it",
   crash: "% is down",
   edit: "the case drops it",
 });
@@ -127,7 +127,7 @@ export function effectsOf(run, step) {
         if (!isStart) effects.push(isUnnamed(code.code) ? [`sets a timer to ${span}`] : ["sets timer ", code, ` to ${span}`]);
         break;
       case ROW.syncing:
-        effects.push(["writes, and waits until that is durable"]);
+        effects.push(["writes, and waits for the sync"]);
         break;
       case ROW.noted:
         effects.push(["notes: ", code]);
@@ -247,12 +247,12 @@ export function faultInWords({ recording }, fault) {
     case "resume":
       return `${names(one)} resumes`;
     case "partition":
-      if (isOneWay) return `nothing gets ${links}`;
+      if (isOneWay) return `a partition blocks messages ${links}`;
       return isRest ? `${names(small)} ${are} cut off` : `a partition separates ${names(one)} from ${names(other)}`;
     case "slow":
       return `messages ${links} take ${by} longer`;
     case "set":
-      return `the clocks of ${names(one)} are right again`;
+      return `the clocks of ${names(one)} are correct again`;
     case "clock":
       return fault.endsWith("ppm")
         ? `the clocks of ${names(one)} run ${driftInWords(fault.split(" ")[2])}`
@@ -262,10 +262,10 @@ export function faultInWords({ recording }, fault) {
     case "repair":
       return `the disk of ${names(one)} is repaired`;
     case "heal":
-      if (second === "slow") return `messages ${links} are as fast as before`;
+      if (second === "slow") return `messages ${links} are no longer delayed`;
       if (!second) return "all links work again";
       return isOneWay
-        ? `messages get ${links} again`
+        ? `messages ${links} get through again`
         : isRest
           ? `${names(small)} ${are} connected again`
           : `${names(one)} and ${names(other)} are connected again`;
@@ -287,7 +287,7 @@ export function lineInWords(run, line) {
   const [, word, from, to, kind] = edit;
   const delay = rounded(edit[5]);
   const name = (/** @type {string} */ node) => run.recording.nodes[Number(node)]?.name ?? `n${node}`;
-  const fate = word === "drop" ? "is lost" : word === "delay" ? `takes ${delay}` : `is copied, after ${delay}`;
+  const fate = word === "drop" ? "is lost" : word === "delay" ? `takes ${delay}` : `is duplicated, after ${delay}`;
   return `${kind} from ${name(from)} to ${name(to)} ${fate}`;
 }
 
@@ -315,7 +315,7 @@ export function spellLabels({ recording }, { kind, nodes: concerned, oneWay, tex
   const what = {
     crash: "down",
     pause: "paused",
-    partition: oneWay ? "one way cut" : "cut off",
+    partition: oneWay ? "one-way partition" : "cut off",
     slow: "slow links",
     clock: text.endsWith("ppm") ? "clock drifts" : "clock jumps",
     disk: text.endsWith("errors") ? "disk errors" : text.endsWith("full") ? "full disk" : "slow disk",

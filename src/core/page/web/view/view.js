@@ -243,7 +243,7 @@ export function following(view, message) {
   }
   return changed(view, {
     message,
-    trace: { steps, isAlone: false, title: `where ${messageLabel(run, message)} belongs` },
+    trace: { steps, isAlone: false, title: `causes and effects of ${messageLabel(run, message)}` },
   });
 }
 
