@@ -149,7 +149,7 @@ fn commit_aborts_alone_seed_0() {
     use netsplit::prelude::*;
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "two-phase-commit"
-description = "Two-phase commit: participants abort on their own after they have promised"
+description = "Two-phase commit: participants abort on their own after they have voted yes"
 seed = 1
 duration = "12s"
 checks = ["no transaction commits at one node and aborts at another"]
