@@ -25,13 +25,11 @@ fn figure(csv: &str) -> Figure {
 #[test]
 fn the_growth_curve_is_drawn_from_the_numbers_beside_it() {
     let csv = fs::read_to_string(beside("growth.csv")).expect("the numbers");
-    let Figure { svg, png, csv: shown, .. } = figure(&csv);
+    let Figure { svg, csv: shown, .. } = figure(&csv);
     assert_eq!(shown, csv);
-    for (name, drawn) in [("growth.svg", svg.into_bytes()), ("growth.png", png)] {
-        if std::env::var_os("NETSPLIT_REGENERATE").is_some() {
-            fs::write(beside(name), &drawn).expect("the figure can be written");
-        }
-        let kept = fs::read(beside(name)).unwrap_or_default();
-        assert!(kept == drawn, "reports/{name} is out of date: NETSPLIT_REGENERATE=1 draws it anew");
+    if std::env::var_os("NETSPLIT_REGENERATE").is_some() {
+        fs::write(beside("growth.svg"), &svg).expect("the figure can be written");
     }
+    let kept = fs::read_to_string(beside("growth.svg")).unwrap_or_default();
+    assert!(kept == svg, "reports/growth.svg is out of date: NETSPLIT_REGENERATE=1 draws it anew");
 }

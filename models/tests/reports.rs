@@ -1,26 +1,34 @@
 //! The pages under `reports/` are up to date: running the commands on a page gives the figures, the seed and the digest
 //! that it shows. Debug builds skip the sweeps and the zoo. To regenerate everything:
 //! `NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports`. With another value, only the
-//! folders are regenerated whose names contain it.
+//! directories are regenerated whose names contain it.
+//!
+//! Git has only the files that a page links. `reports/hashes.txt` pins the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+const HASHES: &str = "reports/hashes.txt";
+const REGENERATE: &str = "NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports";
+
+/// File contents or hashes, by path from the root of the repository.
+type Files<T> = BTreeMap<String, T>;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_path_buf()
 }
 
-/// A command on a page, and the folder that it writes.
+/// A command on a page, and the directory that it writes.
 struct Written {
     arguments: Vec<String>,
-    folder: String,
+    directory: String,
 }
 
 /// Returns the pages, with their texts.
 fn pages() -> Vec<(PathBuf, String)> {
-    let entries = fs::read_dir(root().join("reports")).expect("the folder of reports");
+    let entries = fs::read_dir(root().join("reports")).expect("the directory of reports");
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("a file").path()).collect();
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.sort();
@@ -33,9 +41,9 @@ fn commands(page: &str) -> Vec<Written> {
     lines
         .map(|line| {
             let words = words(line);
-            let [arguments @ .., out, folder] = &words[..] else { panic!("{line}: too short") };
+            let [arguments @ .., out, directory] = &words[..] else { panic!("{line}: too short") };
             assert_eq!(out, "--out", "{line}: writes nothing");
-            Written { arguments: arguments.to_vec(), folder: folder.clone() }
+            Written { arguments: arguments.to_vec(), directory: directory.clone() }
         })
         .collect()
 }
@@ -50,97 +58,135 @@ fn words(line: &str) -> Vec<String> {
     words.collect()
 }
 
-/// Returns the files of a folder with their contents. Pages of runs are left out, because the site has them, and the list of
-/// all files.
-fn files(folder: &Path) -> Vec<(String, Vec<u8>)> {
-    let Ok(entries) = fs::read_dir(folder) else { return Vec::new() };
-    let mut files: Vec<(String, Vec<u8>)> = entries
-        .map(|entry| entry.expect("a file"))
-        .filter(|entry| entry.path().extension().is_none_or(|ending| ending != "html"))
-        .filter(|entry| entry.file_name() != ".netsplit")
-        .map(|entry| {
-            let name = entry.file_name().into_string().expect("a name in UTF-8");
-            (name, fs::read(entry.path()).expect("a readable file"))
-        })
-        .collect();
-    files.sort();
-    files
+/// Returns the local targets of a page's links.
+fn links(page: &str) -> impl Iterator<Item = String> {
+    let targets = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    targets.filter(|target| !target.contains("://")).map(|target| format!("reports/{target}"))
 }
 
-/// Returns the seed and the digest of a run, if `files` are its output.
-fn digest(files: &[(String, Vec<u8>)]) -> Option<(u64, String)> {
-    let (_, summary) = files.iter().find(|(name, _)| name == "summary.json")?;
-    let summary: serde_json::Value = serde_json::from_slice(summary).expect("a summary");
-    Some((summary["seed"].as_u64()?, summary["digest"].as_str()?.to_string()))
+/// Reads `directory` below `base`, without the trace viewer, which the site has, and the list of all files.
+fn files(base: &Path, directory: &str) -> Files<Vec<u8>> {
+    let entries = fs::read_dir(base.join(directory)).into_iter().flatten();
+    entries
+        .map(|entry| format!("{directory}/{}", entry.expect("a file").file_name().display()))
+        .filter(|file| !file.ends_with(".html") && !file.ends_with("/.netsplit"))
+        .map(|file| (file.clone(), fs::read(base.join(file)).expect("a readable file")))
+        .collect()
 }
 
-/// Replaces a folder by one with these files. An interruption leaves no half-written folder.
-fn replace(kept: &Path, files: &[(String, Vec<u8>)]) {
-    let unfinished = kept.with_file_name(".unfinished");
-    let _ = fs::remove_dir_all(&unfinished);
-    let (new, old) = (unfinished.join("new"), unfinished.join("old"));
-    fs::create_dir_all(&new).expect("the folder can be made");
-    for (name, content) in files {
-        fs::write(new.join(name), content).expect("the file can be written");
+/// Runs a command, and returns the files that it writes.
+fn run(Written { arguments, directory }: &Written) -> Files<Vec<u8>> {
+    let base = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let _ = fs::remove_dir_all(base.join(directory));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+    command.args(arguments).arg("--out").arg(base.join(directory)).current_dir(root());
+    let output = command.output().expect("the command runs");
+    assert!(output.status.success(), "{directory}: {}", String::from_utf8_lossy(&output.stderr));
+    files(base, directory)
+}
+
+/// FNV-1a with 64 bits.
+fn hash(bytes: &[u8]) -> String {
+    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
+    format!("{:016x}", bytes.iter().fold(0xcbf2_9ce4_8422_2325, step))
+}
+
+fn read_hashes() -> Files<String> {
+    let text = fs::read_to_string(root().join(HASHES)).unwrap_or_default();
+    let lines = text.lines().filter_map(|line| line.split_once(' '));
+    lines.map(|(hash, file)| (file.to_string(), hash.to_string())).collect()
+}
+
+/// Returns the directory that contains a file.
+fn parent(file: &str) -> &str {
+    file.rsplit_once('/').map_or("", |(directory, _)| directory)
+}
+
+/// Replaces the hashes of the files in the directories for which `is_replaced` holds.
+fn replace_hashes(is_replaced: impl Fn(&str) -> bool, new: &Files<String>) {
+    let mut hashes = read_hashes();
+    hashes.retain(|file, _| !is_replaced(parent(file)));
+    hashes.extend(new.clone());
+    let lines: String = hashes.iter().map(|(file, hash)| format!("{hash} {file}\n")).collect();
+    fs::write(root().join(HASHES), lines).expect("the hashes can be written");
+}
+
+/// Replaces a directory by one with these files.
+fn replace_files(directory: &str, files: &Files<Vec<u8>>) {
+    let _ = fs::remove_dir_all(root().join(directory));
+    for (file, content) in files {
+        fs::create_dir_all(root().join(directory)).expect("the directory can be created");
+        fs::write(root().join(file), content).expect("the file can be written");
     }
-    let _ = fs::rename(kept, &old);
-    fs::rename(&new, kept).expect("the folder can be moved");
-    fs::remove_dir_all(&unfinished).expect("the old folder can be removed");
+}
+
+/// Returns the files that differ, or that only one side has.
+fn differing<T: PartialEq>(old: &Files<T>, new: &Files<T>) -> BTreeSet<String> {
+    old.keys().chain(new.keys()).filter(|file| old.get(*file) != new.get(*file)).cloned().collect()
+}
+
+/// Returns the line that a page shows below the command of a single run.
+fn digest_line(summary: &[u8]) -> Option<String> {
+    let summary: serde_json::Value = serde_json::from_slice(summary).expect("a summary");
+    Some(format!("Seed {}, digest `{}`.", summary["seed"].as_u64()?, summary["digest"].as_str()?))
+}
+
+/// Replaces the first seed and digest below the command that writes `directory`.
+fn with_digest_line(page: &str, directory: &str, line: &str) -> Option<String> {
+    let command = page.find(&format!("--out {directory}\n"))?;
+    let start = command + page[command..].find("Seed ")?;
+    let end = start + page[start..].lines().next()?.find("`.")? + "`.".len();
+    Some([&page[..start], line, &page[end..]].concat())
 }
 
 #[test]
 fn the_reports_are_what_their_commands_write() {
     let chosen = std::env::var("NETSPLIT_REGENERATE").ok();
-    let is_chosen = |folder: &str| match chosen.as_deref() {
-        None | Some("1") => true,
-        Some(part) => folder.contains(part),
-    };
     let regenerate = chosen.is_some();
-    let mut named = Vec::new();
+    let is_chosen = |written: &Written| match chosen.as_deref() {
+        None => !(cfg!(debug_assertions) && ["sweep", "zoo"].contains(&&*written.arguments[0])),
+        Some(part) => part == "1" || written.directory.contains(part),
+    };
+    let linked: BTreeSet<String> = pages().iter().flat_map(|(_, page)| links(page)).collect();
+    let mut stale = BTreeSet::new();
     for (path, mut page) in pages() {
-        for Written { arguments, folder } in commands(&page) {
-            let kept = root().join(&folder);
-            named.push(kept.clone());
-            if !is_chosen(&folder) {
-                continue;
-            }
-            if cfg!(debug_assertions) && ["sweep", "zoo"].contains(&&*arguments[0]) && !regenerate {
-                continue;
-            }
-            let fresh = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(&folder);
-            let _ = fs::remove_dir_all(&fresh);
-            let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-            command.args(&arguments).arg("--out").arg(&fresh).current_dir(root());
-            let output = command.output().expect("the command runs");
-            assert!(output.status.success(), "{folder}: {}", String::from_utf8_lossy(&output.stderr));
-            let (before, after) = (files(&kept), files(&fresh));
+        for written in commands(&page).into_iter().filter(is_chosen) {
+            let (directory, fresh) = (&written.directory, run(&written));
+            let line = fresh.get(&format!("{directory}/summary.json")).and_then(|json| digest_line(json));
+            let (kept, rest): (Files<_>, Files<_>) =
+                fresh.into_iter().partition(|(file, _)| linked.contains(file));
+            let hashes = rest.into_iter().map(|(file, content)| (file, hash(&content))).collect();
             if regenerate {
-                replace(&kept, &after);
-                if let (Some((_, before)), Some((_, after))) = (digest(&before), digest(&after)) {
-                    page = page.replace(&before, &after);
+                replace_files(directory, &kept);
+                replace_hashes(|other| other == directory, &hashes);
+                if let Some(new) = line.as_ref().and_then(|line| with_digest_line(&page, directory, line)) {
+                    page = new;
                     fs::write(&path, &page).expect("the page can be written");
                 }
             }
-            let kept = files(&kept);
-            let names = |files: &[(String, Vec<u8>)]| -> Vec<String> {
-                files.iter().map(|(name, _)| name.clone()).collect()
-            };
-            assert_eq!(names(&kept), names(&after), "{folder}");
-            for ((name, kept), (_, fresh)) in kept.iter().zip(&after) {
-                assert!(
-                    kept == fresh,
-                    "{folder}/{name} is out of date: set NETSPLIT_REGENERATE=1 to regenerate it"
-                );
-            }
-            if let Some((seed, digest)) = digest(&after) {
-                let line = format!("Seed {seed}, digest `{digest}`.");
-                assert!(page.contains(&line), "{}: does not say `{line}`", path.display());
+            let mut pinned = read_hashes();
+            pinned.retain(|file, _| parent(file) == directory);
+            stale.extend(differing(&files(&root(), directory), &kept));
+            stale.extend(differing(&pinned, &hashes).iter().map(|file| format!("{file} in {HASHES}")));
+            if let Some(line) = line.filter(|line| !page.contains(line)) {
+                stale.insert(format!("{}: does not say \"{line}\"", path.display()));
             }
         }
     }
-    for entry in fs::read_dir(root().join("reports")).expect("the folder of reports") {
+    let named: Vec<String> =
+        pages().iter().flat_map(|(_, page)| commands(page)).map(|written| written.directory).collect();
+    let is_orphan = |directory: &str| !named.iter().any(|name| name == directory);
+    if regenerate {
+        replace_hashes(is_orphan, &Files::new());
+    }
+    let orphans = read_hashes().into_keys().filter(|file| is_orphan(parent(file)));
+    stale.extend(orphans.map(|file| format!("{file} in {HASHES}")));
+    let stale = Vec::from_iter(stale).join("\n  ");
+    assert!(stale.is_empty(), "out of date:\n  {stale}\nto regenerate: {REGENERATE}");
+    for entry in fs::read_dir(root().join("reports")).expect("the directory of reports") {
         let path = entry.expect("a file").path();
-        assert!(!path.is_dir() || named.contains(&path), "no page says what made {}", path.display());
+        let is_named = named.iter().any(|name| root().join(name) == path);
+        assert!(!path.is_dir() || is_named, "no page says what made {}", path.display());
     }
 }
 
@@ -155,7 +201,7 @@ fn a_model_has_the_same_colour_in_all_figures() {
         let Some(models) = models.strip_prefix("model=") else { continue };
         for (place, model) in models.split(',').enumerate() {
             let known = *places.entry(model.to_string()).or_insert(place);
-            assert_eq!(known, place, "{}: another place among the models for {model}", command.folder);
+            assert_eq!(known, place, "{}: another place among the models for {model}", command.directory);
         }
     }
 }
@@ -163,9 +209,12 @@ fn a_model_has_the_same_colour_in_all_figures() {
 #[test]
 fn every_figure_of_a_page_is_there() {
     for (path, page) in pages() {
-        let targets = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-        for target in targets.filter(|target| !target.contains("://")) {
-            assert!(root().join("reports").join(target).exists(), "{}: {target}", path.display());
+        for file in links(&page) {
+            let page = path.display();
+            assert!(
+                root().join(&file).exists(),
+                "{page}: {file} is missing; if it is generated: {REGENERATE}"
+            );
         }
     }
 }
