@@ -3,6 +3,7 @@
 //! The solutions are in `examples/course/solutions` and, for the basics, in `examples/maelstrom`. They need Python and Node.js, without which their tests are skipped, but not in CI.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+use crate::skip;
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -51,15 +52,14 @@ fn graded(folder: &Path, arguments: &[&str]) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
 }
 
-/// Returns whether a command is installed. CI must have all but the compilers.
+/// Returns whether a command is installed and nodes can run. CI must have all but the compilers.
 fn has(tool: &str) -> bool {
-    let is_installed = Command::new(tool).arg("--version").output().is_ok();
-    let may_be_missing = std::env::var_os("CI").is_none() || ["go", "javac"].contains(&tool);
-    assert!(is_installed || may_be_missing, "{tool} is missing");
-    if !is_installed {
-        eprintln!("skipped: {tool} is missing");
+    if Command::new(tool).arg("--version").output().is_ok() {
+        return !skip::lacks_namespaces();
     }
-    is_installed
+    let announce = if ["go", "javac"].contains(&tool) { skip::announce } else { skip::announce_outside_ci };
+    announce(&format!("{tool} is missing"));
+    false
 }
 
 #[test]
@@ -254,6 +254,9 @@ dee        0       0  dee/node.py: a program may use only files in its folder, d
 
 #[test]
 fn a_program_can_neither_read_nor_change_hidden_tests() {
+    if !has("rustc") {
+        return;
+    }
     let folder = folder("sealed");
     for name in ["hidden", "reads", "includes", "links/netsplit-build"] {
         fs::create_dir_all(folder.join(name)).expect("a folder");
@@ -318,6 +321,9 @@ fn a_hand_out_starts_as_it_is_in_each_language() {
 
 #[test]
 fn a_failure_is_not_replayed_with_a_program_that_is_out_of_date() {
+    if !has("rustc") {
+        return;
+    }
     let folder = folder("stale");
     assert!(netsplit(&folder, &["course", "new", ".", "--language", "rust"]).status.success());
     let said = printed(&netsplit(&folder, &["grade", ".", "--only", "1-echo", "--hint", "9", "--no-shrink"]));

@@ -15,6 +15,8 @@ mod parts;
 mod programs;
 mod released;
 mod shipped;
+#[path = "../../../src/host/tests/skip/mod.rs"]
+mod skip;
 mod sweep;
 mod verdicts;
 

@@ -14,8 +14,7 @@ impl Place {
         let place = Place(Path::new(env!("CARGO_TARGET_TMPDIR")).join("scenarios-of-programs").join(name));
         let _ = fs::remove_dir_all(&place.0);
         fs::create_dir_all(place.0.join("below")).expect("a directory for the test");
-        let is_forbidden = place.run(&shell("true", "")).1.contains("let users create namespaces");
-        (!is_forbidden || std::env::var_os("CI").is_some()).then_some(place)
+        (!crate::skip::lacks_namespaces()).then_some(place)
     }
 
     fn write(&self, name: &str, text: &str) {

@@ -1,6 +1,8 @@
 //! The code of the guide's page `binaries`, as the page shows it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+mod skip;
+
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 
@@ -48,14 +50,14 @@ fn the_page_shows_this_code_and_it_finds_an_addition_that_counts_twice() {
         assert!(include_str!("guide.rs").contains(block.split(end).next().expect("it has a beginning")));
     }
 
+    if skip::lacks_namespaces() {
+        return;
+    }
     // Cargo builds examples with the tests.
     let counter =
         std::env::current_exe().expect("this test has a file").with_file_name("../examples/counter");
     let found = std::panic::catch_unwind(|| test_under_partitions(&counter.display().to_string()));
     let message = found.expect_err("the client repeats a request").downcast::<String>().expect("a message");
-    if std::env::var_os("CI").is_none() && message.contains("must let users create namespaces") {
-        return eprintln!("skipped: {message}");
-    }
     assert!(message.contains("`20 additions count to 20` is violated"), "{message}");
 
     let mut sim = Simulation::<Packet>::new(1);

@@ -3,6 +3,8 @@
 //! They need Python 3.10 and Node.js. Where these are missing, their tests are skipped, but not in CI.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+mod skip;
+
 use netsplit::checker::transactions::Isolation;
 use netsplit::prelude::*;
 use netsplit_host::maelstrom::{Test, Topology, Workload};
@@ -22,25 +24,13 @@ fn program(name: &str, arguments: &[&str]) -> Host {
     Host::program(path.display().to_string()).args(arguments.iter().copied())
 }
 
-/// Returns whether a program is there, and the system lets it run as a node. CI must have all.
-fn can_run(program: &str) -> bool {
-    let works = || {
-        let mut sim = Simulation::<Packet>::new(1);
-        sim.add("node", Host::program(program).args(["-c", "exit"]));
-        sim.run_for(seconds(1));
-    };
-    // Any other failure must fail the tests.
-    let lacks_namespaces = || {
-        let message = std::panic::catch_unwind(works).err().and_then(|panic| panic.downcast::<String>().ok());
-        message.is_some_and(|message| message.contains("let users create namespaces"))
-    };
-    std::env::var_os("CI").is_some() || Host::program(program).check().is_ok() && !lacks_namespaces()
-}
-
 macro_rules! need {
     ($program:expr) => {
-        if !can_run($program) {
-            return eprintln!("skipped: {} is missing, or cannot run as a node", $program);
+        if skip::lacks_namespaces() {
+            return;
+        }
+        if let Err(error) = Host::program($program).check() {
+            return skip::announce_outside_ci(&error.to_string());
         }
     };
 }

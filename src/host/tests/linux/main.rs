@@ -12,6 +12,8 @@
 
 mod diff;
 mod run;
+#[path = "../skip/mod.rs"]
+mod skip;
 
 use run::{Case, Native};
 use std::env;
@@ -84,6 +86,9 @@ fn selected_cases(program: &Path) -> Vec<String> {
 
 /// Runs the cases, and panics with a report of all that differ.
 fn compare_all(program: &Path, names: &[String], diff: diff::Format) {
+    if skip::lacks_namespaces() {
+        return;
+    }
     assert!(!names.is_empty(), "no cases to run");
     let queue = Mutex::new(names.iter().enumerate());
     let next = || queue.lock().expect("no worker panics with the lock").next();
@@ -110,7 +115,7 @@ fn compare(case: &Case, diff: diff::Format) -> Result<(), String> {
         Native::Printed(lines) => lines,
         Native::Unsupported(reason) if env::var_os("CI").is_some() => return Err(reason),
         Native::Unsupported(reason) => {
-            eprintln!("skipped {}: {reason}", case.name);
+            skip::announce(&format!("{}: {reason}", case.name));
             return Ok(());
         }
     };

@@ -16,7 +16,7 @@ fn what_differs_between_real_runs_comes_from_the_seed() {
 fn cpuid_hides_the_random_number_generator() {
     need_namespaces!();
     if !std::fs::read_to_string("/proc/cpuinfo").is_ok_and(|cpus| cpus.contains("cpuid_fault")) {
-        return eprintln!("skipped: this CPU cannot trap cpuid");
+        return skip::announce("this CPU cannot trap cpuid");
     }
     let host = Host::function(|| {
         println!("{} {}", is_x86_feature_detected!("rdrand"), is_x86_feature_detected!("sse2"))

@@ -7,23 +7,11 @@ use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit_host::{Host, Packet};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
-
-/// Returns whether the system lets users create namespaces, which restricted containers do not. CI must.
-fn can_run() -> bool {
-    static CAN_RUN: OnceLock<bool> = OnceLock::new();
-    let try_it = || {
-        // Any other failure must fail the tests.
-        let Err(panic) = std::panic::catch_unwind(|| run(shell("true"))) else { return true };
-        !panic.downcast_ref::<String>().is_some_and(|message| message.contains("let users create namespaces"))
-    };
-    *CAN_RUN.get_or_init(|| std::env::var_os("CI").is_some() || try_it())
-}
 
 macro_rules! need_namespaces {
     () => {
-        if !can_run() {
-            return eprintln!("skipped: the system does not let users create namespaces");
+        if skip::lacks_namespaces() {
+            return;
         }
     };
 }
@@ -31,8 +19,8 @@ macro_rules! need_namespaces {
 macro_rules! need_python {
     () => {
         need_namespaces!();
-        if std::env::var_os("CI").is_none() && python("").check().is_err() {
-            return eprintln!("skipped: python3 is missing");
+        if python("").check().is_err() {
+            return skip::announce_outside_ci("python3 is missing");
         }
     };
 }
@@ -43,6 +31,8 @@ mod files;
 mod limits;
 mod machine;
 mod runs;
+#[path = "../skip/mod.rs"]
+mod skip;
 mod starting;
 
 /// Cargo builds examples with the tests.
