@@ -48,12 +48,14 @@ impl Container {
         for (name, content) in &program.files {
             container.files.push((path_in_node(name)?, content.clone()));
         }
-        system::real_files().iter().try_for_each(|path| container.show(path))?;
+        system::REAL_FILES.iter().try_for_each(|path| container.show(path))?;
         container.set_program(program)?;
-        container.start.mounts.push(Mount { source: None, target: c"proc".into() });
+        container.start.mounts.push(Mount { source: None, target: c"proc".into(), is_optional: false });
         for (path, _) in container.shown.iter().filter(|(_, shown)| !matches!(shown, Shown::Link(_))) {
             let target = c_string(path.strip_prefix("/").expect("it is absolute"))?;
-            container.start.mounts.push(Mount { source: Some(c_string(path)?), target });
+            // A package manager that runs meanwhile has temporary files in `/etc`.
+            let is_optional = path.starts_with("/etc");
+            container.start.mounts.push(Mount { source: Some(c_string(path)?), target, is_optional });
         }
         Ok(container)
     }
@@ -61,9 +63,11 @@ impl Container {
     /// Returns the files of the first boot.
     pub(crate) fn image(&self) -> io::Result<Image> {
         let mut image = Image::new();
-        for directory in OWN.iter().map(PathBuf::from).chain(system::state_directories()) {
+        for directory in
+            OWN.iter().map(Path::new).chain(system::STATE_DIRECTORIES.iter().map(PathBuf::as_path))
+        {
             let is_shared = directory.ends_with("tmp") || directory.ends_with("shm");
-            image.insert(&directory, Kind::directory(), if is_shared { 0o1777 } else { 0o755 });
+            image.insert(directory, Kind::directory(), if is_shared { 0o1777 } else { 0o755 });
         }
         for (path, target) in system::LINKS {
             image.insert(Path::new(path), Kind::Link(target.into()), 0o777);

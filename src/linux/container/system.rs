@@ -6,6 +6,7 @@ use crate::{Hosts, limits};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The real directories with programs and libraries.
 pub(super) const DIRECTORIES: [&str; 7] = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/opt"];
@@ -29,8 +30,8 @@ const PRIVATE: &str = "adjtime aliases apparmor apt bash cloud containerd cron c
 /// Directories of `/etc` with which installed servers would listen on the loopback only, and use the real machine's data.
 pub(crate) const HIDDEN_SETTINGS: [&str; 3] = ["/etc/mysql", "/etc/postgresql", "/etc/rabbitmq"];
 
-/// Returns the real files and directories that every node sees.
-pub(super) fn real_files() -> Vec<PathBuf> {
+/// The real files and directories that every node sees. They are listed once for each process.
+pub(super) static REAL_FILES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
     let is_public = |entry: &fs::DirEntry| {
         let name = entry.file_name().to_string_lossy().into_owned();
         !PRIVATE.split(' ').any(|prefix| name.starts_with(prefix))
@@ -39,10 +40,10 @@ pub(super) fn real_files() -> Vec<PathBuf> {
     };
     let settings = fs::read_dir("/etc").into_iter().flatten().flatten().filter(is_public);
     DIRECTORIES.iter().chain(&DEVICES).map(PathBuf::from).chain(settings.map(|entry| entry.path())).collect()
-}
+});
 
-/// Returns the directories that installed packages expect to exist, such as `/var/lib/nginx`. They are empty in a node.
-pub(super) fn state_directories() -> Vec<PathBuf> {
+/// The directories that installed packages expect to exist, such as `/var/lib/nginx`. They are empty in a node.
+pub(super) static STATE_DIRECTORIES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
     let parents = ["/var/lib", "/var/log", "/var/cache", "/var/spool"];
     let entries = parents.iter().flat_map(fs::read_dir).flatten().flatten();
     let directories = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
@@ -61,7 +62,7 @@ pub(super) fn state_directories() -> Vec<PathBuf> {
     }
     paths.sort();
     paths
-}
+});
 
 /// Returns the files that describe the node: its name, users, network and hardware.
 pub(super) fn own_files(hosts: &Hosts) -> Vec<(PathBuf, Vec<u8>)> {

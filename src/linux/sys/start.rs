@@ -34,6 +34,8 @@ pub(crate) struct Mount {
     pub(crate) source: Option<CString>,
     /// An existing path, relative to the node's root.
     pub(crate) target: CString,
+    /// Whether the source may have been removed. The target then stays empty.
+    pub(crate) is_optional: bool,
 }
 
 /// A program to start.
@@ -271,9 +273,8 @@ impl Mount {
                 return libc::mount(c"proc".as_ptr(), target, c"proc".as_ptr(), flags, null()).into();
             };
             if libc::mount(source.as_ptr(), target, null(), libc::MS_BIND | libc::MS_REC, null()) < 0 {
-                // A package manager that runs meanwhile has temporary files in `/etc`. Such a file is then empty.
                 let is_gone = *libc::__errno_location() == libc::ENOENT;
-                return if is_gone && source.to_bytes().starts_with(b"/etc/") { 0 } else { -1 };
+                return if is_gone && self.is_optional { 0 } else { -1 };
             }
             // In a user namespace, a mount keeps its other flags, so `MS_REMOUNT` would have to repeat them.
             let attributes = [libc::MOUNT_ATTR_RDONLY, 0, 0, 0];
