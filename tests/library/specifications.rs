@@ -44,6 +44,7 @@ fn are_named<S: Recordable>(object: &S, table: &[(&str, &str)]) {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "a table of cases")]
 fn operations_and_responses_have_the_names_of_their_specification() {
     are_named(
         &Register { initial: Datum::Nil },
@@ -252,6 +253,7 @@ fn are_linearizable(specification: &str, expected: bool, histories: &[&str]) {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "a table of cases")]
 fn each_object_answers_as_its_documentation_says() {
     are_linearizable(
         "cas-register",
@@ -378,6 +380,7 @@ fn each_object_answers_as_its_documentation_says() {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "a table of cases")]
 fn a_model_or_an_initial_value_that_does_not_apply_is_refused() {
     let error = |specification, text, consistency, initial| {
         let file = history(text);
