@@ -1,8 +1,8 @@
-//! Two Paxos proposers that keep defeating each other, until random back-off ends it.
+//! Two Paxos proposers that keep defeating each other, until random backoff ends it.
 //!
 //! Both proposers share a site with one of three acceptors; the other two are 10 ms away. A ballot needs a round trip to a
 //! distant acceptor to win, but its proposer learns at once, from the acceptor next door, that it has lost. So each tries again
-//! with a higher ballot before the other's is accepted. With equal back-off this never ends.
+//! with a higher ballot before the other's is accepted. With equal backoff this never ends.
 
 use netsplit::prelude::*;
 use netsplit::story::Story;

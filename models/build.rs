@@ -9,7 +9,7 @@ fn main() -> io::Result<()> {
     let package = variable("CARGO_MANIFEST_DIR");
     // In a checkout without symbolic links, `reports` is a file.
     let folder = [package.join("reports"), package.join("../reports")].into_iter().find(|path| path.is_dir());
-    let folder = folder.ok_or_else(|| io::Error::other("the folder `reports` is missing"))?;
+    let folder = folder.ok_or_else(|| io::Error::other("the directory `reports` is missing"))?;
     println!("cargo::rerun-if-changed={}", folder.display());
     let entry = |file: &String| format!("({file:?}, include_str!({:?})),\n", folder.join(file));
     let entries: String = files(&folder)?.iter().map(entry).collect();

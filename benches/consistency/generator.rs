@@ -1,4 +1,4 @@
-//! Generates histories that are linearizable by construction, with time-outs, and variants with one altered response.
+//! Generates histories that are linearizable by construction, with timeouts, and variants with one altered response.
 //! They resemble the recorded histories in `tests/histories`. The benchmark and `tests/library/checker.rs` share this file.
 
 use netsplit::checker::Specification;

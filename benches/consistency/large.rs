@@ -15,14 +15,14 @@ use std::fs::{read_to_string, write};
 const CLIENTS: u64 = 5;
 const SIZES: [usize; 3] = [10_000, 100_000, 1_000_000];
 
-/// The processor time and the memory of a check, and its verdict.
+/// The CPU time and the memory of a check, and its verdict.
 struct Cost {
     seconds: f64,
     megabytes: u64,
     verdict: String,
 }
 
-/// Prints two lines for each specification, one for correct histories and one for violated ones: the processor time and the memory
+/// Prints two lines for each specification, one for correct histories and one for violated ones: the CPU time and the memory
 /// by the number of operations, and the verdict with the lines of its witness.
 pub fn measure(is_asked: &dyn Fn(&str) -> bool) {
     let line = |name: &str, check: &dyn Fn(usize, bool) -> Cost| {
@@ -91,7 +91,7 @@ fn linearized<S: Specification>(
     timed(is_wrong, || linearizable(specification, history, &budget))
 }
 
-/// Returns the processor time of this thread in seconds; 0 on other systems than Linux.
+/// Returns the CPU time of this thread in seconds; 0 on other systems than Linux.
 fn processor_time() -> f64 {
     let text = read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     text.split(' ').next().and_then(|time| time.parse().ok()).map_or(0.0, |time: f64| time / 1e9)

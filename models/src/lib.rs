@@ -1,6 +1,6 @@
 //! Classic models for the netsplit simulator, written against its public API only.
 //!
-//! Families of models are crates of their own, with their tests and scenarios, in folders of the same name:
+//! Families of models are crates of their own, with their tests and scenarios, in directories of the same name:
 //!
 //! | family | models |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! The zoo: known bugs of protocols. Each is a model with one planted mistake, under the model's usual faults.
+//! The zoo: known bugs of protocols. Each is a model with one injected bug, under the model's usual faults.
 //!
 //! `netsplit zoo` finds and shrinks all of them; `reports/zoo.md` shows the results. Each bug has bounds within which
 //! exhaustive search looks for it: the fewest timers, crashes, lost messages and nodes that it needs. Exhaustive search
@@ -84,7 +84,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
     bug!(
         "paxos_commit_ignores_accepted",
         "--timers 3 --set participants=2 --set clients=1 --max-states 100000",
-        "A leader that takes over proposes the votes that acceptors have accepted, and aborts only what nobody knows of (Gray \
+        "A leader that takes over proposes the votes that acceptors have accepted, and aborts only if no acceptor reports a vote (Gray \
          and Lamport, \"Consensus on Transaction Commit\", TODS 2006, section 4).",
         ["a decision is late"],
         "Two-phase commit has one coordinator, whose log has the decision. Where is the decision here?"
@@ -275,7 +275,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
     bug!(
         "ring_passes_all",
         "--timers 0 --set nodes=2",
-        "Chang and Roberts, CACM 1979: a node drops identities that are smaller than its own.",
+        "Chang and Roberts, CACM 1979: a node drops ids that are smaller than its own.",
         [],
         "How many messages does an election take if nothing is dropped?"
     ),
@@ -298,7 +298,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "swim_keeps_incarnation",
         "--timers 3 --set members=3",
         "Das, Gupta and Motivala, \"SWIM\", DSN 2002, section 4.2: only the member itself may raise its incarnation, and it \
-         must do so to object to a suspicion.",
+         must do so to refute a suspicion.",
         ["a member does not answer in time"],
         "Why may the member that has raised the suspicion not withdraw it?"
     ),
@@ -363,7 +363,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "--timers 1",
         "Bronson, Aghayev, Charapko and Zhu, \"Metastable Failures in Distributed Systems\", HotOS 2021. gRPC stops \
          retries while too many calls fail (proposal A6, \"gRPC Retry Design\").",
-        ["a service pauses for longer than the time-out"],
+        ["a service pauses for longer than the timeout"],
         "The service is up again, and gets no more new requests than before. Why does it not catch up? Which load would \
          it survive?"
     ),
@@ -373,7 +373,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "[HAProxy](https://github.com/haproxy/haproxy/issues/1003), 2020: a timeout was suspected of removing a \
          connection \"without decrementing the counters\". The server then gets fewer requests than the others, or none.",
         ["a server does not answer in time"],
-        "Would the same mistake do harm with `policy=random`? How would you notice it in production?"
+        "Would the same bug do harm with `policy=random`? How would you notice it in production?"
     ),
     bug!(
         "cache_late_fill" correct "invalidation=lease",
@@ -397,7 +397,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "OpenAI, \"March 20 ChatGPT outage: Here's what happened\", 2023: after a cancelled request, a connection to Redis \
          stayed in use, and users saw the data of others.",
         ["a response is late"],
-        "HTTP/2 numbers its streams. Would the same mistake do harm there?"
+        "HTTP/2 numbers its streams. Would the same bug do harm there?"
     ),
     bug!(
         "saga_publishes_first",
@@ -422,7 +422,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &[
         "With selective repeat, the window is at most half of the sequence numbers (Tanenbaum, \"Computer Networks\", \
          the section on selective repeat; Kurose and Ross, \"Computer Networking\", section 3.4.4).",
         ["an acknowledgement is lost"],
-        "The line keeps the order. Why are four numbers not enough for three frames? Are they enough with go-back-N?"
+        "The link keeps the order. Why are four numbers not enough for three frames? Are they enough with go-back-N?"
     ),
     bug!(
         "tcp_reuses_numbers",

@@ -55,7 +55,7 @@ fn exhaustive_search_finds_every_known_bug_that_is_a_state_without_clocks() {
     assert_eq!(found, listed());
 }
 
-/// The same searches without the planted mistakes. Large ones end at the limit on states.
+/// The same searches without the injected bugs. Large ones end at the limit on states.
 #[test]
 fn exhaustive_search_finds_nothing_in_the_correct_models() {
     // A line of `arq` keeps the order of its frames, nodes of `bully` answer in time, and a lease ends in time. The search

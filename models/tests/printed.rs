@@ -180,7 +180,7 @@ until = "8s"
     });
 }
 
-/// at no moment from the last fault on, 0.2s to 16s: n3/2 was confirmed and is not processed.
+/// never held after the last fault, from 0.2s to 16s: n3/2 was confirmed and is not processed.
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {

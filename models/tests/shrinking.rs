@@ -160,7 +160,7 @@ fn a_failure_that_is_kept_fails_first_from_then_on_and_what_is_stale_fails_nothi
         (text.replace("kept_failures_are_run_first", "another_test"), ""),
         (text.replace("\nseed", "\nsea"), "expected a fault"),
         (text[..text.find("seed").expect("a seed")].to_string(), "there is no `seed`"),
-        (text.replace(&format!("\nengine {}", netsplit::ENGINE), "\nengine 1"), "of engine 1"),
+        (text.replace(&format!("\nengine {}", netsplit::ENGINE), "\nengine 1"), "saved by engine 1"),
         (text.clone() + "crash n99 at 1s\n", "there is no n99 among 6 nodes"),
         (text.replace("property ", "proper "), "expected a fault"),
     ];
@@ -168,7 +168,7 @@ fn a_failure_that_is_kept_fails_first_from_then_on_and_what_is_stale_fails_nothi
         fs::write(file, &changed).expect("it can be written");
         let (holds, said) = run_it(&[("NETSPLIT_TEST_SEEDS", "1")]);
         assert!(!holds && said.contains(expected), "{changed}\n{said}");
-        assert_eq!(said.contains("fails again"), expected == "of engine 1", "{changed}\n{said}");
+        assert_eq!(said.contains("fails again"), expected == "saved by engine 1", "{changed}\n{said}");
     }
     fs::remove_dir_all(folder()).expect("it can be removed");
 }

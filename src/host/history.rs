@@ -79,8 +79,8 @@ pub fn consistent(specification: &str) -> Promise<'static> {
     Promise::of(&name, move |history: &History<ClientEvent, ClientEvent>, _| {
         judge(history, &specification, None, false).unwrap_or_else(|error| {
             Verdict::violated(match error {
-                CannotCheck::File(error) => format!("event {} cannot be judged: {}", error.line, error.what),
-                CannotCheck::Asked(what) => format!("it cannot be judged: {what}"),
+                CannotCheck::File(error) => format!("event {} cannot be checked: {}", error.line, error.what),
+                CannotCheck::Asked(what) => format!("it cannot be checked: {what}"),
             })
         })
     })

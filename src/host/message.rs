@@ -40,8 +40,8 @@ pub(crate) fn receiver(line: &str) -> Result<String, String> {
     envelope.map_err(|error| {
         let (what, text) = (error.to_string(), readable(line.as_bytes()));
         let why = what.split(" at line ").next().unwrap_or_default();
-        let hint = if error.is_data() { "" } else { "; print what is no message to the standard error" };
-        format!("printed {text:?}, which is no message: {why}{hint}")
+        let hint = if error.is_data() { "" } else { "; print logs to stderr" };
+        format!("printed {text:?}, which is not a message: {why}{hint}")
     })
 }
 

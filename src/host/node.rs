@@ -23,7 +23,7 @@ use std::time::Duration;
 
 /// The characters of a line that pages show.
 const NOTE: usize = 500;
-/// The warning for a run in which a thread was preempted by real processor time.
+/// The warning for a run in which a thread was preempted by real CPU time.
 const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// The address of the first node.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
@@ -78,14 +78,14 @@ pub struct Line {
     pub time: Time,
     /// When it was printed, in the true time of the run. A clock that drifts does not change it.
     pub true_time: Time,
-    /// Whether it was printed to the standard error.
+    /// Whether it was printed to stderr.
     pub is_error: bool,
     /// The line, without the newline.
     pub text: String,
 }
 
 impl Host {
-    /// Returns a node that runs a program. A name without a slash is looked up in the folders of `PATH`.
+    /// Returns a node that runs a program. A name without a slash is looked up in the directories of `PATH`.
     pub fn program(name: impl Into<String>) -> Host {
         Host::of(Program { name: name.into(), ..Program::default() })
     }
@@ -125,13 +125,13 @@ impl Host {
         self
     }
 
-    /// Sets the folder to which the paths among the arguments are relative. The default is the current folder.
+    /// Sets the directory to which the paths among the arguments are relative. The default is the current directory.
     #[must_use]
     pub fn in_folder(self, folder: impl Into<PathBuf>) -> Host {
         self.with(|program| program.directory = folder.into())
     }
 
-    /// Adds arguments. Files and folders that they name come along: the program finds them under the same path.
+    /// Adds arguments. Files and directories that they name are copied in, under the same path.
     #[must_use]
     pub fn args<A: Into<String>>(self, arguments: impl IntoIterator<Item = A>) -> Host {
         self.with(|program| program.arguments.extend(arguments.into_iter().map(Into::into)))
@@ -149,7 +149,7 @@ impl Host {
         self.with(|program| program.files.push((path.into(), content.into())))
     }
 
-    /// Lets a file or a folder come along, like those that arguments name: what the program imports, for example.
+    /// Copies a file or a directory in, like those that arguments name: what the program imports, for example.
     #[must_use]
     pub fn bring(self, path: impl Into<String>) -> Host {
         self.with(|program| program.copied.push(path.into()))
@@ -165,7 +165,7 @@ impl Host {
         match brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists()) {
             Some(path) => Err(io::Error::new(
                 io::ErrorKind::NotFound,
-                format!("{}: no such file or folder", path.display()),
+                format!("{}: no such file or directory", path.display()),
             )),
             None => Ok(()),
         }
@@ -181,7 +181,7 @@ impl Host {
         Ok((file, interpreter))
     }
 
-    /// Lets the program read a file or a folder of the real system, at the same path.
+    /// Lets the program read a file or a directory of the real system, at the same path.
     #[must_use]
     pub fn see(self, path: impl Into<PathBuf>) -> Host {
         self.with(|program| program.mounted.push(path.into()))

@@ -72,7 +72,7 @@ impl Streams {
         }
         let Some((_, body)) = read(line) else { return true };
         if body.get("type").is_some_and(|of| of == "error") {
-            self.object(format!("answers the opening with an error: {line}"));
+            self.object(format!("answers `init` with an error: {line}"));
         }
         self.answered = self.told;
         self.has_opened |= self.is_open();
@@ -89,7 +89,7 @@ impl Streams {
         if self.sent.1 > self.max_rate && self.flood.is_none() {
             let (most, line) = (self.max_rate, line.chars().take(SHOWN).collect::<String>());
             self.flood = Some(format!(
-                "has sent more than {most} messages in one second; do nodes pass them on in circles? The last is {line}"
+                "has sent more than {most} messages in one second; do nodes forward them in a loop? The last is {line}"
             ));
         }
         self.flood.is_none()

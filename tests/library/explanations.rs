@@ -29,6 +29,7 @@ fn are_explained(consistency: Consistency, table: &[(&str, &str, &str)]) {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "a table of cases")]
 fn a_sentence_says_what_contradicts_a_response() {
     are_explained(
         Consistency::Linearizable,
@@ -267,13 +268,13 @@ fn a_witness_counts_the_operations_that_took_place() {
         "",
         "    - client 0: T2: append 1 to x (event 1 to event 2)",
         "    ! client 1: T1: read x = [1] (event 3 to event 4)",
-        "2 operations show the violation; 1 took place in all",
+        "2 operations show the violation; 1 completed in total",
     ];
     assert_eq!(text.lines().collect::<Vec<_>>(), expected);
     let session = Consistency::Session(Guarantee::ReadYourWrites);
     let text = witness("register", "write 1 = 1; write 2 ! nil; read = nil; 1 write 3; 2 write 4", session)
         .to_string();
-    assert!(text.ends_with("\n2 operations show the violation; 2 took place in all"), "{text}");
+    assert!(text.ends_with("\n2 operations show the violation; 2 completed in total"), "{text}");
 }
 
 #[test]

@@ -308,7 +308,7 @@ fn responses_alone_say_nothing_about_real_time() {
     };
     assert_eq!(
         error.to_string(),
-        "line 1: a response without an invocation, as all others: linearizable needs both; sequential does not"
+        "line 1: the file has responses but no invocations: linearizable needs both; sequential does not"
     );
 }
 

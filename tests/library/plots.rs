@@ -125,7 +125,7 @@ fn every_figure_has_its_title_axes_and_faults() {
     }
     let figures = run.figures(seconds(60));
     let expected: [&[&str]; 5] = [
-        &["Title", "latency (ms)", "share of operations at or below", "p50 ", "of 600 operations"],
+        &["Title", "latency (ms)", "cumulative fraction of operations", "p50 ", "of 600 operations"],
         &[
             "Title",
             "time of invocation (s)",
@@ -135,7 +135,7 @@ fn every_figure_has_its_title_axes_and_faults() {
             "crash replica-0",
             "partition",
         ],
-        &["Title", "time of invocation (s)", "share of operations that took place", "crash replica-0"],
+        &["Title", "time of invocation (s)", "availability", "crash replica-0"],
         &["Title", "time (s)", "operations per second", "crash replica-0"],
         &["Title", "time (s)", "line: mean 1.000, at most 3", "line, all nodes together", "crash replica-0"],
     ];
@@ -176,7 +176,7 @@ fn the_data_of_a_figure_is_complete_and_exact() {
          3.1,200.000001,ok\n3.2,3800,open\n"
     );
     assert_eq!(availability.csv, "window_start_s,share\n0,0.5\n1,0.6666666666666666\n3,1\n");
-    assert!(availability.svg.contains("no line: nothing ended"), "from 2s to 3s there is no operation");
+    assert!(availability.svg.contains("no line: nothing finished"), "from 2s to 3s there is no operation");
 }
 
 #[test]
@@ -227,8 +227,8 @@ fn availability_counts_operations_that_succeed_within_the_deadline() {
     let all = run.figures(seconds(60))[2].clone();
     run.metrics = run.metrics.with_deadline(milliseconds(150));
     let figure = run.figures(seconds(60))[2].clone();
-    assert!(figure.svg.contains("share of operations that took place within 150ms"));
-    assert!(figure.svg.contains("of 600 operations took place within 150ms"));
+    assert!(figure.svg.contains("availability within 150ms"));
+    assert!(figure.svg.contains("of 600 operations succeeded within 150ms"));
     let first = |figure: &Figure| -> f64 {
         let line = figure.csv.lines().nth(1).expect("a first window");
         line.split_once(',').expect("two columns").1.parse().expect("a share")
@@ -241,13 +241,13 @@ fn a_run_in_which_nothing_finished_says_so() {
     let mut run = Run::new();
     for figure in run.figures(Duration::ZERO) {
         assert_well_formed(&figure.svg);
-        let nothing = ["no operations finished", "no node counts anything"];
+        let nothing = ["no operations finished", "no node has a gauge"];
         assert!(nothing.iter().any(|text| figure.svg.contains(text)), "{}", figure.name);
         assert_eq!(figure.csv.lines().count(), 1, "{}", figure.name);
     }
     run.operation(seconds(1), Some((seconds(1), Outcome::Unknown)));
     let figures = run.figures(seconds(60));
-    assert!(figures[0].svg.contains("no operation took place"));
+    assert!(figures[0].svg.contains("no operation succeeded"));
     assert!(!figures[2].svg.contains("no operation"), "an availability of zero is data");
 }
 

@@ -54,7 +54,7 @@ fn a_deadline_is_missed_if_something_waits_for_longer() {
     let waits = |span| violation(Property::deadline("no fourth", seconds(span), |world| ticks(world) == 4));
     assert_eq!(waits(3), None);
     assert_eq!(violation(Property::deadline("no tick", seconds(2), |world| world.now() > Time::ZERO)), {
-        Some("it waits since 1s, for longer than 2s, at 4s".to_string())
+        Some("it has been waiting since 1s, for longer than 2s, at 4s".to_string())
     });
 }
 

@@ -49,8 +49,7 @@ fn a_fault_that_lasts_to_the_end_violates_nothing_but_one_seed_must_judge_each_c
     assert_eq!((report.violation, report.unreached), (None, vec!["all are ready".to_string()]));
     let panic = catch_unwind(|| check(true).run()).expect_err("no seed has a verdict");
     let text = panic.downcast_ref::<String>().expect("a message");
-    let why =
-        "no seed of 0..4 judges `all are ready`, so that it tests nothing: crash of other lasts to the end";
+    let why = "no seed of 0..4 checks `all are ready`, which is always inconclusive: crash of other lasts to the end";
     assert!(text.contains(why), "{text}");
 }
 

@@ -141,7 +141,7 @@ fn peer_rate(program: &Path, work: Work) -> f64 {
     String::from_utf8_lossy(&output.stdout).trim().parse().expect("a rate")
 }
 
-/// Builds the other simulators, and returns the folders of the programs. madsim has its own target folder, because
+/// Builds the other simulators, and returns the directories of the programs. madsim has its own target directory, because
 /// its compiler flag changes every crate.
 fn build() -> (PathBuf, PathBuf) {
     let release = std::env::current_exe().expect("a path").parent().expect("a folder").to_path_buf();

@@ -72,8 +72,8 @@ fn page(subject: &Subject, check: &Sweep<'_>, violation: &Violation) -> String {
     page
 }
 
-/// `gallery SEEDS FOLDER [CRATE]..`: sweeps the seeds and prints a row for each crate. Writes a page for each failure to the
-/// folder, unless its name is empty. Fails if a crate fails at its fixed version, or does not at the old one.
+/// `gallery SEEDS DIR [CRATE]..`: sweeps the seeds and prints a row for each crate. Writes a page for each failure to the
+/// directory, unless its name is empty. Fails if a crate fails at its fixed version, or does not at the old one.
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [seeds, folder, names @ ..] = &arguments[..] else { panic!("usage: SEEDS FOLDER [CRATE]..") };

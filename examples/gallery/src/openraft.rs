@@ -76,7 +76,7 @@ impl RaftNetworkFactory<Types> for Network<Call> {
 type Failure<E = openraft::error::Infallible> = RPCError<u64, (), RaftError<u64, E>>;
 
 impl Connection {
-    /// Sends a call and waits for the answer. `openraft` sets the time-out.
+    /// Sends a call and waits for the answer. `openraft` sets the timeout.
     async fn call(&self, call: Call) -> Result<Call, Unreachable> {
         self.network.call(self.to, call).await.map_err(|error| Unreachable::new(&error))
     }

@@ -155,7 +155,7 @@ impl Process for Account {
     }
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -174,13 +174,13 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// number of accounts
         accounts: usize = 4,
-        /// what each account has at the beginning
+        /// initial balance of each account
         balance: u64 = 100,
         /// time between two transfers of an account
         interval: Distribution = exponential(milliseconds(50)),
         /// time between two snapshots
         snapshot_interval: Duration = milliseconds(1000),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -207,7 +207,7 @@ impl Model for ChandyLamport {
     type Message = Frame<Message>;
     type Parameters = Parameters;
     const NAME: &'static str = "chandy-lamport";
-    const ABOUT: &'static str = "snapshots of a bank that goes on working (Chandy and Lamport)";
+    const ABOUT: &'static str = "consistent snapshots of a running bank (Chandy and Lamport)";
 
     fn simulation(
         &self,

@@ -105,7 +105,7 @@ impl Process for Clocks {
     }
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -123,7 +123,7 @@ netsplit_command::parameters! {
         processes: usize = 4,
         /// time between two messages of a process
         interval: Distribution = exponential(milliseconds(200)),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -201,7 +201,7 @@ impl Model for LogicalClocks {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "logical-clocks";
-    const ABOUT: &'static str = "Lamport clocks and vector clocks, beside the clocks on the wall";
+    const ABOUT: &'static str = "Lamport clocks and vector clocks, compared with wall clocks";
 
     fn simulation(
         &self,

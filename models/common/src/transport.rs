@@ -12,7 +12,7 @@
 //! | … and the machine restarts | the connection closes as soon as somebody writes to it |
 //!
 //! So a short cut makes packets late, and a longer one makes them later than the cut, as the pauses between two attempts double.
-//! A protocol that must notice a silent connection earlier needs a time-out of its own. Packets that are not acknowledged when a
+//! A protocol that must notice a silent connection earlier needs a timeout of its own. Packets that are not acknowledged when a
 //! connection breaks are in doubt: they may have arrived or not.
 //!
 //! [`tcp`](https://docs.rs/netsplit-models/latest/netsplit_models/tcp/) models how TCP does this, with its windows and its

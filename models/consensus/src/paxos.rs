@@ -12,7 +12,7 @@
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart
 //! with what they have on stable storage: an acceptor its promise and votes, a proposer its last round. Each is
-//! durable *before* a message depends on it. Liveness needs a random back-off: two proposers can outbid each
+//! durable *before* a message depends on it. Liveness needs a random backoff: two proposers can outbid each
 //! other for ever, as `examples/paxos_duel.rs` shows.
 //!
 //! Here each proposer proposes itself, as in a leader election. It tries higher and higher ballots until one

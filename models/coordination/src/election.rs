@@ -6,7 +6,7 @@
 //! | [`ring`] | the same | the same |
 //! | [`lease`] | the one whose name is in a shared store | clocks that run at about the same rate |
 //!
-//! The first two know who is up only by time-outs. If the network is partitioned, or a node pauses, each side elects a leader.
+//! The first two know who is up only by timeouts. If the network is partitioned, or a node pauses, each side elects a leader.
 //! No protocol can avoid that and still elect one on every side (Garcia-Molina, 1982, theorem 2). The third asks an arbiter, so
 //! that at most one leads, and none where the arbiter cannot be reached. [`raft`](crate::raft) and
 //! `multi_paxos` elect a leader by majority, and need neither.

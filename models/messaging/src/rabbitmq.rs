@@ -32,7 +32,7 @@
 //! | not acknowledged within `consumer_timeout` | returns, and the consumer is cancelled | stays with its consumer |
 //!
 //! A refusal with `basic.reject` is a failed delivery, and so is a lost connection; `basic.nack` is none. RabbitMQ 4.2 counts every
-//! return, and closes the channel of a consumer after the time-out, which returns all its messages: see [`Version`].
+//! return, and closes the channel of a consumer after the timeout, which returns all its messages: see [`Version`].
 //!
 //! **Connections.** Publishers and consumers have [TCP connections](netsplit_models_common::transport) to the nodes, so a short cut
 //! makes messages late. When the process of a consumer is killed, its operating system closes the connection, and its messages return

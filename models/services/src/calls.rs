@@ -1,4 +1,4 @@
-//! Services that call one another, with time-outs, retries, hedging, circuit breakers and load shedding.
+//! Services that call one another, with timeouts, retries, hedging, circuit breakers and load shedding.
 //!
 //! A client asks the *frontend*, which asks other services before it answers. A service has a number of *threads*. A
 //! request takes one until its response is sent, also while it waits for other services. The requests that find no free
@@ -9,7 +9,7 @@
 //!   | Request        |                |
 //!   |--------------->| Request        |
 //!   |                |--------------->| (in the backlog)
-//!   |                | (time-out)     |
+//!   |                | (timeout)     |
 //!   |                | Cancel         |
 //!   |                |--------------->|
 //!   |                | Request        |
@@ -20,10 +20,10 @@
 //!
 //! Services call through a [`Stub`], which decides when to try again and when to give up. It follows gRPC's proposal A6
 //! ("gRPC Retry Design", 2017) for retries, hedging and throttling, and Nygard ("Release It!", 2007) for the circuit
-//! breaker. Unlike in A6, each attempt has a time-out of its own. Requests are idempotent: a service may work on a request twice.
+//! breaker. Unlike in A6, each attempt has a timeout of its own. Requests are idempotent: a service may work on a request twice.
 //!
 //! **Retries keep an overload alive.** A call whose attempts all time out sends `max_attempts` requests, and a service that
-//! does not learn of the time-outs works on all of them. So once the backlog takes longer than the time-out, it never
+//! does not learn of the timeouts works on all of them. So once the backlog takes longer than the timeout, it never
 //! shrinks again if rate x `max_attempts` exceeds the capacity, although the rate alone does not. Bronson et al. call this
 //! a metastable failure ("Metastable Failures in Distributed Systems", HotOS 2021).
 //!
@@ -33,7 +33,7 @@
 //! **Connections.** A service has one [TCP connection](transport) to each service that it calls, as in gRPC. A lost packet makes
 //! a call late, and all later calls to that service with it. The operating system of a killed service closes its connections, so its
 //! callers fail at once, and so do new calls. A service whose machine has crashed, or that is frozen or cut off, is silent: callers
-//! wait for their time-out. They keep the connection, as gRPC sends no keepalive pings by default, so an outage lasts until TCP's
+//! wait for their timeout. They keep the connection, as gRPC sends no keepalive pings by default, so an outage lasts until TCP's
 //! next retransmission after the cut.
 //!
 //! Left out: the connections of the clients to the frontend, which only generate the load; the pause of gRPC before it connects

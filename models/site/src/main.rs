@@ -1,7 +1,7 @@
-//! Writes the site: `cargo run --release -p netsplit-site -- FOLDER`. Any web server can serve the folder, and it works without one.
+//! Writes the site: `cargo run --release -p netsplit-site -- DIR`. Any web server can serve the directory, and it works without one.
 //!
 //! It has the lessons of `reports/` with their runs, a page for each scenario, and the known bugs as exercises. Pages run the
-//! simulator in the browser. With `--draft` after the folder, it is not optimized: it compiles sooner, and is several times as large.
+//! simulator in the browser. With `--draft` after the directory, it is not optimized: it compiles sooner, and is several times as large.
 
 use anyhow::{Context, Result, bail};
 use netsplit::page::{Engine, Page};
@@ -19,7 +19,7 @@ fn main() -> Result<()> {
         [folder] if !folder.starts_with('-') => (folder, false),
         [folder, flag] if flag == "--draft" => (folder, true),
         _ => bail!(
-            "expected the folder to write, as in `cargo run --release -p netsplit-site -- site [--draft]`"
+            "expected the output directory, as in `cargo run --release -p netsplit-site -- site [--draft]`"
         ),
     };
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize()?;

@@ -6,7 +6,7 @@ pub(super) const KEEPS_OWN_TIME: KnownBug = bug!(
     "clocks_keeps_own_time",
     "--timers 2",
     "Implementation rule IR2(b) of Lamport, \"Time, Clocks, and the Ordering of Events in a Distributed System\" \
-     (CACM 1978): who receives a message advances its clock to more than the time in it.",
+     (CACM 1978): a process that receives a message advances its clock to more than the time in it.",
     [],
     "Which two events have their times in the wrong order? Would it help to compare the times of day?"
 );

@@ -71,7 +71,7 @@ pub(super) const USES_FRACTIONS: KnownBug = bug!(
     "Kleppmann, Gomes, Mulligan and Beresford, \"Interleaving Anomalies in Collaborative Text Editors\", PaPoC 2019: Logoot of 2009 \
      and LSEQ of 2013 mix what two people write at the same point.",
     [],
-    "All replicas have the same text. Which promise about the letters of one person would make it readable?"
+    "All replicas have the same text. Which guarantee about the letters of one person would make it readable?"
 );
 
 pub(super) const LISTENS_TO_ALL: KnownBug = bug!(

@@ -18,7 +18,7 @@ pub(super) const AUTOMATIC_ACK: KnownBug = bug!(
     "RabbitMQ 4.3, guide to confirms: automatic acknowledgement \"should be considered unsafe and not suitable for all \
      workloads\".",
     ["a consumer fails with a message that it has not processed"],
-    "The publisher has its confirm, and the broker has done nothing wrong. Who has promised what to whom?"
+    "The publisher has its confirm, and the broker has done nothing wrong. Which guarantee did each of them give?"
 );
 
 pub(super) const DROPS_HEAD: KnownBug = bug!(
@@ -44,6 +44,6 @@ pub(super) const KEEPS_TIMED_OUT: KnownBug = bug!(
     "--timers 3",
     "[RabbitMQ](https://github.com/rabbitmq/rabbitmq-server/issues/17317) 4.3.0 to 4.3.5, 2026: once every consumer of a queue \
      with a single active one has timed out, \"the queue permanently stops dispatching\".",
-    ["each consumer is silent for longer than the time-out"],
+    ["each consumer is silent for longer than the timeout"],
     "The queue has messages, and its consumers ask for them. Who would notice in production, and how?"
 );

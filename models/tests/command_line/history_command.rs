@@ -127,7 +127,7 @@ fn bad_input_is_an_error_with_file_line_and_what_was_expected() {
             2,
             "truncated",
         ),
-        ("text.txt", "hello\n", 1, "this is no history"),
+        ("text.txt", "hello\n", 1, "this is not a history"),
         ("empty.edn", "", 1, "there is no event"),
     ] {
         let file = written(name, content);

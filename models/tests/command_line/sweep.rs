@@ -105,7 +105,7 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
     let all = said(&output);
     assert_eq!(output.status.code(), Some(1), "{all}");
     assert!(all.contains("violated  eventually: a value is chosen"), "{all}");
-    assert!(all.contains("in 4 of 4 seeds; the lowest is 4 (at no moment"), "{all}");
+    assert!(all.contains("in 4 of 4 seeds; the lowest is 4 (never held"), "{all}");
     assert!(all.contains("holds     always: at most one value is chosen"), "{all}");
     let line = "/netsplit run duel.toml --seed 4 --set stagger=9ms";
     assert!(all.contains(line), "{all}");

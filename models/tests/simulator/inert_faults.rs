@@ -1,4 +1,4 @@
-//! Faults that touch nothing under any seed.
+//! Faults that have no effect under any seed.
 
 use netsplit::nemesis;
 use netsplit::prelude::*;
@@ -20,5 +20,5 @@ fn a_kind_of_fault_that_touches_nothing_under_any_seed_fails_the_sweep_unless_it
     sweep().allow_inert_faults().run();
     let panic = std::panic::catch_unwind(|| sweep().run()).expect_err("clocks that jump touch nothing");
     let text = panic.downcast_ref::<String>().expect("a message");
-    assert!(text.contains("clock_jumps touch nothing under any seed of 0..5"), "{text}");
+    assert!(text.contains("clock_jumps have no effect under any seed of 0..5"), "{text}");
 }

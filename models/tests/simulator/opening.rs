@@ -69,7 +69,7 @@ fn spread_delays_find_what_seeds_miss() {
         check.search_states(1).properties(Paxos.properties().into_iter().take(1))
     };
     let found = report(check(Mistake::KeepsOneBallot)).expect("a violation");
-    assert!(found.contains("found   by a run with spread delays, before any seed"), "{found}");
+    assert!(found.contains("found   by delay perturbation, before any seed"), "{found}");
     assert_eq!(report(check(Mistake::KeepsOneBallot).search_states(0)), None, "the seeds do not find it");
     assert_eq!(report(check(Mistake::None)), None);
 }
@@ -169,7 +169,7 @@ fn delays_are_spread_for_processes_that_read_their_clock_but_only_as_far_as_the_
             .always("news is fresh", move |world| world.each::<Timekeeper>().all(|node| node.oldest < limit))
     };
     let found = report(check(milliseconds(200))).expect("a violation");
-    assert!(found.contains("found   by a run with spread delays"), "{found}");
+    assert!(found.contains("found   by delay perturbation"), "{found}");
     // A link can have a spread delay and one of the nemesis at once.
     assert_eq!(report(check(milliseconds(1_100))), None);
 }
@@ -188,6 +188,6 @@ fn a_message_may_be_late_but_not_after_the_nemesis_has_ended() {
             })
     };
     let found = report(check(seconds(10))).expect("a violation");
-    assert!(found.contains("found   by a run with spread delays") && found.contains("delay n"), "{found}");
+    assert!(found.contains("found   by delay perturbation") && found.contains("delay n"), "{found}");
     assert_eq!(report(check(seconds(1))), None);
 }

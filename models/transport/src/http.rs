@@ -33,7 +33,7 @@
 //!
 //! **A lost packet makes all later ones of its connection wait**, whatever their streams: TCP sends it again and delivers in order
 //! (see [`transport`]). If the server is killed, its connections close, and their requests are sent again at once over a new one. If
-//! that is refused, they wait for the time-out.
+//! that is refused, they wait for the timeout.
 //!
 //! Left out: bandwidth, TLS, flow control, the server's limits on idle connections and on streams, and the error that a real proxy returns
 //! after some attempts. After a failed connection, the proxy pipelines at once, which RFC 9112, section 9.3.2, forbids because an error

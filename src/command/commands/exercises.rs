@@ -106,7 +106,7 @@ fn exercise_text(bug: &KnownBug, number: usize) -> String {
         .collect();
     text += &format!(
         "\n[[tasks]]\ntext = \"Which rule does somebody break? Change one thing, so that it does no harm.\"\n\
-         goal = [\"violated checks <= 0\"]\nmost_changes = 1\nhints = [{}]\n",
+         goal = [\"violated checks <= 0\"]\nmax_changes = 1\nhints = [{}]\n",
         hints.join(", ")
     );
     text

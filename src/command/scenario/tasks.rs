@@ -15,6 +15,7 @@ pub(crate) struct TaskEntry {
     /// Settings such as `replicas=5`, and lines of a case such as `drop n3>n1#4 (Accept)`.
     #[serde(default)]
     pub(crate) solution: Vec<String>,
+    #[serde(rename = "max_changes", alias = "most_changes")]
     pub(crate) most_changes: Option<usize>,
 }
 

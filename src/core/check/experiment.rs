@@ -293,7 +293,7 @@ impl Experiment<'_> {
     /// Returns why an eventual property is violated. `held` says whether it has held, but not together with the
     /// others.
     fn never(&self, sim: &Engine, healed: Time, held: bool) -> String {
-        let together = if held { " together with all that must hold eventually" } else { "" };
+        let together = if held { " together with the other eventual checks" } else { "" };
         let why = match self.end {
             End::Settled { .. } if sim.is_at_rest() => {
                 format!("it does not hold{together}, and nothing is pending")
@@ -301,7 +301,9 @@ impl Experiment<'_> {
             End::Settled { within, .. } => {
                 format!("it does not hold{together} within {} of healing", format_span(within))
             }
-            End::At(_) => format!("at no moment{together} from the last fault on, {healed} to {}", sim.now()),
+            End::At(_) => {
+                format!("never held{together} after the last fault, from {healed} to {}", sim.now())
+            }
         };
         match sim.overload() {
             Some(overload) => format!("{why}; {overload}"),

@@ -378,8 +378,8 @@ impl<'a> Sweep<'a> {
         }
         if let Some(kind) = report.inert.first().filter(|_| !self.allow_inert) {
             panic!(
-                "netsplit: {kind} touch nothing under any seed of {:?}, so that they test nothing; draw \
-                 others, or allow_inert_faults()",
+                "netsplit: {kind} have no effect under any seed of {:?}, so they test nothing; choose \
+                 other faults, or call allow_inert_faults()",
                 self.seeds
             );
         }
@@ -415,7 +415,7 @@ impl<'a> Sweep<'a> {
             assert!(
                 targets.iter().any(|(name, _)| name == target),
                 "check: the nemesis is aimed at `{target}`: no target has this name; \
-                 `.target(\"{target}\", find)` gives it one"
+                 add one with `.target(\"{target}\", find)`"
             );
         }
         let properties = self.experiment.properties.iter().filter(|property| property.when != When::Always);

@@ -51,7 +51,7 @@ fn program() -> Option<String> {
     Some(env::current_exe().ok()?.file_stem()?.to_string_lossy().into_owned())
 }
 
-/// Returns the folder `target` if Cargo has built this program as a test.
+/// Returns the directory `target` if Cargo has built this program as a test.
 fn target() -> Option<PathBuf> {
     target_of(&env::current_exe().ok()?).map(PathBuf::from)
 }
@@ -73,7 +73,7 @@ pub(super) fn is_test() -> bool {
     regressions::test().is_some() || target().is_some()
 }
 
-/// Returns the folder for pages: `target/netsplit`, or a temporary folder of the user if Cargo has not built the test.
+/// Returns the directory for pages: `target/netsplit`, or a temporary directory of the user if Cargo has not built the test.
 fn folder() -> PathBuf {
     let user = || env::var("USER").or(env::var("USERNAME")).unwrap_or_default();
     let temporary = || env::temp_dir().join(format!("netsplit-{}", user()));

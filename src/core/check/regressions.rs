@@ -1,4 +1,4 @@
-//! Saved failures: files in a folder `regressions` next to a test, which are run before the seeds.
+//! Saved failures: files in a directory `regressions` next to a test, which are run before the seeds.
 //!
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //! Both contain the lines of a [`Case`], which `shrink/text.rs` reads and writes.
@@ -21,8 +21,8 @@ use std::thread;
 /// The environment variable that makes a check save its failure.
 pub(super) const KEEP: &str = "NETSPLIT_KEEP";
 
-/// Returns the folder for the failures of a caller. The caller's path is relative to the workspace, while tests
-/// run in the folder of their package.
+/// Returns the directory for the failures of a caller. The caller's path is relative to the workspace, while tests
+/// run in the directory of their package.
 pub(super) fn folder(caller: &Location<'_>) -> PathBuf {
     let mut rest = Path::new(caller.file()).components();
     loop {
@@ -67,7 +67,7 @@ fn kept(folder: &Path) -> Vec<Kept> {
         let path = folder.join(name);
         match read(&path, &test) {
             Ok(found) => kept.extend(found),
-            Err(problem) => eprintln!("netsplit: {}: {problem}; it is left out", path.display()),
+            Err(problem) => eprintln!("netsplit: {}: {problem}; skipping it", path.display()),
         }
     }
     kept
@@ -82,7 +82,10 @@ fn read(path: &Path, test: &str) -> Result<Option<Kept>, String> {
     }
     if let Some(engine) = of("engine ").filter(|engine| *engine != crate::ENGINE.to_string()) {
         let now = crate::ENGINE;
-        eprintln!("netsplit: {}: of engine {engine}; this is {now}: runs may differ", path.display());
+        eprintln!(
+            "netsplit: {}: saved by engine {engine}, but this is engine {now}: runs may differ",
+            path.display()
+        );
     }
     const HEAD: [&str; 5] = ["test ", "engine ", "property ", "how ", "digest "];
     let is_head = |line: &str| HEAD.iter().any(|word| line.starts_with(word));
@@ -108,7 +111,7 @@ impl Sweep<'_> {
             let (mut run, moved) = match self.run_kept(&case) {
                 Ok(ran) => ran,
                 Err(check) => {
-                    eprintln!("netsplit: {path}: {}; it is left out", Failure::of(&check).how);
+                    eprintln!("netsplit: {path}: {}; skipping it", Failure::of(&check).how);
                     continue;
                 }
             };

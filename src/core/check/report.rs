@@ -34,7 +34,7 @@ pub enum Way {
     Search,
     /// By a random walk, in which links and clocks have random speeds.
     Walk,
-    /// By a run in which single messages or links are slow, by up to three times the time-outs of the nodes.
+    /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes.
     Spread,
 }
 
@@ -44,7 +44,7 @@ impl fmt::Display for Way {
             Way::Seed => "under a seed",
             Way::Search => "by exhaustive search",
             Way::Walk => "by a random walk",
-            Way::Spread => "by a run with spread delays",
+            Way::Spread => "by delay perturbation",
         })
     }
 }
@@ -84,7 +84,9 @@ impl Sweep<'_> {
         match first.ok().filter(|run| run.is_unjudged(name)).and_then(|run| run.unjudged()) {
             None => format!("reaches `{name}`"),
             Some(why) => {
-                format!("judges `{name}`, so that it tests nothing: {why}; repair all faults before the end")
+                format!(
+                    "checks `{name}`, which is always inconclusive: {why}; repair all faults before the end"
+                )
             }
         }
     }
@@ -148,7 +150,7 @@ impl fmt::Display for Violation {
         writeln!(f, "  plan    {}", planned(plan, *time))?;
         writeln!(f, "  digest  {digest}")?;
         if let Some(page) = page {
-            writeln!(f, "  page    {}", page.display())?;
+            writeln!(f, "  viewer  {}", page.display())?;
         }
         if !is_test() {
             return match case {

@@ -1,7 +1,7 @@
-//! Runs with spread delays: timed runs in which single messages or single links are slow, by up to three times the time-outs that the
+//! Runs with spread delays: timed runs in which single messages or single links are slow, by up to three times the timeouts that the
 //! nodes set. (Feature `explorer`.)
 //!
-//! Under a seed, messages mostly take far less than a time-out, and a partition loses them. Hard bugs need a message that outlives
+//! Under a seed, messages mostly take far less than a timeout, and a partition loses them. Hard bugs need a message that outlives
 //! an election. These runs have time, so they also serve processes that read their clock.
 
 use super::experiment::{Experiment, NO_PANIC, Stop, Trial};
@@ -37,16 +37,16 @@ const MOST_RUNS: u64 = 10_000;
 const FEW_EDITS: usize = 10;
 /// The most links that are slow in one run. Each message is compared with all of them.
 const MOST_LINKS: usize = 32;
-/// The longest delay is so many time-outs.
+/// The longest delay is so many timeouts.
 const TIMEOUTS: u64 = 3;
 /// The longest delay of a link is so many times the shortest.
 const RANGE: u64 = 128;
 /// The bounds on how many of the first messages of a link can be late.
 const MESSAGES: RangeInclusive<u64> = 12..=256;
 
-/// Observes the time-outs and the traffic of a run, and whether a process reads its clock.
+/// Observes the timeouts and the traffic of a run, and whether a process reads its clock.
 struct Habits {
-    /// Longer timers are not time-outs that can expire several times during the faults.
+    /// Longer timers are not timeouts that can expire several times during the faults.
     limit: Duration,
     nodes: Vec<NodeId>,
     timeout: Option<Duration>,
@@ -79,7 +79,7 @@ pub struct Spread<'e> {
     nodes: Vec<NodeId>,
     /// The end of the faults.
     until: u64,
-    /// The longest time-out.
+    /// The longest timeout.
     timeout: u64,
     /// How many of the first messages of a link can be late.
     messages: u64,
@@ -239,7 +239,7 @@ impl Spread<'_> {
         (TIMEOUTS * self.timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX })
     }
 
-    /// Makes each link slow for half of the time, by amounts that change every few time-outs.
+    /// Makes each link slow for half of the time, by amounts that change every few timeouts.
     fn slow_links(&self, stream: &mut Stream<'_>) -> Vec<Spell> {
         let (longest, mut spells) = (self.longest(), Vec::new());
         for (from, to) in self.links(stream) {

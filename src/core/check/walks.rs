@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// A step of a walk takes about as long as two events of a timed run. The walks take about a thirtieth of the time of the seeds.
 const EVENTS_PER_STEP: u64 = 64;
-/// Long sweeps do not need more walks. This many take up to a minute of processor time.
+/// Long sweeps do not need more walks. This many take up to a minute of CPU time.
 const MOST_WALKS: u64 = 100_000;
 /// Walks of more nodes would mostly choose what happens next.
 const MOST_NODES: usize = 64;

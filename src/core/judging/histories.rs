@@ -120,7 +120,7 @@ fn breach(verdict: Verdict, now: Time) -> Option<Breach> {
             let drawing = witness.draw().unwrap_or_default().trim_end().to_string();
             (witness.sentence, at, drawing)
         }
-        Verdict::Unknown(progress) => (format!("it is not known: {progress}"), None, String::new()),
+        Verdict::Unknown(progress) => (format!("the checker gave up: {progress}"), None, String::new()),
     };
     Some(Breach { how, at: at.unwrap_or(now), drawing, moments })
 }

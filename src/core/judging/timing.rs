@@ -75,7 +75,9 @@ impl<'a> Property<'a> {
             let begun = *since.get_or_insert(now);
             match now.since(begun) <= span {
                 true => Ok(()),
-                false => Err(format!("it waits since {begun}, for longer than {}", format_span(span))),
+                false => {
+                    Err(format!("it has been waiting since {begun}, for longer than {}", format_span(span)))
+                }
             }
         })
     }

@@ -107,7 +107,7 @@ const MOST_ROWS: usize = 1_000_000;
 const MOST_TEXT: usize = 50_000_000;
 
 /// The note that ends such a recording.
-const FULL: &str = "the recording is full: the run goes on, but this page does not show it";
+const FULL: &str = "the recording is full: the run continues, but the trace viewer does not show the rest";
 
 /// States are described up to this length. It bounds the time that an event takes to record.
 const LONGEST_STATE: usize = 4_096;

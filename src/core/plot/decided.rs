@@ -13,7 +13,7 @@ use std::fmt::Write;
 /// The width of the curve. It is alone in the figure, so it can be wide.
 const WIDTH: u32 = 6;
 
-/// Draws the share of runs that fail if all random numbers after a moment are new, for each moment. Marks when the
+/// Draws the fraction of runs that fail if all random numbers after a moment are new, for each moment. Marks when the
 /// failure was decided. `bands` are the faults of the run.
 ///
 /// The data is `from_s,runs,failed`, with one row for each moment.
@@ -37,8 +37,8 @@ pub fn decided(decided: &Decided, title: &str, bands: &[Band]) -> Result<Figure,
         shades_bands: false,
         ..Frame::new(
             title,
-            Axis::time("moment from which everything is drawn again", end),
-            Axis::share("share of runs that fail"),
+            Axis::time("time from which randomness is resampled", end),
+            Axis::share("fraction of runs that fail"),
         )
     };
     let drawing = frame.draw(&|plot| {

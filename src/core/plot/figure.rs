@@ -50,7 +50,7 @@ impl fmt::Display for PlotError {
             }
             PlotError::NotApplicable { name, needs } => write!(f, "the figure `{name}` needs {needs}"),
             PlotError::EmptyWindow => {
-                f.write_str("the availability window is 0: expected a time span, such as 1s")
+                f.write_str("the availability window is 0: expected a duration, such as 1s")
             }
             PlotError::Drawing(why) => write!(f, "could not draw the figure: {why}"),
         }

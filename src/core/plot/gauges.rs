@@ -10,7 +10,7 @@ use crate::observe::metrics::{Gauge, Limit, Metrics};
 use std::fmt::Write;
 
 /// The text shown if there are no gauges.
-pub(super) const PLACEHOLDER: &str = "no node counts anything";
+pub(super) const PLACEHOLDER: &str = "no node has a gauge";
 
 /// Draws each gauge over time, as the sum over all nodes, with its mean and maximum. The time axis ends at
 /// `duration`, or at the last change if that is later.

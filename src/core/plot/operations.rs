@@ -35,7 +35,7 @@ pub fn latency_cdf(metrics: &Metrics, title: &str) -> Result<Figure, PlotError> 
     });
     let (ok, all) = (metrics.count(Outcome::Ok), metrics.operations().len());
     let limits = latency_limits(metrics);
-    let caption = (Mark::Line(BLUE), format!("{ok} of {all} operations took place"));
+    let caption = (Mark::Line(BLUE), format!("{ok} of {all} operations succeeded"));
     let frame = Frame {
         subtitle: selection(metrics),
         legend: [caption].into_iter().chain(limits.legend()).collect(),
@@ -43,7 +43,7 @@ pub fn latency_cdf(metrics: &Metrics, title: &str) -> Result<Figure, PlotError> 
         ..Frame::new(
             title,
             latency_axis(&latencies, &limits, 0.2),
-            Axis::share("share of operations at or below"),
+            Axis::share("cumulative fraction of operations"),
         )
     };
     let at_rank = |rank: f64| {
@@ -147,7 +147,7 @@ pub fn availability(
     for (clients, colour) in groups.into_iter().zip([BLUE, VERMILLION]) {
         let (name, metrics) = match &clients {
             Some(clients) => (metrics.names(clients), &metrics.of_clients(clients)),
-            None => (format!("by windows of {}", format_span(window)), metrics),
+            None => (format!("in windows of {}", format_span(window)), metrics),
         };
         let windows = metrics.availability(window);
         for (start, share) in &windows {
@@ -155,10 +155,10 @@ pub fn availability(
             let _ = writeln!(csv, "{clients}{},{share}", start.as_seconds());
         }
         let (ok, all) = (metrics.overall().ok, metrics.operations().len());
-        legend.push((Mark::Line(colour), format!("{name}: {ok} of {all} operations took place{within}")));
+        legend.push((Mark::Line(colour), format!("{name}: {ok} of {all} operations succeeded{within}")));
         let all_windows = end.as_nanoseconds().div_ceil(nanoseconds_of(window));
         if !has_sides && !windows.is_empty() && (windows.len() as u64) < all_windows {
-            legend.push((Mark::TextOnly, "no line: nothing ended".to_string()));
+            legend.push((Mark::TextOnly, "no line: nothing finished".to_string()));
         }
         lines.push((colour, windows));
     }
@@ -170,11 +170,7 @@ pub fn availability(
         bands: metrics.bands(),
         leaders: metrics.leaders(),
         placeholder: placeholder(lines.iter().all(|(_, windows)| windows.is_empty()), any_finished(metrics)),
-        ..Frame::new(
-            title,
-            Axis::invocations(end),
-            Axis::share(&format!("share of operations that took place{within}")),
-        )
+        ..Frame::new(title, Axis::invocations(end), Axis::share(&format!("availability{within}")))
     };
     let drawing = frame.draw(&|plot| {
         limits.draw_across(plot, end)?;
@@ -207,11 +203,8 @@ pub fn throughput(
     }
     let limits = Limits::of(metrics, |limit| matches!(limit, Limit::Throughput(_)));
     let rates = windows.iter().map(|(_, rate)| billionths(*rate)).chain(limits.positions());
-    let caption = format!(
-        "{} operations took place, by windows of {}",
-        metrics.count(Outcome::Ok),
-        format_span(window)
-    );
+    let caption =
+        format!("{} operations succeeded, in windows of {}", metrics.count(Outcome::Ok), format_span(window));
     let frame = Frame {
         subtitle: selection(metrics),
         legend: [(Mark::Line(BLUE), caption)].into_iter().chain(limits.legend()).collect(),
@@ -345,7 +338,7 @@ fn any_finished(metrics: &Metrics) -> bool {
 pub(super) fn placeholder(is_empty: bool, any_finished: bool) -> Option<&'static str> {
     match (is_empty, any_finished) {
         (false, _) => None,
-        (true, true) => Some("no operation took place"),
+        (true, true) => Some("no operation succeeded"),
         (true, false) => Some("no operations finished"),
     }
 }

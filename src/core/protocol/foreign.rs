@@ -206,7 +206,7 @@ impl<F: Foreign> Clone for Replayed<F> {
         assert!(
             fingerprint(&clone) == fingerprint(self),
             "{id} is not a function of its inputs: after the same events, it was\n  {self:?}\nand is now\n  {clone:?}\n\
-             Does the crate read a clock, draw random numbers of its own, or depend on the order of a HashMap?"
+             Does the crate read a clock, generate its own random numbers, or depend on the order of a HashMap?"
         );
         clone
     }

@@ -58,13 +58,13 @@ impl Engine {
         let (now, pending) = (self.now, || self.describe_pending());
         assert!(
             events <= most,
-            "{events} events are pending at {now}, and at most {most} may be: {}",
+            "{events} events are pending at {now}, but the limit is {most}: {}",
             pending()
         );
         let (bytes, most_bytes) = (self.pending_bytes(), self.bounds.most_bytes);
         assert!(
             bytes <= most_bytes,
-            "{events} events are pending at {now}, with messages of {bytes} bytes, and at most {most_bytes} may be: {}",
+            "{events} events are pending at {now}, with messages of {bytes} bytes, but the limit is {most_bytes}: {}",
             pending()
         );
         // Each message is measured a few times at most.
@@ -168,20 +168,20 @@ mod tests {
 
     #[test]
     #[should_panic(
-        expected = "at most 1000 may be: message Work to sink (n0): 1000, timer \"more\" of source (n1): 1"
+        expected = "the limit is 1000: message Work to sink (n0): 1000, timer \"more\" of source (n1): 1"
     )]
     fn a_run_that_creates_events_without_end_names_what_is_pending() {
         overload(seconds(1), seconds(0), 0);
     }
 
     #[test]
-    #[should_panic(expected = "at most 1000 may be: message Work to sink (n0): 999, ")]
+    #[should_panic(expected = "the limit is 1000: message Work to sink (n0): 999, ")]
     fn messages_that_wait_for_a_busy_node_are_pending() {
         overload(seconds(0), seconds(1), 0);
     }
 
     #[test]
-    #[should_panic(expected = "bytes, and at most 100000 may be: message Work to sink (n0): ")]
+    #[should_panic(expected = "bytes, but the limit is 100000: message Work to sink (n0): ")]
     fn a_few_large_messages_can_be_too_many() {
         overload(seconds(1), seconds(0), 100);
     }

@@ -48,7 +48,7 @@ const LAST: Duration = Duration::from_secs(2);
 /// When a node must have answered the opening.
 const OPENING: Duration = Duration::from_secs(10);
 
-/// Starts a program unless the files in its folder have more than `$0` bytes.
+/// Starts a program unless the files in its directory have more than `$0` bytes.
 const WITH_LIMIT: &str = r#"bytes=$(find . -xdev -type f -exec cat {} + | wc -c)
 [ "$bytes" -le "$0" ] && exec "$@"
 echo "cannot restart with $bytes bytes in its files; the limit is $0" >&2
@@ -106,7 +106,7 @@ pub struct Test {
     pub group_size: usize,
     /// For the workload `sharded-kv`: when clients stop moving keys.
     pub moves_until: Duration,
-    /// The most bytes in the files of its folder with which a node can restart. See [`Test::program`].
+    /// The most bytes in the files of its directory with which a node can restart. See [`Test::program`].
     pub max_stored_bytes: Option<u64>,
     /// The most messages that a node may send to nodes and services in one second. Without a limit, a run in which messages multiply
     /// would never end.

@@ -98,7 +98,7 @@ fn keys(transaction: &Asked) -> Vec<u64> {
     steps.as_array().into_iter().flatten().filter_map(|step| step[1].as_u64()).collect()
 }
 
-/// Returns whether another transaction may lock a key of this one. It has the time-out of a client to unlock it.
+/// Returns whether another transaction may lock a key of this one. It has the timeout of a client to unlock it.
 fn has_conflict(seen: &Seen<'_>, index: usize) -> bool {
     let (asked, own) = (&seen.all[index], keys(&seen.all[index]));
     seen.all.iter().enumerate().any(|(number, other)| {

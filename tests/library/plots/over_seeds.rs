@@ -92,9 +92,7 @@ fn percentiles_are_ordered_by_the_measured_load() {
     let cells: Vec<Vec<&str>> = figure.csv.lines().map(|line| line.split(',').collect()).collect();
     assert_eq!(cells[0][..5], ["clients", "invocations_per_s", "p50_ms", "p50_low_ms", "p50_high_ms"]);
     assert_eq!((&cells[1][..2], &cells[2][..2]), (&["1", "10"][..], &["3", "30"][..]));
-    for text in
-        ["p50", "p90", "p99", "operations offered per second, by clients", "median over 6 seeds, with"]
-    {
+    for text in ["p50", "p90", "p99", "offered load (operations per second)", "median over 6 seeds, with"] {
         assert!(figure.svg.contains(text), "{text}");
     }
 }
@@ -214,10 +212,10 @@ fn latencies_are_hollow_where_many_operations_did_not_take_place() {
     let (flattered, all) = (load(false), load(true));
     // One ring for each percentile and one in the legend. Each dash is a line of its own.
     assert_eq!(flattered.svg.matches(r#"r="4""#).count(), 4);
-    assert!(flattered.svg.contains("fewer than 99 % did"));
+    assert!(flattered.svg.contains("fewer than 99 % succeeded"));
     assert!(flattered.svg.matches("<polyline").count() > all.svg.matches("<polyline").count() + 30);
     assert!(!all.svg.contains(r#"r="4""#) && !all.svg.contains("99 %"));
-    assert!(all.svg.contains("of the operations that took place"));
+    assert!(all.svg.contains("of successful operations"));
     let rows: Vec<&str> = flattered.csv.lines().collect();
     assert!(rows[0].ends_with(",p99_high_ms,availability,availability_low,availability_high"));
     assert!(rows[1].ends_with(",0.8,0.8,0.8") && rows[2].ends_with(",1,1,1"), "{rows:?}");
@@ -240,8 +238,8 @@ fn a_setting_in_which_nothing_ended_and_a_gap_are_named() {
     for name in ["latency-cdf", "latency-over-time", "availability", "latency-against-load"] {
         let settings = [without_an_end("5ms"), runs(&["80ms"], 20, false, 0..6)];
         let figure = figure(name, back_off(), &settings);
-        assert!(figure.svg.contains("5ms: nothing ended"), "{name}");
-        let gap = figure.svg.contains("no line: nothing took place");
+        assert!(figure.svg.contains("5ms: nothing finished"), "{name}");
+        let gap = figure.svg.contains("no line: nothing succeeded");
         assert_eq!(gap, name == "latency-over-time", "{name}: the crash leaves nothing to measure");
         assert_eq!(figure.svg.contains("time of invocation (s)"), figure.csv.contains("window_start_s"));
     }
@@ -313,7 +311,7 @@ fn with_many_points_only_the_pareto_optimal_ones_are_labelled() {
     };
     assert_eq!(written(&trade(12)).len(), 12);
     assert_eq!(written(&trade(13)), ["q0", "q1 and 1 more"]);
-    assert!(trade(13).contains("named: those that no other beats") && !trade(12).contains("named"));
+    assert!(trade(13).contains("labelled: the Pareto front") && !trade(12).contains("named"));
 }
 
 #[test]
@@ -335,7 +333,7 @@ fn gauges_have_a_line_for_each_setting() {
                     1,line,0,1,1,1,6\n1,line,1,6,4,9,6\n1,line,2,6,4,9,6\n1,line,3,2,2,2,6\n\
                     2,line,0,5,5,5,6\n2,line,1,22,20,25,6\n2,line,2,22,20,25,6\n2,line,3,10,10,10,6\n";
     assert_eq!(figure.csv, expected);
-    for text in ["line, all nodes together", "time (s)", "3: never counted"] {
+    for text in ["line, all nodes together", "time (s)", "3: no values"] {
         assert!(figure.svg.contains(text), "{text}");
     }
     let keys = [key("clients", &["1", "2", "3"])];

@@ -27,7 +27,7 @@ pub enum Guarantee {
     Total,
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -44,13 +44,13 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// number of processes
         processes: usize = 4,
-        /// what is promised: best_effort, reliable, fifo, causal or total
+        /// delivery guarantee: best_effort, reliable, fifo, causal or total
         guarantee: Guarantee = Guarantee::Causal,
         /// number of messages that each process sends to all
         posts: u64 = 20,
         /// time between two messages of a process
         interval: Distribution = exponential(milliseconds(200)),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -63,7 +63,7 @@ impl Model for Broadcast {
     type Message = Frame<Message>;
     type Parameters = Parameters;
     const NAME: &'static str = "broadcast";
-    const ABOUT: &'static str = "messages to everybody, with five degrees of order";
+    const ABOUT: &'static str = "broadcast: best-effort, reliable, FIFO, causal or total order";
 
     fn simulation(
         &self,

@@ -1,4 +1,4 @@
-//! The Paxos Commit model: its parameters, its nodes, its properties and its planted mistake.
+//! The Paxos Commit model: its parameters, its nodes, its properties and its injected bug.
 
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -35,7 +35,7 @@ netsplit_command::parameters! {
         clients: usize = 2,
         /// options of each client
         client: ClientOptions = default_options(),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

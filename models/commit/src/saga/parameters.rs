@@ -1,4 +1,4 @@
-//! The saga model: its parameters, its nodes, its clients, its properties and its planted mistakes.
+//! The saga model: its parameters, its nodes, its clients, its properties and its injected bugs.
 
 use super::{Bank, Bus, Entry, Event, Message, Step};
 use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -31,7 +31,7 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// number of banks
         banks: usize = 3,
-        /// balance of each bank at the beginning
+        /// initial balance of each bank
         balance: i64 = 1000,
         /// percentage of transfers that the payee's bank refuses, 0 to 100
         refusal_percent: u32 = 10,
@@ -41,7 +41,7 @@ netsplit_command::parameters! {
         clients: usize = 3,
         /// options of each client
         client: ClientOptions = ClientOptions::default(),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 netsplit_command::parameters! {
     /// The parameters of [`SnapshotStore`].
     pub struct Parameters {
-        /// when transactions conflict: snapshot (about what they write), serializable (about what they have read), or
+        /// isolation level: snapshot (write conflicts abort), serializable (read conflicts abort), or
         /// serializable_snapshot (as in PostgreSQL)
         isolation: Isolation = Isolation::Serializable,
         /// number of workers, which run the transactions
@@ -86,8 +86,7 @@ impl Model for SnapshotStore {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "snapshot";
-    const ABOUT: &'static str =
-        "transactions on a store with old versions: snapshot isolation, or serializable";
+    const ABOUT: &'static str = "transactions on a multi-version store: snapshot isolation, or serializable";
 
     fn simulation(
         &self,

@@ -1,8 +1,8 @@
-//! Mistakes that can be planted in two-phase commit, for `netsplit zoo`.
+//! Bugs that can be injected into two-phase commit, for `netsplit zoo`.
 
 use serde::{Deserialize, Serialize};
 
-/// A planted mistake.
+/// An injected bug.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {

@@ -30,7 +30,7 @@ netsplit_command::parameters! {
         participants: usize = 3,
         /// percentage of transactions that a participant refuses, 0 to 100
         refusal_percent: u32 = 0,
-        /// time after which the coordinator aborts if promises are missing
+        /// time after which the coordinator aborts if votes are missing
         vote_timeout: Duration = milliseconds(100),
         /// interval at which a participant in doubt asks for the outcome
         inquiry_interval: Duration = milliseconds(200),
@@ -46,7 +46,7 @@ netsplit_command::parameters! {
         client_timeout: Duration = milliseconds(500),
         /// how often a client asks before it gives up
         attempts: u32 = 2,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -15,7 +15,7 @@ use std::time::Duration;
 pub struct Sockets<M> {
     transport: Transport<M>,
     timeout: Duration,
-    /// The servers with a time-out of their own.
+    /// The servers with a timeout of their own.
     timeouts: Map<NodeId, Duration>,
     /// The number of connections that it has opened since it started.
     opened: u64,
@@ -40,7 +40,7 @@ impl<M> Default for Sockets<M> {
 impl<M> Sockets<M> {
     /// Creates a client that gives up a silent connection: if TCP has retransmitted a packet for this long, the next request goes
     /// over a new connection. Requests that the server has not acknowledged are then in doubt. As a retransmission takes at least
-    /// 200 ms, the time-out may be that much late.
+    /// 200 ms, the timeout may be that much late.
     pub fn with_timeout(timeout: Duration) -> Self {
         Sockets {
             transport: Transport::default(),
@@ -51,7 +51,7 @@ impl<M> Sockets<M> {
         }
     }
 
-    /// Sets another time-out for the connections to one server.
+    /// Sets another timeout for the connections to one server.
     pub fn set_timeout(&mut self, server: NodeId, timeout: Duration) {
         self.timeouts.insert(server, timeout);
     }

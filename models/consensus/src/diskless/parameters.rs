@@ -27,7 +27,7 @@ impl Model for Diskless {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "diskless";
-    const ABOUT: &'static str = "replicas without disks: each recovers what it has lost from the others";
+    const ABOUT: &'static str = "diskless replicas, which recover their state from each other";
 
     fn simulation(
         &self,

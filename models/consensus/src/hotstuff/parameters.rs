@@ -64,7 +64,7 @@ impl Model for HotStuff {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "hotstuff";
-    const ABOUT: &'static str = "Fast-HotStuff: a chain of blocks, whose leaders take turns";
+    const ABOUT: &'static str = "Fast-HotStuff: a chain of blocks with rotating leaders";
 
     fn simulation(
         &self,

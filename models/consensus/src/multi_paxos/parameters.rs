@@ -1,4 +1,4 @@
-//! The Multi-Paxos model: its parameters, its nodes, its properties and its planted mistakes.
+//! The Multi-Paxos model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Learned, Message, Options, Replica, Requests, agree, latest_leader, works};
 use crate::key_value;
@@ -12,7 +12,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -46,7 +46,7 @@ netsplit_command::parameters! {
         heartbeat_interval: Duration = milliseconds(50),
         /// shortest time without a heartbeat before a replica campaigns; the longest is twice that
         election_timeout: Duration = milliseconds(200),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

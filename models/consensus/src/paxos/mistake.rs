@@ -1,8 +1,8 @@
-//! Mistakes that can be planted in Paxos, for `netsplit zoo`.
+//! Bugs that can be injected into Paxos, for `netsplit zoo`.
 
 use serde::{Deserialize, Serialize};
 
-/// A planted mistake. Each breaks one rule of Paxos.
+/// An injected bug. Each breaks one rule of Paxos.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {

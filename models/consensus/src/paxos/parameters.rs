@@ -28,7 +28,7 @@ netsplit_command::parameters! {
         timeout: Duration = milliseconds(200),
         /// delay between the starts of two proposers
         stagger: Duration = milliseconds(10),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

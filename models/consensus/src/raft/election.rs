@@ -7,7 +7,7 @@ use netsplit::prelude::*;
 use netsplit::sorted::Set;
 use std::time::Duration;
 
-/// How long a server without a leader waits if [connections](Service::CONNECTIONS) tell it that the leader is gone: the short time-out of
+/// How long a server without a leader waits if [connections](Service::CONNECTIONS) tell it that the leader is gone: the short timeout of
 /// RabbitMQ's library `ra`.
 const WITHOUT_LEADER: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(600)];
 

@@ -1,4 +1,4 @@
-//! The Raft model: its parameters, its nodes, its properties and its planted mistakes.
+//! The Raft model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::checks::{committed_entries_stay, one_leader_per_term};
 use super::{Administrator, Committed, Leaders, Message, Operator, Requests, Server, latest_leader, works};
@@ -14,7 +14,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -59,7 +59,7 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// number of servers that are members at first
         replicas: usize = 3,
-        /// number of further servers; an administrator replaces the members by them in turn
+        /// number of spare servers; an administrator replaces the members by them in turn
         spares: usize = 0,
         /// number of clients; each asks another server first
         clients: usize = 3,
@@ -71,7 +71,7 @@ netsplit_command::parameters! {
         heartbeat_interval: Duration = milliseconds(50),
         /// shortest time without a heartbeat before an election
         election_timeout: Duration = milliseconds(150),
-        /// how much longer this time can be
+        /// width of the random range that is added to election_timeout
         election_timeout_range: Duration = milliseconds(150),
         /// whether servers ask for pre-votes, ignore candidates while they hear from a leader, and leaders without a majority
         /// step down
@@ -84,11 +84,11 @@ netsplit_command::parameters! {
         administrators: usize = 1,
         /// how reads are answered: log, index (after a round of heartbeats) or lease (at once, while the leader has one)
         reads: Reads = Reads::Log,
-        /// how many times as fast as another a clock may run; leases are shorter than the election timeout by this factor
+        /// max ratio between the rates of two clocks; leases are shorter than the election timeout by this factor
         clock_drift_bound: Decimal = Decimal::from_millionths(1_100_000),
         /// interval at which an operator moves the leadership to the next server; 0s: never
         transfer_interval: Duration = Duration::ZERO,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -1,4 +1,4 @@
-//! The model of MongoDB's reconfiguration: its parameters, its nodes, its properties and its planted mistakes.
+//! The model of MongoDB's reconfiguration: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Configuration, Message, Role, Server, Term};
 use netsplit::prelude::*;
@@ -8,7 +8,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -28,7 +28,7 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// number of servers that are members at first
         members: usize = 3,
-        /// number of further servers
+        /// number of spare servers
         spares: usize = 1,
         /// interval between heartbeats of the primary
         heartbeat_interval: Duration = milliseconds(50),
@@ -36,7 +36,7 @@ netsplit_command::parameters! {
         election_timeout: Duration = milliseconds(150),
         /// interval between two changes of the members
         change_interval: Duration = milliseconds(200),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

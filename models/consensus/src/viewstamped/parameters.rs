@@ -1,4 +1,4 @@
-//! The model of Viewstamped Replication: its parameters, its nodes, its properties and its planted mistakes.
+//! The model of Viewstamped Replication: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Log, Message, Operation, Replica, Status};
 use crate::majority;
@@ -9,7 +9,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`. Both are errors of the paper.
+/// An injected bug, for `netsplit zoo`. Both are errors of the paper.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -35,7 +35,7 @@ netsplit_command::parameters! {
         interval: Duration = milliseconds(50),
         /// shortest time without the primary before the view changes; the longest is twice as long
         timeout: Duration = milliseconds(150),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -45,7 +45,7 @@ impl Model for Viewstamped {
     type Parameters = Parameters;
     const NAME: &'static str = "viewstamped";
     const ABOUT: &'static str =
-        "Viewstamped Replication: a replicated log in memory, whose primaries take turns";
+        "Viewstamped Replication: an in-memory replicated log with rotating primaries";
 
     fn simulation(
         &self,

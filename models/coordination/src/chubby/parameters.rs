@@ -1,4 +1,4 @@
-//! The model of a lock by consensus: its parameters, its nodes, its properties and its planted mistake.
+//! The model of a lock by consensus: its parameters, its nodes, its properties and its injected bug.
 
 use super::{Locks, Store, Worker};
 use crate::lock::parameters::{one_holds, tokens_never_fall};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -35,7 +35,7 @@ netsplit_command::parameters! {
         replicas: usize = 5,
         /// number of workers that want the lock
         workers: usize = 3,
-        /// whether workers wait in line for the lock, or try again after a pause
+        /// whether workers queue for the lock, or retry after a pause
         fair: bool = true,
         /// time after which the session of a silent worker is over
         lease: Duration = seconds(1),
@@ -47,11 +47,11 @@ netsplit_command::parameters! {
         keep_alive_interval: Duration = milliseconds(100),
         /// longest pause of a worker before it asks again
         pause: Duration = milliseconds(100),
-        /// number of sections, one in the other, that a worker enters under the lock
+        /// number of nested critical sections that a worker enters under the lock
         depth: u32 = 1,
-        /// time that a worker spends in a section
+        /// time that a worker spends in a critical section
         work: Duration = milliseconds(50),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -107,7 +107,7 @@ impl Model for Chubby {
     type Message = Message<Locks>;
     type Parameters = Parameters;
     const NAME: &'static str = "chubby";
-    const ABOUT: &'static str = "a lock by consensus, with sessions and sequencers";
+    const ABOUT: &'static str = "a consensus-based lock service with sessions and sequencers";
 
     fn simulation(
         &self,

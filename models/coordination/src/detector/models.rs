@@ -48,7 +48,7 @@ impl Model for Heartbeats {
     type Parameters = HeartbeatParameters;
     const NAME: &'static str = "heartbeat";
     const ABOUT: &'static str =
-        "a monitor suspects members whose heartbeats are late: fixed time-outs, or φ accrual";
+        "a monitor suspects members whose heartbeats are late: fixed timeouts, or φ accrual";
 
     fn simulation(
         &self,
@@ -99,7 +99,7 @@ impl Model for Membership {
     type Message = swim::Message;
     type Parameters = SwimParameters;
     const NAME: &'static str = "swim";
-    const ABOUT: &'static str = "SWIM: members probe each other, and pass on who is alive";
+    const ABOUT: &'static str = "SWIM: membership by probing and gossip";
 
     fn simulation(
         &self,

@@ -1,4 +1,4 @@
-//! The parameters of failure detectors, and their planted mistakes.
+//! The parameters of failure detectors, and their injected bugs.
 
 use netsplit::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ pub enum Detector {
     PhiExponential(u32),
 }
 
-/// A planted mistake of a monitor, for `netsplit zoo`.
+/// An injected bug of a monitor, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HeartbeatMistake {
@@ -27,7 +27,7 @@ pub enum HeartbeatMistake {
     ComparesTimes,
 }
 
-/// A planted mistake of SWIM.
+/// An injected bug of SWIM.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SwimMistake {
@@ -48,9 +48,9 @@ netsplit_command::parameters! {
         interval: Duration = milliseconds(100),
         /// when a member is suspected: { timeout = "500ms" }, { phi = 8 } or { phi_exponential = 8 }
         detector: Detector = Detector::Phi(8),
-        /// with phi: the least standard deviation of the intervals
+        /// with phi: the minimum standard deviation of the intervals
         least_deviation: Duration = milliseconds(10),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: HeartbeatMistake = HeartbeatMistake::None,
     }
 }
@@ -63,17 +63,17 @@ netsplit_command::parameters! {
         members: usize = 10,
         /// protocol period, in which each member pings one other
         period: Duration = seconds(1),
-        /// time after which others are asked to ping the member
+        /// time after which a member is probed indirectly
         ping_timeout: Duration = milliseconds(200),
-        /// number of others that are asked
+        /// number of members that are asked to probe indirectly
         indirect_probes: usize = 3,
-        /// number of periods in which a suspected member can object
+        /// number of periods in which a suspected member can refute the suspicion
         suspicion_periods: u32 = 5,
-        /// most news that travel with a message
+        /// max membership updates piggybacked on a message
         news: usize = 6,
-        /// whether members are pinged in turn, in random order; otherwise each is chosen at random
+        /// whether members are pinged round-robin, in shuffled order; otherwise each is chosen at random
         in_turn: bool = true,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: SwimMistake = SwimMistake::None,
     }
 }

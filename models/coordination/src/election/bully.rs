@@ -18,7 +18,7 @@
 //! only when all of them have stopped. Most textbooks leave out this step. Then some still follow the old coordinator while
 //! others already follow the new one. The highest is halted first, so that no node is halted by two others at once.
 //!
-//! Assumed: a node that does not answer within the time-out is down. The calls of a loop in the paper are made at once here. To
+//! Assumed: a node that does not answer within the timeout is down. The calls of a loop in the paper are made at once here. To
 //! heal after a partition, a node is normal only to its own coordinator.
 
 mod procedure;

@@ -87,7 +87,7 @@ impl Model for RingElection {
     type Message = ring::Message;
     type Parameters = RingParameters;
     const NAME: &'static str = "ring";
-    const ABOUT: &'static str = "election on a ring: the greatest identity gets around (Chang and Roberts)";
+    const ABOUT: &'static str = "election on a ring: the highest id wins (Chang and Roberts)";
 
     fn simulation(
         &self,

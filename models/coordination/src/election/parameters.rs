@@ -1,10 +1,10 @@
-//! The parameters of elections, and their planted mistakes.
+//! The parameters of elections, and their injected bugs.
 
 use netsplit::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake of the bully algorithm, for `netsplit zoo`.
+/// An injected bug of the bully algorithm, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -15,7 +15,7 @@ pub enum Mistake {
     SkipsHalt,
 }
 
-/// A planted mistake on the ring.
+/// An injected bug on the ring.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RingMistake {
@@ -26,7 +26,7 @@ pub enum RingMistake {
     PassesAll,
 }
 
-/// A planted mistake of an election by lease.
+/// An injected bug of an election by lease.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LeaseMistake {
@@ -46,7 +46,7 @@ netsplit_command::parameters! {
         timeout: Duration = milliseconds(100),
         /// interval at which the coordinator asks the others whether they are normal
         check_interval: Duration = milliseconds(500),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -60,7 +60,7 @@ netsplit_command::parameters! {
         timeout: Duration = milliseconds(100),
         /// interval at which the leader announces itself
         announce_interval: Duration = milliseconds(500),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: RingMistake = RingMistake::None,
     }
 }
@@ -77,7 +77,7 @@ netsplit_command::parameters! {
         renew_deadline: Duration = milliseconds(1000),
         /// interval at which a node tries to get or to renew the lease
         retry_period: Duration = milliseconds(200),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: LeaseMistake = LeaseMistake::None,
     }
 }

@@ -27,7 +27,7 @@ impl Model for Handshake {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "handshake";
-    const ABOUT: &'static str = "Needham and Schroeder's handshake with public keys, and a liar";
+    const ABOUT: &'static str = "the Needham-Schroeder public-key handshake, with a man in the middle";
 
     fn simulation(
         &self,

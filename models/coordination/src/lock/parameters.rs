@@ -1,4 +1,4 @@
-//! The lock model: its parameters, its nodes, its properties and its planted mistakes.
+//! The lock model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Lock, Message, Store, Worker};
 use netsplit::prelude::*;
@@ -7,7 +7,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -49,7 +49,7 @@ netsplit_command::parameters! {
         lease: Duration = milliseconds(500),
         /// interval between two writes of the lock's holder
         write_interval: Duration = milliseconds(100),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -1,4 +1,4 @@
-//! The model of locks in Redis: its parameters, its nodes, its properties and its planted mistakes.
+//! The model of locks in Redis: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Message, Owner, Sentinel, Store, Worker};
 use crate::lock::parameters::one_holds;
@@ -24,7 +24,7 @@ pub enum Persistence {
     Always,
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -71,11 +71,11 @@ netsplit_command::parameters! {
         watchdog: bool = false,
         /// longest pause of a worker before it asks again
         pause: Duration = milliseconds(100),
-        /// number of sections, one in the other, that a worker enters under the lock
+        /// number of nested critical sections that a worker enters under the lock
         depth: u32 = 1,
-        /// time that a worker spends in a section
+        /// time that a worker spends in a critical section
         work: Duration = milliseconds(50),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -142,7 +142,7 @@ impl Model for Redlock {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "redlock";
-    const ABOUT: &'static str = "locks in Redis: one store with expiry, or a majority of several";
+    const ABOUT: &'static str = "Redis locks: one store with expiring keys, or Redlock over several";
 
     fn simulation(
         &self,

@@ -16,7 +16,7 @@ pub struct BrokerOptions {
     pub replica_lag_time_max: Duration,
     pub replica_fetch_wait_max: Duration,
     pub broker_heartbeat_interval: Duration,
-    /// A planted mistake: a new follower discards all records above its high watermark, as before KIP-101.
+    /// An injected bug: a new follower discards all records above its high watermark, as before KIP-101.
     pub truncates_to_high_watermark: bool,
 }
 

@@ -19,7 +19,7 @@ pub struct ConsumerOptions {
     pub fetch_max_wait: Duration,
     /// The time to process a record.
     pub processing: Distribution,
-    /// A planted mistake: commits the offsets of records that it has fetched, and not yet processed.
+    /// An injected bug: commits the offsets of records that it has fetched, and not yet processed.
     pub commits_fetched: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The Kafka model: its parameters, its nodes, its properties and its planted mistakes.
+//! The Kafka model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::broker::{BrokerOptions, SESSION_TIMEOUT};
 use super::checks::{
@@ -17,7 +17,7 @@ use netsplit_models_common::transport::Sockets;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -35,7 +35,7 @@ pub enum Mistake {
 pub struct Kafka;
 
 netsplit_command::parameters! {
-    /// The parameters of [`Kafka`], with Kafka's defaults. Scenarios shorten the time-outs, so that short runs show them.
+    /// The parameters of [`Kafka`], with Kafka's defaults. Scenarios shorten the timeouts, so that short runs show them.
     pub struct Parameters {
         /// number of brokers; each has a replica of every partition
         brokers: usize = 3,
@@ -69,7 +69,7 @@ netsplit_command::parameters! {
         records: u64 = 0,
         /// number of keys, which records have in turn
         keys: u64 = 12,
-        /// largest number of records in a request
+        /// max number of records in a request
         batch_size: usize = 100,
         /// time after which a client or a follower gives up a silent connection, and a producer asks who leads
         request_timeout: Duration = REQUEST_TIMEOUT,
@@ -79,7 +79,7 @@ netsplit_command::parameters! {
         delivery_timeout: Duration = seconds(120),
         /// number of consumers, which form a group
         consumers: usize = 2,
-        /// how partitions change hands: classic (all at once, while nobody processes records) or consumer (one by one)
+        /// rebalance protocol: classic (all at once, while nobody processes records) or consumer (one by one)
         group_protocol: GroupProtocol = GroupProtocol::Classic,
         /// whether a consumer that restarts within its session keeps its partitions (group.instance.id)
         static_membership: bool = false,
@@ -91,7 +91,7 @@ netsplit_command::parameters! {
         consumer_heartbeat_interval: Duration = seconds(3),
         /// time without a heartbeat after which a consumer loses its partitions
         consumer_session_timeout: Duration = seconds(45),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -166,7 +166,7 @@ impl Model for Kafka {
     type Parameters = Parameters;
     const NAME: &'static str = "kafka";
     const ABOUT: &'static str =
-        "a partitioned log: producers, brokers with replicas in sync, and a group of consumers";
+        "a partitioned log: producers, brokers with in-sync replicas, and a consumer group";
 
     fn simulation(
         &self,

@@ -30,7 +30,7 @@ const STATE: &str = "state";
 #[derive(Clone, Debug, Hash)]
 pub struct GroupCoordinator {
     options: GroupOptions,
-    /// Whether it takes offsets only from the member that has the partition. To take all is a planted mistake.
+    /// Whether it takes offsets only from the member that has the partition. To take all is an injected bug.
     fences: bool,
     state: State,
     sockets: Sockets<Message>,

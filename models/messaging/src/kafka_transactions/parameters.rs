@@ -1,4 +1,4 @@
-//! The model of Kafka's transactions: its parameters, its nodes, its properties and its planted mistakes.
+//! The model of Kafka's transactions: its parameters, its nodes, its properties and its injected bugs.
 
 use super::client::ClientOptions;
 use super::processor::ProcessorOptions;
@@ -16,7 +16,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -54,7 +54,7 @@ netsplit_command::parameters! {
         processors: usize = 2,
         /// exactly_once_v2 (with transactions) or at_least_once (without)
         processing_guarantee: ProcessingGuarantee = ProcessingGuarantee::ExactlyOnceV2,
-        /// largest number of records that are processed together, in one transaction
+        /// max number of records that are processed together, in one transaction
         max_poll_records: usize = 500,
         /// time to process a record
         processing: Distribution = constant(milliseconds(1)),
@@ -68,7 +68,7 @@ netsplit_command::parameters! {
         retry_interval: Duration = milliseconds(200),
         /// time after which a silent connection is given up
         request_timeout: Duration = REQUEST_TIMEOUT,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

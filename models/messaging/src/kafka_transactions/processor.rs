@@ -32,7 +32,7 @@ pub struct ProcessorOptions {
     pub heartbeat_interval: Duration,
     pub retry_interval: Duration,
     pub request_timeout: Duration,
-    /// A planted mistake: commits the offsets after the transaction, not in it.
+    /// An injected bug: commits the offsets after the transaction, not in it.
     pub offsets_after_transaction: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The MQTT model: its parameters, its nodes, its properties and its planted mistakes.
+//! The MQTT model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Client, Frame, Server};
 use netsplit::distribution::{Distribution, constant};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -41,7 +41,7 @@ netsplit_command::parameters! {
         interval: Distribution = constant(milliseconds(100)),
         /// readings per publisher; 0: no limit
         messages: u64 = 0,
-        /// time after which a client asks whether its connection still works; it gives up after as long again
+        /// time after which a client pings the server; it disconnects after the same time without an answer
         keep_alive: Duration = seconds(60),
         /// time that a session outlives its connection. 0: not at all, so that a subscriber misses what is sent while it is away
         session_expiry: Duration = Duration::ZERO,
@@ -53,7 +53,7 @@ netsplit_command::parameters! {
         receive_maximum: usize = 20,
         /// number of further messages that the server keeps for a subscriber
         max_queued_messages: usize = 1_000,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -14,7 +14,7 @@ pub struct Session {
     unacknowledged: BTreeMap<u64, Packet>,
     /// The messages that wait, because too many are not acknowledged.
     queue: VecDeque<Message>,
-    /// For a planted mistake: the messages of QoS 2 that the other side has received, and whether that was said again.
+    /// For an injected bug: the messages of QoS 2 that the other side has received, and whether that was said again.
     released: BTreeMap<u64, (Packet, bool)>,
     /// The identifiers of the QoS 2 messages that the other side may send again.
     pub(super) received: Set<u64>,
@@ -88,7 +88,7 @@ impl Session {
         self.unacknowledged.len() + self.queue.len()
     }
 
-    /// For a planted mistake: returns the messages that are not acknowledged, and forgets them.
+    /// For an injected bug: returns the messages that are not acknowledged, and forgets them.
     pub(super) fn withdraw(&mut self) -> Vec<Message> {
         let message = |packet: &Packet| match packet {
             Packet::Publish { message, .. } => Some(*message),
@@ -104,7 +104,7 @@ impl Session {
         *self = Session { last: self.last, ..Session::default() };
     }
 
-    /// The planted mistake of mosquitto: if a second connection breaks before PUBCOMP, PUBLISH is sent again, and not PUBREL.
+    /// The injected bug of mosquitto: if a second connection breaks before PUBCOMP, PUBLISH is sent again, and not PUBREL.
     pub(super) fn forget_releases(&mut self) {
         for (id, (packet, was_said_again)) in &mut self.released {
             if std::mem::replace(was_said_again, true) {

@@ -1,4 +1,4 @@
-//! The models of ZeroMQ and NATS: their parameters, their nodes, their properties and a planted mistake.
+//! The models of ZeroMQ and NATS: their parameters, their nodes, their properties and an injected bug.
 
 use super::{Client, Frame, Hub, Message, Pattern, Timer};
 use netsplit::distribution::{Distribution, constant};
@@ -10,7 +10,7 @@ use netsplit_models_common::transport::BUFFER;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -34,13 +34,13 @@ netsplit_command::parameters! {
         interval: Distribution = constant(milliseconds(100)),
         /// messages per publisher; 0: no limit
         messages: u64 = 0,
-        /// time after which a subscriber asks whether a connection still works; it gives up after as long again. 0: it never asks
+        /// interval at which a subscriber pings a publisher; it disconnects after the same time without an answer. 0: no heartbeats
         heartbeat: Duration = Duration::ZERO,
-        /// time after which a subscriber gives up an attempt to connect. 0: TCP decides, with ever longer pauses
+        /// time after which a subscriber gives up an attempt to connect. 0: TCP decides, with exponential backoff
         connect_timeout: Duration = Duration::ZERO,
         /// number of messages for a subscriber that a publisher keeps when the buffer of the socket is full
         high_water_mark: usize = 1_000,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -58,9 +58,9 @@ netsplit_command::parameters! {
         interval: Distribution = constant(milliseconds(100)),
         /// messages per publisher; 0: no limit
         messages: u64 = 0,
-        /// time after which a client asks whether its connection still works
+        /// interval at which a client pings the server
         ping_interval: Duration = seconds(120),
-        /// number of questions without an answer after which it gives up, at the next interval
+        /// number of unanswered pings after which it disconnects, at the next interval
         max_pings_out: u32 = 2,
         /// time after which a client tries again to connect
         reconnect_wait: Duration = seconds(2),
@@ -68,7 +68,7 @@ netsplit_command::parameters! {
         write_deadline: Duration = seconds(10),
         /// number of messages that fill the buffer of a connection; about 4 if they have 20 kB
         socket_buffer: usize = BUFFER,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -88,7 +88,7 @@ netsplit_command::parameters! {
         sync_interval: Duration = seconds(120),
         /// time after which the server sends a message again that its subscriber has not acknowledged
         ack_wait: Duration = seconds(30),
-        /// time after which a client asks whether its connection still works
+        /// interval at which a client pings the server
         ping_interval: Duration = seconds(120),
     }
 }

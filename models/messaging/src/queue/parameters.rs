@@ -1,4 +1,4 @@
-//! The queue model: its parameters, its nodes, its properties and its planted mistakes.
+//! The queue model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{
     Broker, BrokerOptions, Confirm, Consumer, ConsumerOptions, Due, Durability, Guarantee, Message, Order,
@@ -14,7 +14,7 @@ use netsplit_command::model::{Count, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -50,11 +50,11 @@ netsplit_command::parameters! {
         consumers: usize = 3,
         /// service time of a message
         service: Distribution = exponential(milliseconds(40)),
-        /// largest number of unacknowledged messages per consumer
+        /// max number of unacknowledged messages per consumer
         prefetch: usize = 1,
         /// interval between subscriptions of a consumer
         heartbeat_interval: Duration = milliseconds(100),
-        /// largest number of messages at the broker, including unacknowledged ones; 0: no limit
+        /// max number of messages at the broker, including unacknowledged ones; 0: no limit
         capacity: usize = 0,
         /// delivery guarantee: at_most_once, at_least_once or exactly_once
         guarantee: Guarantee = Guarantee::AtLeastOnce,
@@ -68,7 +68,7 @@ netsplit_command::parameters! {
         visibility_timeout: Duration = seconds(1),
         /// check that confirmed messages are processed; false saves memory in long runs
         audit: bool = true,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

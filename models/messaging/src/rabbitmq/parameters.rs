@@ -1,4 +1,4 @@
-//! The RabbitMQ model: its parameters, its nodes, its properties and its planted mistakes.
+//! The RabbitMQ model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{
     Confirmed, Consumer, ExchangeType, Hands, Node, Publisher, VirtualHost, confirmed_messages_stay,
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -84,7 +84,7 @@ pub type Keys = Vec<String>;
 pub type Queues = BTreeMap<String, Keys>;
 
 netsplit_command::parameters! {
-    /// The parameters of [`RabbitMq`]. Time-outs are those of RabbitMQ 4.3.
+    /// The parameters of [`RabbitMq`]. Timeouts are those of RabbitMQ 4.3.
     #[derive(Hash)]
     pub struct Parameters {
         /// number of nodes, each with a replica of all queues; 1: classic queues, which are not replicated
@@ -113,7 +113,7 @@ netsplit_command::parameters! {
         consumers: usize = 1,
         /// whether only one consumer of each queue gets messages, until it is gone
         single_active_consumer: bool = false,
-        /// largest number of unacknowledged messages of a consumer; 0: no limit, which is RabbitMQ's default
+        /// max number of unacknowledged messages of a consumer; 0: no limit, which is RabbitMQ's default
         prefetch: usize = 10,
         /// whether messages are acknowledged automatically, before they are processed, and without a prefetch limit
         auto_ack: bool = false,
@@ -135,7 +135,7 @@ netsplit_command::parameters! {
         consume_interval: Duration = milliseconds(200),
         /// time after which a message in a queue expires; 0s: never
         message_ttl: Duration = Duration::ZERO,
-        /// largest number of messages that wait in a queue; 0: no limit
+        /// max number of messages that wait in a queue; 0: no limit
         max_length: usize = 0,
         /// what happens when a queue is full: drop_head or reject_publish
         overflow: Overflow = Overflow::DropHead,
@@ -149,7 +149,7 @@ netsplit_command::parameters! {
         election_timeout: Duration = seconds(5),
         /// time after which a node gives up a silent connection to another node, and connects again
         net_ticktime: Duration = seconds(60),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

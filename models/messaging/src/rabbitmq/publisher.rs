@@ -30,7 +30,7 @@ struct Unconfirmed {
     attempt: u32,
     /// The node to which it was sent last.
     node: NodeId,
-    /// Whether a connection has closed during this attempt. If the next one does, too, the message waits for its time-out.
+    /// Whether a connection has closed during this attempt. If the next one does, too, the message waits for its timeout.
     has_moved: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The model of a stream processor: its parameters, its nodes, its devices, its properties and its planted mistakes.
+//! The model of a stream processor: its parameters, its nodes, its devices, its properties and its injected bugs.
 
 use super::{
     JobManager, Message, Partition, Published, Record, Sink, Source, Task, Timestamp, Timing, WindowOperator,
@@ -25,7 +25,7 @@ pub enum DeliveryGuarantee {
     ExactlyOnce,
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -66,9 +66,9 @@ netsplit_command::parameters! {
         delivery_guarantee: DeliveryGuarantee = DeliveryGuarantee::ExactlyOnce,
         /// interval at which tasks send the elements in their buffers, and sources ask for records
         buffer_timeout: Duration = milliseconds(20),
-        /// largest number of records that a source gets at once
+        /// max number of records that a source gets at once
         max_poll_records: usize = 20,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

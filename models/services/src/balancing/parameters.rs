@@ -1,4 +1,4 @@
-//! The model of load balancing: its parameters, its nodes, its properties and its planted mistake.
+//! The model of load balancing: its parameters, its nodes, its properties and its injected bug.
 
 use super::{Balancer, Policy};
 use crate::calls::{self, Message, Rpc, Service};
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -43,13 +43,13 @@ netsplit_command::parameters! {
         arrivals: Distribution = exponential(milliseconds(20)),
         /// time that a server works on a request
         work: Distribution = exponential(milliseconds(10)),
-        /// with a ring: number of points of each server
+        /// with a ring: number of virtual nodes of each server
         points: u32 = 100,
-        /// with a ring: most open requests of a server, as a multiple of the average; 0: no limit
+        /// with a ring: max open requests of a server, as a multiple of the average; 0: no limit
         bound: Decimal = Decimal::default(),
         /// time after which a balancer gives up a request
         timeout: Duration = seconds(1),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -88,7 +88,7 @@ impl Model for Balancing {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "balancing";
-    const ABOUT: &'static str = "load balancing: at random, in turn, by load, two choices, or by hashing";
+    const ABOUT: &'static str = "load balancing: random, round-robin, least loaded, two choices, or hashing";
 
     fn simulation(
         &self,

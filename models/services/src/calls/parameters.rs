@@ -30,9 +30,9 @@ netsplit_command::parameters! {
         backlog: usize = 0,
         /// time that a service works on a request itself
         work: Distribution = exponential(milliseconds(40)),
-        /// share of the requests that a service answers with an error
+        /// fraction of requests that a service answers with an error
         error_rate: Decimal = Decimal::default(),
-        /// time after which a call fails, whatever its attempts; clients wait twice as long
+        /// time after which a call fails, including all attempts; clients wait twice as long
         deadline: Duration = seconds(3),
         /// time after which an attempt fails
         timeout: Duration = milliseconds(500),
@@ -42,13 +42,13 @@ netsplit_command::parameters! {
         initial_backoff: Duration = milliseconds(50),
         /// longest pause between two attempts
         max_backoff: Duration = seconds(1),
-        /// random share of the pause, from 0 to 1
+        /// random fraction of the pause, from 0 to 1
         jitter: Decimal = Decimal::ONE,
         /// time after which the next attempt begins although the last one is open; 0s: no hedging
         hedging_delay: Duration = Duration::ZERO,
         /// tokens for retries: a failure costs one, and retries stop while half are spent; 0: no throttling
         max_tokens: u32 = 10,
-        /// share of a token that a success returns
+        /// fraction of a token that a success returns
         token_ratio: Decimal = Decimal::from_millionths(100_000),
         /// failures in a row that open the circuit breaker; 0: none
         breaker_failures: u32 = 0,
@@ -183,7 +183,7 @@ impl Model for Calls {
     type Parameters = Parameters;
     const NAME: &'static str = "calls";
     const ABOUT: &'static str =
-        "services that call one another: time-outs, retries, hedging, circuit breakers";
+        "services that call one another: timeouts, retries, hedging, circuit breakers";
 
     fn simulation(
         &self,

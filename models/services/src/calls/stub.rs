@@ -1,4 +1,4 @@
-//! The stub through which a service calls others: attempts, time-outs, hedging, throttling and circuit breakers.
+//! The stub through which a service calls others: attempts, timeouts, hedging, throttling and circuit breakers.
 
 use super::{Message, Parameters, Service, StatusCode, Timer};
 use netsplit::client::RequestId;

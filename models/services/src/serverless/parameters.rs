@@ -1,4 +1,4 @@
-//! The model of a serverless platform: its parameters, its nodes, its properties and its planted mistake.
+//! The model of a serverless platform: its parameters, its nodes, its properties and its injected bug.
 
 use super::Platform;
 use crate::calls::{self, Message, Rpc, Service};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -45,13 +45,13 @@ netsplit_command::parameters! {
         queries: u32 = 1,
         /// time after which an idle instance stops
         keep_alive: Duration = seconds(10),
-        /// most instances of a platform; it refuses more requests
+        /// max instances of a platform; it refuses more requests
         concurrency: usize = 100,
         /// time after which a function repeats a query
         retry_interval: Duration = seconds(1),
         /// time after which a client gives up a request
         timeout: Duration = seconds(5),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

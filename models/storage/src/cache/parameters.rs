@@ -19,7 +19,7 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// how caches learn of writes: none, delete or lease
         invalidation: Invalidation = Invalidation::Lease,
-        /// time after which a cache forgets a value
+        /// time after which a cached value expires
         time_to_live: Duration = seconds(10),
         /// number of caches
         caches: usize = 3,

@@ -7,7 +7,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -29,13 +29,13 @@ netsplit_command::parameters! {
         residents: usize = 4,
         /// number of nodes that come and go; fewer than successors
         guests: usize = 2,
-        /// greatest number of successors that a member knows
+        /// max length of a member's successor list
         successors: usize = 3,
         /// interval at which a member looks for its neighbours
         interval: Duration = milliseconds(100),
         /// longest time that a guest stays or is away; the shortest is a tenth of it
         stay: Duration = seconds(1),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -75,7 +75,7 @@ impl Model for Chord {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "chord";
-    const ABOUT: &'static str = "Chord's ring: the members of a distributed hash table come and go";
+    const ABOUT: &'static str = "Chord: the ring of a distributed hash table under churn";
 
     fn simulation(
         &self,

@@ -7,7 +7,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -35,7 +35,7 @@ netsplit_command::parameters! {
         write_interval: Duration = milliseconds(100),
         /// interval at which a writer sends the text to the others
         send_interval: Duration = milliseconds(50),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -65,7 +65,7 @@ impl Model for Editing {
     type Message = Vec<(Letter, Place)>;
     type Parameters = Parameters;
     const NAME: &'static str = "editing";
-    const ABOUT: &'static str = "a text that several people edit at the same time, without a server";
+    const ABOUT: &'static str = "collaborative text editing without a server";
 
     fn simulation(
         &self,

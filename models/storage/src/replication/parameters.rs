@@ -1,4 +1,4 @@
-//! The model of replication: its parameters, its nodes, its promises and its planted mistake.
+//! The model of replication: its parameters, its nodes, its promises and its injected bug.
 
 use super::leaderless::Leaderless;
 use super::master::Master;
@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -42,7 +42,7 @@ netsplit_command::parameters! {
     /// The parameters of [`Replication`].
     #[derive(Hash)]
     pub struct Parameters {
-        /// how copies are kept: asynchronous, synchronous, chain or leaderless
+        /// replication scheme: asynchronous, synchronous, chain or leaderless
         scheme: Scheme = Scheme::Chain,
         /// number of replicas
         replicas: usize = 3,
@@ -58,7 +58,7 @@ netsplit_command::parameters! {
         lease: Duration = milliseconds(400),
         /// time after which the master goes on without a replica that is silent
         timeout: Duration = milliseconds(600),
-        /// time after which a replica sends again what was not acknowledged
+        /// time after which a replica resends unacknowledged writes
         resend_interval: Duration = milliseconds(50),
         /// interval at which replicas tell each other about writes, if there is no leader
         gossip_interval: Duration = milliseconds(50),
@@ -66,7 +66,7 @@ netsplit_command::parameters! {
         data: Data = Data::Register,
         /// without a leader: whether a client stays at its replica, or a load balancer chooses one for each request
         sticky: bool = true,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -131,7 +131,7 @@ impl Model for Replication {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "replication";
-    const ABOUT: &'static str = "copies of a store: by a primary, along a chain, or without a leader";
+    const ABOUT: &'static str = "replication: primary-backup, chain or leaderless";
 
     fn simulation(
         &self,

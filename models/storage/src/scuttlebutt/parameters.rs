@@ -7,7 +7,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -36,11 +36,11 @@ netsplit_command::parameters! {
         interval: Duration = milliseconds(100),
         /// interval at which a peer asks another one for changes
         gossip_interval: Duration = milliseconds(50),
-        /// greatest number of changes of one peer in a message
+        /// max number of changes of one peer in a message
         message_size: usize = 2,
-        /// time after which a peer removes tombstones, at least; at most, it is twice as long
+        /// shortest time for which a peer keeps tombstones; the longest is twice that
         grace: Duration = seconds(1),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -75,7 +75,7 @@ impl Model for Scuttlebutt {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "scuttlebutt";
-    const ABOUT: &'static str = "Scuttlebutt: peers tell each other what has changed, as in Cassandra";
+    const ABOUT: &'static str = "Scuttlebutt: anti-entropy gossip, as in Cassandra";
 
     fn simulation(
         &self,

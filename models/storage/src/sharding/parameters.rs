@@ -1,4 +1,4 @@
-//! The model of shards that move: its parameters, its nodes, its promise and its planted mistake.
+//! The model of shards that move: its parameters, its nodes, its promise and its injected bug.
 
 use super::controller::Controller;
 use super::server::Server;
@@ -16,7 +16,7 @@ use netsplit_command::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -48,9 +48,9 @@ netsplit_command::parameters! {
         workload: KeyValueOptions = KeyValueOptions::default(),
         /// interval at which a server leaves or joins, one after the other
         change_interval: Duration = seconds(1),
-        /// time after which the controller asks again for what was not done
+        /// time after which the controller resends unanswered commands
         resend_interval: Duration = milliseconds(100),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }
@@ -103,7 +103,7 @@ impl Model for Sharding {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "sharding";
-    const ABOUT: &'static str = "a store in shards, which move when servers leave and join";
+    const ABOUT: &'static str = "a sharded store, whose shards move when servers leave and join";
 
     fn simulation(
         &self,

@@ -29,13 +29,13 @@ netsplit_command::parameters! {
         workload: KeyValueOptions = KeyValueOptions::default(),
         /// whether a read writes the value back to a majority before it answers
         write_back: bool = true,
-        /// source of a write's number: quorum, or the coordinator's clock
+        /// source of a write's version number: quorum, or the coordinator's clock
         numbers: Numbers = Numbers::Quorum,
         /// whether values survive a crash of a replica
         durable: bool = true,
         /// time after which a coordinator asks replicas again
         resend_interval: Duration = milliseconds(50),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

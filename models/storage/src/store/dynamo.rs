@@ -43,7 +43,7 @@ netsplit_command::parameters! {
         durable: bool = true,
         /// time after which a coordinator asks replicas again
         resend_interval: Duration = milliseconds(50),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

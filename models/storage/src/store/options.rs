@@ -23,7 +23,7 @@ pub struct Options {
     pub resend_interval: Duration,
     /// The time after which a coordinator gives up a request.
     pub give_up: Duration,
-    /// A planted mistake.
+    /// An injected bug.
     pub mistake: Mistake,
 }
 

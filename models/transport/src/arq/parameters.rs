@@ -27,11 +27,11 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// stop_and_wait, go_back_n or selective_repeat
         protocol: Protocol = Protocol::GoBackN,
-        /// largest number of unacknowledged frames; always 1 with stop_and_wait
+        /// max number of unacknowledged frames; always 1 with stop_and_wait
         window: u64 = 31,
         /// bits of a frame's number; 2^bits must exceed the window, and be twice as large with selective_repeat
         sequence_bits: u32 = 7,
-        /// how long it takes to put a frame on the line
+        /// transmission time of a frame
         frame_time: Duration = milliseconds(1),
         /// time after which an unacknowledged frame is sent again; longer than the round trip
         timeout: Duration = milliseconds(25),
@@ -65,7 +65,7 @@ impl Model for Arq {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "arq";
-    const ABOUT: &'static str = "stop-and-wait, go-back-N and selective repeat on a line that loses frames";
+    const ABOUT: &'static str = "stop-and-wait, go-back-N and selective repeat on a lossy link";
 
     fn simulation(
         &self,

@@ -24,7 +24,7 @@ pub enum Mode {
     Http2,
 }
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -45,13 +45,13 @@ netsplit_command::parameters! {
         arrivals: Distribution = exponential(milliseconds(100)),
         /// use of a connection: close, keep_alive, pipelining or http2
         mode: Mode = Mode::KeepAlive,
-        /// largest number of connections from the proxy to the server; HTTP/2 has one
+        /// max number of connections from the proxy to the server; HTTP/2 has one
         connections: usize = 6,
         /// time that the server works on a request
         work: Distribution = constant(milliseconds(5)),
         /// time without a response after which the proxy gives up a connection, or a stream; clients wait ten times as long
         timeout: Duration = seconds(1),
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

@@ -1,4 +1,4 @@
-//! The TCP model: its parameters, its nodes, its properties and its planted mistakes.
+//! The TCP model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Congestion, Host, Router, Segment, State, Timeout};
 use crate::delivery::Delivery;
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// A planted mistake, for `netsplit zoo`.
+/// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mistake {
@@ -34,7 +34,7 @@ netsplit_command::parameters! {
         connections: u64 = 0,
         /// time between two connections
         pause: Duration = milliseconds(10),
-        /// segments for which the receiver has room
+        /// receive window, in segments
         receive_window: u64 = 64,
         /// congestion window at the start, in segments; 10 in Linux and RFC 6928
         initial_window: u64 = 10,
@@ -46,11 +46,11 @@ netsplit_command::parameters! {
         retries: u32 = 6,
         /// maximum segment lifetime; TIME-WAIT lasts twice as long
         msl: Duration = milliseconds(500),
-        /// time that the router on the way needs for a segment; 0s: there is no router
+        /// time that the router takes to forward a segment; 0s: there is no router
         segment_time: Duration = Duration::ZERO,
-        /// segments that the router has room for; it drops further ones
+        /// size of the router's buffer, in segments; it drops the excess
         buffer: usize = 20,
-        /// planted mistake, for the zoo
+        /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
     }
 }

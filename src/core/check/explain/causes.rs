@@ -224,14 +224,14 @@ impl fmt::Display for Causes {
         if causes.is_empty() {
             return write!(
                 f,
-                "no single cause: the failure stays, whichever of {suspects} faults, messages and random choices is \
-                 different ({runs} runs)"
+                "no single cause: the failure remains if any one of {suspects} faults, messages and random choices \
+                 changes ({runs} runs)"
             );
         }
         write!(
             f,
-            "{} of {suspects} faults, messages and random choices matter ({runs} runs). The failure goes away when \
-             only this is different:",
+            "{} of {suspects} faults, messages and random choices matter ({runs} runs). Changing only this removes \
+             the failure:",
             causes.len()
         )?;
         for Cause { what, runs, passed, .. } in causes.iter().take(SHOWN) {

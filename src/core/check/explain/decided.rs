@@ -110,7 +110,7 @@ impl fmt::Display for Decided {
             }
         }
         moments.dedup();
-        f.write_str(": if everything is drawn again from a moment on, the run fails this often")?;
+        f.write_str(": how often the run fails if all randomness is resampled from a given time")?;
         for Moment { at, runs, failed } in moments {
             write!(f, "\n  {failed:>3} of {runs:>2}  from {} on", readable(at))?;
         }

@@ -112,7 +112,7 @@ type Decide<'d> = dyn Fn(&[Interval], &Budget<'_>) -> (Decision, u64) + 'd;
 
 /// Decides parts of a history until one is violated, and returns its operations.
 ///
-/// Parts that take long are tried again after all others, and the first time-out ends the check. So the time limit
+/// Parts that take long are tried again after all others, and the first timeout ends the check. So the time limit
 /// decides whether a violation is found, but not which one.
 fn decide_parts(
     parts: Vec<Vec<Interval>>,

@@ -132,7 +132,7 @@ impl fmt::Display for Witness {
             }
             None => {
                 let shown = self.operations.len();
-                write!(f, "{shown} operations show the violation; {responses} took place in all")
+                write!(f, "{shown} operations show the violation; {responses} completed in total")
             }
         }
     }

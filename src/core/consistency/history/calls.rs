@@ -134,7 +134,7 @@ fn of_etcd(input: &Datum, output: &Datum) -> Result<Vec<Access>, String> {
             }
             _ => {
                 return Err(format!(
-                    "{} is no operation of etcd: expected a put, a range or a delete",
+                    "{} is not an etcd operation: expected a put, a range or a delete",
                     operation.json()
                 ));
             }

@@ -38,7 +38,7 @@ pub(super) fn sort(events: &mut [Parsed]) -> Option<HistoryError> {
             warning.get_or_insert_with(|| HistoryError {
                 line: event.line,
                 what: "several clients have responses and later invocations at this time, so their order is a guess: \
-                       a violation may not be one"
+                       a violation may be spurious"
                     .to_string(),
             });
         }
@@ -54,7 +54,7 @@ fn tie(first: &Recorded, second: &Recorded) -> Option<HistoryError> {
         line: second.line,
         what:
             "the operation of another client ended at this time, and the order of the lines says that it was \
-               earlier: a violation may not be one"
+               earlier: a violation may be spurious"
                 .to_string(),
     })
 }

@@ -38,7 +38,7 @@ pub(super) fn parse(text: &str) -> Result<Option<Vec<Parsed>>, HistoryError> {
             Line::Message => goes_on = true,
             Line::Other if goes_on => {}
             Line::Other if !has_events => {
-                let what = "this is no history: expected events as EDN, such as {:process 0, :type :invoke, :f :read, \
+                let what = "this is not a history: expected events as EDN, such as {:process 0, :type :invoke, :f :read, \
                             :value nil}, the same as JSON, or lines such as `0 :invoke :read nil`";
                 return Err(HistoryError { line, what: what.to_string() });
             }

@@ -232,7 +232,7 @@ impl Nemesis {
         let (shortest, longest) = spans.into_inner();
         assert!(
             !shortest.is_zero() && shortest <= longest,
-            "lasting({shortest:?}..={longest:?}): expected spans above zero, the shorter one first"
+            "lasting({shortest:?}..={longest:?}): expected durations above zero, the shorter one first"
         );
         self.actions.iter_mut().for_each(|action| action.lasting = Some((shortest, longest)));
         self
@@ -245,7 +245,7 @@ impl Nemesis {
     #[must_use]
     #[track_caller]
     pub fn every(mut self, span: Duration) -> Self {
-        assert!(!span.is_zero(), "every({span:?}): expected a span above zero");
+        assert!(!span.is_zero(), "every({span:?}): expected a duration above zero");
         self.actions.iter_mut().for_each(|action| action.every = Some(span));
         self
     }

@@ -44,20 +44,20 @@ pub(super) fn latency_against_load(sweep: &SweepData) -> Result<(Drawing, String
     let names = PERCENTILES.iter().zip(colours);
     let mut legend: Vec<(Mark, String)> =
         names.map(|((name, _), colour)| (Mark::Line(colour), name.to_string())).collect();
-    legend.push((Mark::TextOnly, "of the operations that took place".to_string()));
+    legend.push((Mark::TextOnly, "of successful operations".to_string()));
     if is_reliable.contains(&false) {
-        legend.push((Mark::Ring(GREY), format!("fewer than 99 % did{}", sweep.within_deadline())));
+        legend.push((Mark::Ring(GREY), format!("fewer than 99 % succeeded{}", sweep.within_deadline())));
     }
     let why_empty = |(runs, _): &(&Runs, u64)| format!("{}: {}", sweep.label(runs), runs.why_no_latency());
     legend.extend(empty.iter().map(|setting| (Mark::TextOnly, why_empty(setting))));
-    legend.push((Mark::TextOnly, format!("each the {}", sweep.medians())));
+    legend.push((Mark::TextOnly, format!("each point: {}", sweep.medians())));
     let highest_load = settings.last().map_or(1, |(_, load)| *load);
-    let x_title = format!("operations offered per second, by {}", sweep.key_names());
+    let x_title = "offered load (operations per second)";
     let latencies = || lines.iter().flatten().flat_map(|(_, latency)| <[u64; 2]>::from(latency.range()));
     let frame = Frame {
         legend,
         placeholder: sweep.placeholder(latencies().next().is_none()),
-        ..sweep.frame(Axis::quantity(&x_title, 0, highest_load), Axis::latency(latencies(), 0.05))
+        ..sweep.frame(Axis::quantity(x_title, 0, highest_load), Axis::latency(latencies(), 0.05))
     };
     let drawing = frame.draw(&|plot| {
         if measured.is_empty() {
@@ -85,15 +85,15 @@ pub(super) fn throughput_against_load(sweep: &SweepData) -> Result<(Drawing, Str
     points.sort_by_key(|(load, _)| *load);
     let highest = points.last().map_or(BILLION as u64, |(load, _)| *load);
     let legend = vec![
-        (Mark::Line(BLUE), format!("operations that took place, {}", sweep.medians())),
-        (Mark::Thin(GREY), "all that were offered".to_string()),
+        (Mark::Line(BLUE), format!("successful operations, {}", sweep.medians())),
+        (Mark::Thin(GREY), "offered load".to_string()),
     ];
-    let x_title = format!("operations offered per second, by {}", sweep.key_names());
+    let x_title = "offered load (operations per second)";
     let frame = Frame {
         legend,
         placeholder: sweep.placeholder(points.is_empty()),
         ..sweep
-            .frame(Axis::quantity(&x_title, 0, highest), Axis::quantity("operations per second", 0, highest))
+            .frame(Axis::quantity(x_title, 0, highest), Axis::quantity("operations per second", 0, highest))
     };
     let drawing = frame.draw(&|plot| {
         if points.is_empty() {
@@ -188,7 +188,7 @@ const MAX_LABELS: usize = 12;
 pub(super) fn availability_against_staleness(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     availability_against(sweep, &STALENESS, |_, most| {
         // From zero to at least 1 %.
-        Axis::quantity("share of reads that were stale", 0, most.max(BILLION as u64 / 100))
+        Axis::quantity("fraction of stale reads", 0, most.max(BILLION as u64 / 100))
     })
 }
 
@@ -225,7 +225,7 @@ fn availability_against(
         }
     }
     let legend =
-        [format!("each the {}", sweep.medians()), sweep.whole_run(), "better: up and left".to_string()];
+        [format!("each point: {}", sweep.medians()), sweep.whole_run(), "better: up and left".to_string()];
     let values = || points.iter().map(|(_, _, value, _)| value.range());
     let lowest = values().map(|(low, _)| low).min().unwrap_or(0);
     let highest = values().map(|(_, high)| high).max().unwrap_or(0);
@@ -241,7 +241,7 @@ fn availability_against(
     Ok((draw_points(frame, &points, dominates)?, csv))
 }
 
-/// Describes the share of reads that were stale, behind the name of a point.
+/// Describes the fraction of stale reads, behind the name of a point.
 fn described(stale: OverSeeds) -> String {
     match stale.median {
         0 => ": no stale reads".to_string(),
@@ -261,7 +261,7 @@ pub(super) fn draw_points(
     let medians: Vec<_> = points.iter().map(|(_, _, x, y)| (x.median, y.median)).collect();
     let has_many = points.len() > MAX_LABELS;
     if has_many {
-        frame.legend.push((Mark::TextOnly, "named: those that no other beats".to_string()));
+        frame.legend.push((Mark::TextOnly, "labelled: the Pareto front".to_string()));
     }
     frame.draw(&|plot| {
         let mut drawn = Vec::new();
@@ -331,11 +331,11 @@ pub(super) const LATENCY: Total = Total {
     value: |runs| runs.percentiles()[2],
     text: |latency| three_digits(Duration::from_nanos(latency)),
     axis: |low, high| Axis::latency([low, high].into_iter(), 0.0),
-    placeholder: "no operation took place",
+    placeholder: "no operation succeeded",
     lower_is_better: true,
 };
 pub(super) const STALENESS: Total = Total {
-    title: |_| "share of reads that were stale".to_string(),
+    title: |_| "fraction of stale reads".to_string(),
     column: "stale_share",
     scale: BILLION,
     value: Runs::stale,

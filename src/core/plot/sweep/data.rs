@@ -110,7 +110,7 @@ impl SweepData<'_> {
 
     /// Describes availability, with the deadline if there is one.
     pub(super) fn availability(&self) -> String {
-        format!("share of operations that took place{}", self.within_deadline())
+        format!("availability{}", self.within_deadline())
     }
 
     /// Returns ` within 1s` if all settings have this deadline, and an empty string otherwise.

@@ -41,7 +41,7 @@ pub(super) fn gauges_over_time(sweep: &SweepData) -> Result<(Drawing, String), P
         }
         false => sweep.legend(|_, runs| match runs.gauges().next() {
             Some(_) => sweep.label(runs),
-            None => format!("{}: never counted", sweep.label(runs)),
+            None => format!("{}: no values", sweep.label(runs)),
         }),
     };
     let mut panels = Vec::new();
@@ -97,7 +97,7 @@ pub(super) fn gauge_against_gauge(sweep: &SweepData) -> Result<(Drawing, String)
         points.extend(x.zip(y).map(|(x, y)| (sweep.colour(index), sweep.label(runs), x, y)));
     }
     let legend = [
-        format!("means over the whole run, each the {}", sweep.medians()),
+        format!("means over the whole run; each point: {}", sweep.medians()),
         "better: down and left".to_string(),
     ];
     let end = |highest: Option<u64>| highest.filter(|end| *end > 0).unwrap_or(BILLION as u64);

@@ -117,7 +117,7 @@ const fn over_any(name: &'static str, is_useful: fn(&SweepData) -> bool, draw: D
 const fn over_load(name: &'static str, draw: Draw) -> Kind {
     Kind {
         name,
-        needs: "one varied key, whose values are numbers, spans or distributions",
+        needs: "one varied key, whose values are numbers, durations or distributions",
         applies: |keys| matches!(keys, [key] if key.values.iter().all(|value| is_quantity(value))),
         is_useful: compare::loads_differ,
         draw,
@@ -193,7 +193,7 @@ fn latency_cdf(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let is_single = sweep.keys.is_empty();
     let caption = |runs: &Runs| match (runs.latency(0.5), runs.latency(0.99)) {
         _ if is_single => {
-            format!("the {} operations of {} that took place", runs.latencies().total(), sweep.seeds())
+            format!("{} successful operations of {}", runs.latencies().total(), sweep.seeds())
         }
         (Some(p50), Some(p99)) => {
             format!("{}: p50 {}, p99 {}", sweep.label(runs), three_digits(p50), three_digits(p99))
@@ -206,7 +206,7 @@ fn latency_cdf(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
     let frame = Frame {
         legend: sweep.legend(|_, runs| caption(runs)),
         placeholder: sweep.placeholder(latencies().next().is_none()),
-        ..sweep.frame(x, Axis::share("share of operations at or below"))
+        ..sweep.frame(x, Axis::share("cumulative fraction of operations"))
     };
     let drawing = frame.draw(&|plot| {
         curves.iter().enumerate().try_for_each(|(index, curve)| {

@@ -61,9 +61,9 @@ pub(super) fn values(lines: &[Line]) -> impl Iterator<Item = u64> + '_ {
 /// Draws a line for each setting, with the value of `measure` in each window of time.
 pub(super) fn by_window(sweep: &SweepData, measure: Measure) -> Result<(Drawing, String), PlotError> {
     let (column, scale, gap) = match measure {
-        Measure::Availability => ("share", BILLION, "nothing ended"),
-        Measure::Latency => ("latency_ms", 1e6, "nothing took place"),
-        Measure::Throughput => ("operations_per_s", BILLION, "nothing took place"),
+        Measure::Availability => ("share", BILLION, "nothing finished"),
+        Measure::Latency => ("latency_ms", 1e6, "nothing succeeded"),
+        Measure::Throughput => ("operations_per_s", BILLION, "nothing succeeded"),
     };
     let mut csv = sweep.csv_header(&format!("window_start_s,{column},{column}_low,{column}_high,seeds"));
     // Latencies differ; what takes place is often the same, and lines would hide each other.
@@ -85,7 +85,7 @@ pub(super) fn by_window(sweep: &SweepData, measure: Measure) -> Result<(Drawing,
     }
     let caption = |index: usize, runs: &Runs| match &lines[index] {
         line if !line.steps.is_empty() => sweep.label(runs),
-        line if line.hides_values => format!("{}: something in too few seeds", sweep.label(runs)),
+        line if line.hides_values => format!("{}: values in too few seeds", sweep.label(runs)),
         _ => format!("{}: {}", sweep.label(runs), runs.why_no_latency()),
     };
     let (panels, mut legend) = match has_panels {

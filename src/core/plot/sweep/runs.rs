@@ -244,7 +244,7 @@ impl Runs {
 
     /// Explains why no operation has a latency.
     pub(super) fn why_no_latency(&self) -> &'static str {
-        if self.availability().is_none() { "nothing ended" } else { "nothing took place" }
+        if self.availability().is_none() { "nothing finished" } else { "nothing succeeded" }
     }
 
     /// Returns the values of the varied parameters as the first cells of a CSV row.

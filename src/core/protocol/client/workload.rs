@@ -122,7 +122,7 @@ impl<'a> Draws<'a> {
     /// Panics if `bound` is zero.
     #[track_caller]
     pub fn below(&mut self, bound: u64) -> u64 {
-        assert!(bound > 0, "below(0): there is nothing to draw from");
+        assert!(bound > 0, "below(0): the range is empty");
         match self.number() {
             Some(number) => scale(number, bound),
             None => u64::from(self.environment.choose(u32::try_from(bound).unwrap_or(u32::MAX))),

@@ -152,9 +152,8 @@ impl CheckedFile<'_> {
             (weaker, self.file.has_responses_only(), self.file.events().first())
         {
             let model = self.consistency.name();
-            let what = format!(
-                "a response without an invocation, as all others: {model} needs both; {weaker} does not"
-            );
+            let what =
+                format!("the file has responses but no invocations: {model} needs both; {weaker} does not");
             return Err(HistoryError { line: event.line, what }.into());
         }
         match self.specification {
