@@ -111,7 +111,7 @@ fn a_check_that_asks_for_no_time_ends_with_its_budget_too() {
 fn bad_input_is_an_error_with_file_line_and_what_was_expected() {
     let read = "{:process 1 :type :invoke :f :read :value nil}\n";
     for (name, content, line, expected) in [
-        ("response.edn", "{:process 1 :type :ok :f :read :value 2}", 1, "a response without an invocation"),
+        ("response.edn", "{:process 1 :type :ok :f :read :value 2}", 1, "responses but no invocations"),
         ("two.edn", &format!("{read}{read}"), 2, "expected one operation of a process at a time"),
         (
             "unknown.edn",
