@@ -10,9 +10,9 @@ use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::staleness::Staleness;
 use netsplit::time::Time;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::{self, MultiPaxos};
 use netsplit_models::store::{Abd, AbdParameters, Dynamo, DynamoParameters};
+use netsplit_scenario::model::{Model, Setup};
 
 const SEEDS: u64 = 10;
 

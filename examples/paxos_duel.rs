@@ -7,8 +7,8 @@
 use netsplit::prelude::*;
 use netsplit::story::Story;
 use netsplit::topology::Topology;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::paxos::{Message, Parameters, Paxos, Proposer, Votes};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Round trips: 2 ms within Home, 20 ms to the others.

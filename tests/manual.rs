@@ -3,13 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Pages that are not written yet, or not converted from rustdoc yet.
-const PENDING: [&str; 6] = ["architecture", "commands", "environment", "model", "models", "scenarios"];
-
-fn is_pending(path: &Path) -> bool {
-    PENDING.iter().any(|page| path.ends_with(format!("docs/{page}.md")))
-}
-
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
@@ -27,7 +20,6 @@ fn entries(directory: &str) -> Vec<PathBuf> {
 /// Returns the name and the text of each page in `docs/`.
 fn pages() -> Vec<(String, String)> {
     let files = entries("docs").into_iter().filter(|path| path.extension().is_some_and(|end| end == "md"));
-    let files = files.filter(|path| !is_pending(path));
     files.map(|path| (path.file_stem().expect("a name").display().to_string(), read(&path))).collect()
 }
 
@@ -129,9 +121,6 @@ fn relative_links_resolve() {
             let (path, anchor) = target.split_once('#').unwrap_or((target, ""));
             let from = root().join(&file);
             let path = if path.is_empty() { from } else { from.parent().expect("a directory").join(path) };
-            if is_pending(&path) {
-                continue;
-            }
             if !path.exists() || !(anchor.is_empty() || anchors(&read(&path)).iter().any(|a| a == anchor)) {
                 broken.push(format!("{file}: {target}"));
             }

@@ -4,12 +4,12 @@
 use crate::{REPETITIONS, median, seconds_of};
 use netsplit::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::MultiPaxos;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::queue::Queue;
 use netsplit_models::store::{Abd, Dynamo};
 use netsplit_models::two_phase_commit::TwoPhaseCommit;
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// The simulated time of one run.

@@ -15,6 +15,7 @@
 //!
 //! [`counting`] and [`two_phase`] are small models for exhaustive search, with published numbers of states. The [`zoo`] has
 //! known bugs of all families.
+#![cfg(feature = "built-in")]
 
 pub mod zoo;
 
@@ -34,16 +35,16 @@ pub use netsplit_models_services::{balancing, calls, serverless};
 pub use netsplit_models_storage::{cache, chord, crdt, editing, replication, scuttlebutt, sharding, store};
 pub use netsplit_models_transport::{arq, http, tcp};
 
-use netsplit_command::Models;
+use netsplit_scenario::Models;
 
 /// All models, for the command.
 pub fn all() -> Models {
     let families = [
+        netsplit_models_messaging::models(),
         netsplit_models_commit::models(),
         netsplit_models_consensus::models(),
-        netsplit_models_coordination::models(),
         netsplit_models_storage::models(),
-        netsplit_models_messaging::models(),
+        netsplit_models_coordination::models(),
         netsplit_models_transport::models(),
         netsplit_models_services::models(),
         netsplit_models_causality::models(),

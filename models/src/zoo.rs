@@ -6,7 +6,7 @@
 //! `heartbeat_compares_times`, `clocks_keeps_own_time`, all locks and streams), nor to what is not a property of a single state: a message that is
 //! never processed, a stale read, and an overload that does not end.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 macro_rules! bug {
     ($name:literal, $($rest:tt)*) => {

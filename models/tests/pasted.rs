@@ -9,8 +9,8 @@ use netsplit::check::Sweep;
 use netsplit::checker::specifications::Store;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::store::{self, Dynamo};
+use netsplit_scenario::model::{Model, Setup};
 use std::thread;
 
 /// A server that counts requests and replies before the count is durable.

@@ -13,8 +13,8 @@ use std::process::Command;
 
 fn cluster(seed: u64) -> Simulation<Message> {
     let parameters = AbdParameters { write_back: false, ..AbdParameters::default() };
-    let setup = netsplit_command::model::Setup::default();
-    netsplit_command::model::Model::simulation(&Abd, &parameters, &setup, seed).expect("valid parameters")
+    let setup = netsplit_scenario::model::Setup::default();
+    netsplit_scenario::model::Model::simulation(&Abd, &parameters, &setup, seed).expect("valid parameters")
 }
 
 /// Holds unless a node that has stored something is crashed. So a violation needs a write and then a crash.
@@ -99,9 +99,9 @@ fn operations_that_are_written_down_are_all_that_is_invoked_and_ask_for_what_the
 #[test]
 fn a_producer_publishes_what_is_written_down_and_nothing_else() {
     let published = |written: Option<&[(u64, std::time::Duration)]>| {
-        let setup = netsplit_command::model::Setup::default();
+        let setup = netsplit_scenario::model::Setup::default();
         let parameters = queue::Parameters { producers: 1, messages: 10, ..Default::default() };
-        let mut sim = netsplit_command::model::Model::simulation(&queue::Queue, &parameters, &setup, 3)
+        let mut sim = netsplit_scenario::model::Model::simulation(&queue::Queue, &parameters, &setup, 3)
             .expect("valid parameters");
         let producer = sim.world().role("producer").next().expect("a producer");
         if let Some(written) = written {

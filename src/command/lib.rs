@@ -6,91 +6,32 @@
 //! }
 //! ```
 //!
-//! | command | what it does |
-//! |---|---|
-//! | `list` | lists the models with their parameters and checks, and the scenarios |
-//! | `template` | prints a scenario to begin with |
-//! | `run` | runs a scenario once |
-//! | `sweep` | runs a scenario under many seeds, and with several values of its parameters |
-//! | `merge` | adds up the parts of a sweep that ran on several machines |
-//! | `soak` | runs correct models under random harsh settings until one breaks |
-//! | `explain` | says what caused a failure, or what a run that passes would not survive |
-//! | `explore` | searches every order of events of a scenario, within bounds |
-//! | `lab` | serves a page on which one can watch a scenario and change its run |
-//! | `replay` | runs a saved failure again |
-//! | `shrink` | shrinks a saved failure, and prints it as a Rust test |
-//! | `history` | checks whether a recorded history is consistent |
-//! | `maelstrom` | tests programs that speak Maelstrom's protocol, in any language |
-//! | `course` | writes a hand-out with tasks, for students who write a distributed system in any language |
-//! | `grade` | tests a student's program, and gives points |
-//! | `zoo` | finds and shrinks the known bugs of the models |
-//!
-//! `netsplit COMMAND --help` describes the flags of a command.
-//!
-//! A violated check is shrunk and saved in the folder of `--out`, or else in `netsplit-failures/`. The file contains
-//! everything that the run depends on, so `netsplit replay` reproduces it even after the scenario has changed.
-//!
-//! In the folder of `--out`, commands replace and remove only results that netsplit has written there, and that nobody has
-//! changed since. The file `.netsplit` in the folder lists them. Failures stay. Results without that list, such as those of
-//! netsplit 0.1.0, move to the folder `old` before new ones replace them, and so do those of a sweep before those of a single run.
-//!
-//! # Exit status
-//!
-//! | status | meaning |
-//! |---|---|
-//! | 0 | all checks hold, or cannot be judged because a fault lasts to the end |
-//! | 1 | a check is violated; for `replay`, the failure is not reproduced |
-//! | 2 | bad input, an output could not be written, or the simulator failed: it could not start a program, for example |
-//! | 3 | undecided: `explore` reached a bound, `history` exceeded its time limit, or `merge` lacks parts |
-//! | 130 | interrupted with Ctrl-C or SIGTERM |
-//!
-//! # Scenario files
-//!
-//! ```toml
-#![doc = include_str!("scenario/template.toml")]
-//! ```
-//!
-//! # Architecture
-//!
-//! | file or folder | what it holds |
-//! |---|---|
-//! | `commands` | the subcommands, each under its name |
-//! | `results` | failures, pages and counts, which several commands write and read again |
-//! | `runner` | runs a scenario under any seed, and `--trace` |
-//! | `models.rs` | the models that a command line knows, and programs as nodes |
-//! | `scenario` | the scenario file and `--set` |
-//! | `model.rs`, `parameters.rs` | the interface to models |
-//! | `system` | output files and their folder, the terminal, signals |
-//!
-//! Each one imports only those below it.
+//! [`model`] shows how to write a model. The manual, which `netsplit guide` prints, describes the commands and scenario files.
 
+mod arguments;
 mod commands;
-pub mod model;
-mod models;
-pub mod parameters;
+mod programs;
 mod results;
-mod runner;
-mod scenario;
 mod system;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
 pub use commands::explore::{Looked, look_for};
-pub use models::{KnownBug, Models};
+pub use netsplit_scenario::{KnownBug, Models, expect, model, parameters, scenarios};
 pub use results::change::Portable;
 pub use results::document::document;
-pub use results::failure_file::check_failure;
-pub use results::rust_test::expect;
 #[cfg(not(target_family = "wasm"))]
-pub use results::text::Course;
+pub use results::text::{Course, manual_pages};
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
-#[cfg(not(target_family = "wasm"))]
-use commands::lab;
 use commands::{
     course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep, zoo,
 };
-use scenario::{read_text, shipped};
+#[cfg(not(target_family = "wasm"))]
+use commands::{guide, lab};
+use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
+use netsplit_scenario::runner::or_aborted;
+use programs::with_programs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use system::{interrupt, terminal};
@@ -100,24 +41,42 @@ use system::{interrupt, terminal};
 #[command(name = "netsplit", version, after_help = EXIT_STATUS)]
 struct Arguments {
     #[command(subcommand)]
-    command: Command,
+    command: Option<Command>,
 }
 
 const EXIT_STATUS: &str = "\
 Exit status: 0 if all checks hold, 1 if one is violated, 2 for bad input or another error, 3 if undecided, 130 after Ctrl-C.
-`netsplit COMMAND --help` describes the flags of a command and shows an example.";
+`netsplit COMMAND --help` describes the flags of a command and shows an example. `netsplit guide` is the manual.";
 
-const TEMPLATE: &str = include_str!("scenario/template.toml");
+/// What `netsplit` alone prints.
+const START: &str = "\
+netsplit is a deterministic simulator for distributed systems: one seed, one run.
+
+Learn
+  netsplit lab                       lessons in the browser: queues, two-phase commit, Paxos, CAP
+  netsplit list                      the built-in models and scenarios
+
+Simulate a scenario of your own
+  netsplit template > my.toml        a scenario to edit
+  netsplit run my.toml --out out     runs it, and writes figures and a trace viewer
+  netsplit guide start               a short tutorial
+
+Test your own system
+  netsplit guide programs            unchanged programs, in any language
+  netsplit guide protocol            a protocol in Rust
+
+`netsplit guide` lists the pages of the manual, and `netsplit --help` all commands.";
 
 #[derive(Subcommand)]
 enum Command {
-    /// List the models with their parameters and checks, and the scenarios
-    List {
-        /// A folder with other scenarios
-        #[arg(long, value_name = "DIR")]
-        scenarios: Option<PathBuf>,
-    },
-    /// Print a scenario to begin with: one that explains every key, or one of `netsplit list`
+    /// Print a page of the manual
+    #[command(after_help = "Example: netsplit guide programs")]
+    #[cfg(not(target_family = "wasm"))]
+    Guide(guide::Options),
+    /// List the models and scenarios, or show one in detail
+    #[command(after_help = "Example: netsplit list paxos")]
+    List(list::Options),
+    /// Print a scenario to start from: an annotated example, or one of `netsplit list`
     #[command(after_help = "Example: netsplit template store_partition > my.toml")]
     Template {
         /// The name of the scenario
@@ -125,7 +84,7 @@ enum Command {
     },
     /// Run a scenario once
     #[command(after_help = "\
-A fault without `for` lasts to the end of the run. Checks that must hold after all repairs are then not judged.
+A fault without `for` lasts to the end of the run. Checks that must hold after all repairs are then inconclusive.
 Example: netsplit run paxos_aws --seed 7 --out out")]
     Run(run::Options),
     /// Run a scenario under many seeds
@@ -140,7 +99,7 @@ Example: netsplit merge part-* --out out")]
     Merge(merge::Options),
     /// Run correct models under random harsh settings until one breaks
     #[command(after_help = "\
-Only checks that must always hold are judged: under such conditions a system may stop.
+Only checks that must always hold are evaluated: under such conditions a system may stop.
 Example: netsplit soak store_nemesis --set model=dynamo --seeds 0..1000")]
     Soak(soak::Options),
     /// Search every order of events of a scenario, within bounds
@@ -149,11 +108,11 @@ The delays, the faults and the duration of the scenario are ignored.
 Exit status: 0 if all checks hold, 1 if one is violated, 3 if a bound was reached first.
 Example: netsplit explore zoo/commit_presumed --timers 3 --crashes 1")]
     Explore(explore::Options),
-    /// Watch a scenario in the browser, and change its run
-    #[command(after_help = "Example: netsplit lab store_partition")]
+    /// Open the lessons and the manual in the browser, or watch a scenario and change its run
+    #[command(after_help = "Example: netsplit lab paxos")]
     #[cfg(not(target_family = "wasm"))]
     Lab(lab::Options),
-    /// Say what caused a failure, or which single faults a run that passes would not survive
+    /// Explain what caused a failure, or which single faults a run that passes would not survive
     #[command(after_help = "Example: netsplit explain paxos_aws --seed 7")]
     Explain(explain::Options),
     /// Run a saved failure again and compare
@@ -170,14 +129,14 @@ Examples:
     History(history::Options),
     /// Test a program that speaks Maelstrom's protocol, in any language
     Maelstrom(maelstrom::Options),
-    /// Write a hand-out for a course on distributed systems, in the language of your students
+    /// Write starter code for a course on distributed systems, in the language of your students
     Course(course::Options),
-    /// Test the program of a hand-out, and give points
+    /// Test a student's program or a class, and give points
     #[command(after_help = "\
 Exit status: 0 if all tests pass, 1 if not, 2 if the program cannot be tested.
 Examples:
   netsplit grade .
-  netsplit grade hand-ins --tests hidden --part 1/4 --json")]
+  netsplit grade submissions --tests hidden --part 1/4 --json")]
     Grade(grade::Options),
     /// Shrink a saved failure and print it as a Rust test
     #[command(after_help = "Example: netsplit shrink netsplit-failures/paxos_duel-seed-4-0a1b2c3d.json")]
@@ -207,6 +166,14 @@ fn template(scenario: Option<&Path>) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
+/// Checks the text of a failure file, and handles the events at the start of its run.
+///
+/// # Errors
+/// If the file is invalid, or its run does not fit its scenario.
+pub fn check_failure(models: &Models, text: &str) -> Result<()> {
+    netsplit_scenario::failure::file::check(&with_programs(models), text)
+}
+
 /// Runs the command line of this process with these models.
 pub fn main(models: Models) -> ExitCode {
     let arguments = match Arguments::try_parse() {
@@ -216,10 +183,17 @@ pub fn main(models: Models) -> ExitCode {
             return ExitCode::from(error.exit_code() as u8);
         }
     };
+    let Some(command) = arguments.command else {
+        terminal::say(START);
+        return ExitCode::SUCCESS;
+    };
     interrupt::handle_signals();
+    let models = with_programs(&models);
     shipped::provide(models.scenarios());
-    let exit = runner::or_aborted(|| match arguments.command {
-        Command::List { scenarios } => list::list(&models, scenarios.as_deref()),
+    let exit = or_aborted(|| match command {
+        #[cfg(not(target_family = "wasm"))]
+        Command::Guide(options) => guide::guide(&options, <Arguments as clap::CommandFactory>::command()),
+        Command::List(options) => list::list(&models, &options),
         Command::Template { scenario } => template(scenario.as_deref()),
         Command::Run(options) => run::run(&models, &options),
         Command::Sweep(options) => sweep::sweep(&models, &options),

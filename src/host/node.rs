@@ -127,7 +127,7 @@ impl Host {
 
     /// Sets the directory to which the paths among the arguments are relative. The default is the current directory.
     #[must_use]
-    pub fn in_folder(self, folder: impl Into<PathBuf>) -> Host {
+    pub fn in_directory(self, folder: impl Into<PathBuf>) -> Host {
         self.with(|program| program.directory = folder.into())
     }
 
@@ -151,7 +151,7 @@ impl Host {
 
     /// Copies a file or a directory in, like those that arguments name: what the program imports, for example.
     #[must_use]
-    pub fn bring(self, path: impl Into<String>) -> Host {
+    pub fn copy_in(self, path: impl Into<String>) -> Host {
         self.with(|program| program.copied.push(path.into()))
     }
 
@@ -183,8 +183,29 @@ impl Host {
 
     /// Lets the program read a file or a directory of the real system, at the same path.
     #[must_use]
-    pub fn see(self, path: impl Into<PathBuf>) -> Host {
+    pub fn mount_read_only(self, path: impl Into<PathBuf>) -> Host {
         self.with(|program| program.mounted.push(path.into()))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `in_directory`")]
+    #[must_use]
+    pub fn in_folder(self, path: impl Into<PathBuf>) -> Host {
+        self.in_directory(path)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `copy_in`")]
+    #[must_use]
+    pub fn bring(self, path: impl Into<String>) -> Host {
+        self.copy_in(path)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `mount_read_only`")]
+    #[must_use]
+    pub fn see(self, path: impl Into<PathBuf>) -> Host {
+        self.mount_read_only(path)
     }
 
     /// Lets time pass after each simulated system call, as on a slow machine. By default, calls take microseconds, so a packet or a

@@ -21,7 +21,7 @@ use netsplit::distribution::{Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -168,7 +168,7 @@ pub enum Mistake {
     ForgetsLinks,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`ChandyLamport`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -24,7 +24,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 
 /// The gauge with the number of messages that have arrived before they were sent, by the clocks on the wall.
@@ -116,7 +116,7 @@ pub enum Mistake {
     KeepsOwnTime,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`LogicalClocks`].
     pub struct Parameters {
         /// number of processes

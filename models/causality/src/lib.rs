@@ -8,8 +8,8 @@ pub mod chandy_lamport;
 pub mod clocks;
 pub mod links;
 
-use netsplit_command::Models;
 use netsplit_models_common::validate_count;
+use netsplit_scenario::Models;
 
 /// The largest number of processes: each message has a number for each of them.
 const MOST_PROCESSES: usize = 1_000;
@@ -25,7 +25,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "broadcast_nemesis.toml",
     "broadcast_order.toml",
     "clocks_nemesis.toml",

@@ -8,13 +8,13 @@ pub mod three_phase_commit;
 pub mod two_phase;
 pub mod two_phase_commit;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, validate_count, validate_span};
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
     Models::default()
-        .topic("Transactions")
+        .topic("Two-phase commit and transactions")
         .with(two_phase_commit::TwoPhaseCommit)
         .with(three_phase_commit::ThreePhaseCommit)
         .with(paxos_commit::PaxosCommit)
@@ -25,7 +25,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "commit_coordinator_crash.toml",
     "paxos_commit_nemesis.toml",
     "saga_nemesis.toml",

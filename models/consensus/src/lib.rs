@@ -8,14 +8,14 @@ pub mod raft;
 pub mod reconfiguration;
 pub mod viewstamped;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_MEMBERS, key_value, lease, majority, validate_count, validate_span};
+use netsplit_scenario::Models;
 use std::time::Duration;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
     Models::default()
-        .topic("Consensus")
+        .topic("Paxos and consensus")
         .with(paxos::Paxos)
         .with(multi_paxos::MultiPaxos)
         .with(raft::Raft)
@@ -27,7 +27,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "aws_rtt_2019.csv",
     "diskless_nemesis.toml",
     "election_split_votes.toml",

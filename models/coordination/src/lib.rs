@@ -7,9 +7,9 @@ pub mod handshake;
 pub mod lock;
 pub mod redlock;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, lease, validate_count};
 use netsplit_models_consensus::raft;
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
@@ -28,7 +28,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "bully_nemesis.toml",
     "chubby_nemesis.toml",
     "election_partition.toml",

@@ -10,9 +10,9 @@ pub mod queue;
 pub mod rabbitmq;
 pub mod streams;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, validate_count, validate_span};
 use netsplit_models_consensus::raft;
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
@@ -31,7 +31,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "jetstream_nemesis.toml",
     "kafka_acks.toml",
     "kafka_exactly_once.toml",

@@ -4,8 +4,8 @@ pub mod balancing;
 pub mod calls;
 pub mod serverless;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, hashing, validate_count, validate_span};
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
@@ -18,7 +18,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "balancing_load.toml",
     "balancing_nemesis.toml",
     "calls_chain.toml",

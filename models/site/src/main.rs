@@ -1,11 +1,11 @@
 //! Writes the site: `cargo run --release -p netsplit-site -- DIR`. Any web server can serve the directory, and it works without one.
 //!
-//! It has the lessons of `reports/` with their runs, a page for each scenario, and the known bugs as exercises. Pages run the
+//! It has the lessons of `reports/` with their runs, the manual, a page for each scenario, and the known bugs as exercises. Pages run the
 //! simulator in the browser. With `--draft` after the directory, it is not optimized: it compiles sooner, and is several times as large.
 
 use anyhow::{Context, Result, bail};
 use netsplit::page::{Engine, Page};
-use netsplit_command::{Course, Listed, Portable, contents, exercise, exercise_page};
+use netsplit_command::{Course, Listed, Portable, contents, exercise, exercise_page, manual_pages};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,29 +15,31 @@ const TARGET: &str = "wasm32-unknown-unknown";
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
-    let (folder, is_draft) = match &arguments[..] {
-        [folder] if !folder.starts_with('-') => (folder, false),
-        [folder, flag] if flag == "--draft" => (folder, true),
+    let (directory, is_draft) = match &arguments[..] {
+        [directory] if !directory.starts_with('-') => (directory, false),
+        [directory, flag] if flag == "--draft" => (directory, true),
         _ => bail!(
             "expected the output directory, as in `cargo run --release -p netsplit-site -- site [--draft]`"
         ),
     };
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize()?;
-    let site = Path::new(folder);
-    fs::create_dir_all(site.join("scenarios")).with_context(|| format!("{folder}: cannot write the site"))?;
+    let site = Path::new(directory);
+    fs::create_dir_all(site.join("scenarios"))
+        .with_context(|| format!("{directory}: cannot write the site"))?;
     let engine = fs::read(engine(&root, is_draft)?)?;
-    // Browsers do not let pages read other files of their folder, but let them run scripts.
+    // Browsers do not let pages read other files of their directory, but let them run scripts.
     fs::write(site.join("netsplit.wasm.js"), format!("netsplitEngine=\"{}\"", base64(&engine)))?;
     fs::write(site.join("netsplit.wasm"), engine)?;
     let scenarios = write_scenarios(site)?;
     write_lessons(&root.join("reports"), site, &scenarios)?;
-    println!("{folder}/index.html");
+    manual_pages().try_for_each(|(file, page)| fs::write(site.join(file), page))?;
+    println!("{directory}/index.html");
     Ok(())
 }
 
 /// Compiles the simulator for the browser and returns the file.
 fn engine(root: &Path, is_draft: bool) -> Result<PathBuf> {
-    let (profile, folder) = if is_draft { ("dev", "debug") } else { ("site", "site") };
+    let (profile, directory) = if is_draft { ("dev", "debug") } else { ("site", "site") };
     let cargo = env::var("CARGO").unwrap_or_else(|_| "cargo".to_string());
     let arguments = ["build", "--profile", profile, "--target", TARGET, "-p", "netsplit-site", "--lib"];
     let built = Command::new(cargo).args(arguments).current_dir(root).status()?;
@@ -47,7 +49,7 @@ fn engine(root: &Path, is_draft: bool) -> Result<PathBuf> {
         );
     }
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
-    Ok(target.join(TARGET).join(folder).join("netsplit_site.wasm"))
+    Ok(target.join(TARGET).join(directory).join("netsplit_site.wasm"))
 }
 
 fn base64(bytes: &[u8]) -> String {
@@ -101,18 +103,18 @@ fn write_scenarios(site: &Path) -> Result<Scenarios> {
 }
 
 /// Writes all lessons, with their figures.
-fn write_lessons(folder: &Path, site: &Path, scenarios: &Scenarios) -> Result<()> {
+fn write_lessons(directory: &Path, site: &Path, scenarios: &Scenarios) -> Result<()> {
     let address = |name: &str| Some(format!("scenarios/{}.html", scenarios.pages.get(name)?));
     let course = Course { contents: &scenarios.contents, address: &address };
-    for entry in fs::read_dir(folder)? {
+    for entry in fs::read_dir(directory)? {
         let file = entry?.file_name();
         let Some(name) = file.to_str().and_then(|file| file.strip_suffix(".md")) else { continue };
-        let (page, used) = course.page(name, &fs::read_to_string(folder.join(&file))?);
+        let (page, used) = course.page(name, &fs::read_to_string(directory.join(&file))?);
         fs::write(site.join(format!("{}.html", if name == "README" { "index" } else { name })), page)?;
         for file in used {
             let to = site.join(&file);
             fs::create_dir_all(to.parent().unwrap_or(site))?;
-            fs::copy(folder.join(&file), to).with_context(|| format!("reports/{name}.md: {file}"))?;
+            fs::copy(directory.join(&file), to).with_context(|| format!("reports/{name}.md: {file}"))?;
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! The bugs of logical clocks, snapshots and broadcast.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 pub(super) const KEEPS_OWN_TIME: KnownBug = bug!(
     "clocks_keeps_own_time",

@@ -1,6 +1,6 @@
 //! Bugs that were found years after the protocol was published.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 pub(super) const KEEPS_ONE_BALLOT: KnownBug = bug!(
     "paxos_keeps_one_ballot",

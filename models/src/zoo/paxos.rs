@@ -1,6 +1,6 @@
 //! The bugs of Paxos.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 pub(super) const FORGETS_PROMISE: KnownBug = bug!(
     "paxos_forgets_promise",

@@ -1,6 +1,6 @@
 //! The bugs of RabbitMQ.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 pub(super) const CONFIRMS_EARLY: KnownBug = bug!(
     "rabbitmq_confirms_early",

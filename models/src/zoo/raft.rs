@@ -1,6 +1,6 @@
 //! The bugs of Raft.
 
-use netsplit_command::KnownBug;
+use netsplit_scenario::KnownBug;
 
 pub(super) const FORGETS_VOTE: KnownBug = bug!(
     "raft_forgets_vote",

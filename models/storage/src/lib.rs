@@ -9,15 +9,15 @@ pub mod scuttlebutt;
 pub mod sharding;
 pub mod store;
 
-use netsplit_command::Models;
 use netsplit_models_common::{
     MOST_MEMBERS, hashing, key_value, lease, majority, validate_count, validate_span,
 };
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
     Models::default()
-        .topic("Replicated stores")
+        .topic("CAP and replicated stores")
         .with(store::Abd)
         .with(store::Dynamo)
         .with(replication::Replication)
@@ -30,7 +30,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "cache_nemesis.toml",
     "cache_stale.toml",
     "chord_nemesis.toml",

@@ -36,7 +36,7 @@ fn digest_line(output: &Output) -> String {
 
 #[test]
 fn list_names_models_parameters_and_scenarios() {
-    let output = netsplit(&["list"]);
+    let output = netsplit(&["list", "--all"]);
     assert!(output.status.success());
     let listed = text(&output.stdout);
     for word in

@@ -298,7 +298,7 @@ fn a_wrong_time_to_answer_is_explained() {
 }
 
 #[test]
-fn a_hand_out_starts_as_it_is_in_each_language() {
+fn starter_code_starts_as_it_is_in_each_language() {
     for (language, tool) in [("go", "go"), ("python", "python3"), ("rust", "rustc"), ("java", "javac")] {
         if !has(tool) {
             continue;
@@ -390,7 +390,7 @@ fn a_folder_that_cannot_be_graded_is_explained() {
         assert!(errors(&output).contains(expected), "{arguments:?}: {output:?}");
     };
     fails(&["none"], "none: there is no such folder");
-    fails(&["work/tests"], "work/tests/tests: expected the open tests");
+    fails(&["work/tests"], "work/tests/tests: expected the public tests");
     fails(&["work", "--tests", "work/tests"], "the program could read the tests");
     fails(&["work", "--only", "7"], "1-echo.toml, 2-unique-ids.toml");
     fs::write(folder.join("work/node.rs"), "fn main() { missing() }").expect("a file");

@@ -110,7 +110,7 @@ fn what_is_found_is_run_in_time_and_saved_and_replayed_and_shrunk() {
         let printed = text(&replayed.stdout);
         assert_eq!(status(&replayed), 0, "{printed}{}", text(&replayed.stderr));
         assert!(printed.contains(check) && printed.ends_with("\nreproduced\n"), "{printed}");
-        let shrunk = netsplit(&["shrink", file, "--runs", "300", "--out", out]);
+        let shrunk = netsplit(&["shrink", file, "--shrink-runs", "300", "--out", out]);
         let printed = text(&shrunk.stdout);
         assert_eq!(status(&shrunk), 0, "{printed}{}", text(&shrunk.stderr));
         assert!(printed.contains("As a test:") && printed.contains("replay  "), "{printed}");

@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 struct Lab {
     child: Child,
     port: u16,
+    address: String,
 }
 
 impl Lab {
@@ -29,7 +30,7 @@ impl Lab {
             .read_line(&mut address)
             .expect("the lab prints its address");
         let port = address.split([':', '/']).nth(4).and_then(|port| port.parse().ok());
-        Lab { child, port: port.unwrap_or_else(|| panic!("no port in {address:?}")) }
+        Lab { child, port: port.unwrap_or_else(|| panic!("no port in {address:?}")), address }
     }
 
     /// Returns the status and the body of the answer.
@@ -128,5 +129,36 @@ fn a_lab_of_all_scenarios_has_the_lessons_with_their_figures_and_runs() {
     assert!(get(&format!("/{figure}")).1.contains("<svg"));
     for missing in ["/cache_stale/nothing.svg", "/../Cargo.toml"] {
         assert_eq!(get(missing).0, 400, "{missing}");
+    }
+}
+
+#[test]
+fn the_name_of_a_lesson_or_its_subject_opens_it() {
+    for (name, file) in
+        [("paxos", "paxos.html"), ("cap", "stores.html"), ("two-phase-commit", "two_phase_commit.html")]
+    {
+        let lab = Lab::with(&[name]);
+        assert!(lab.address.trim_end().ends_with(&format!("/{file}")), "{}", lab.address);
+        assert!(lab.ask(&format!("GET /{file}"), &lab.host(), "").1.contains("<iframe"));
+    }
+}
+
+#[test]
+fn the_lab_serves_the_manual_and_all_that_it_links() {
+    let lab = Lab::with(&[]);
+    let get = |path: &str| lab.ask(&format!("GET /{path}"), &lab.host(), "");
+    assert!(get("raft.html").1.contains("href=\"guide-course.html\""));
+    for (file, page) in netsplit_command::manual_pages() {
+        assert_eq!(get(&file), (200, page.clone()));
+        let targets =
+            page.split(" href=\"").chain(page.split(" src=\"")).filter_map(|rest| rest.split('"').next());
+        for target in targets.filter(|target| !target.contains([':', '<'])) {
+            let (path, anchor) = target.split_once('#').unwrap_or((target, ""));
+            let (status, linked) = get(if path.is_empty() { &file } else { path });
+            assert!(
+                status == 200 && (anchor.is_empty() || linked.contains(&format!("id=\"{anchor}\""))),
+                "{file}: {target}"
+            );
+        }
     }
 }

@@ -5,6 +5,7 @@ mod course;
 mod explore;
 mod faults;
 mod figures;
+mod first_steps;
 mod history_command;
 mod inputs;
 mod lab;
@@ -13,6 +14,7 @@ mod own_files;
 mod parts;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
+mod reference;
 mod released;
 mod shipped;
 #[path = "../../../src/host/tests/skip/mod.rs"]

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-fn empty_folder(test: &str) -> PathBuf {
+pub(super) fn empty_folder(test: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("shipped-{test}"));
     let _ = fs::remove_dir_all(&path);
     fs::create_dir_all(&path).expect("a folder for the test");
@@ -12,10 +12,13 @@ fn empty_folder(test: &str) -> PathBuf {
 }
 
 /// Runs the command, and returns its status with what it has printed.
-fn netsplit(folder: &Path, arguments: &str) -> (Option<i32>, String) {
+pub(super) fn netsplit(folder: &Path, arguments: &str) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let output =
-        command.current_dir(folder).args(arguments.split(' ')).output().expect("the command can be started");
+    let output = command
+        .current_dir(folder)
+        .args(arguments.split_whitespace())
+        .output()
+        .expect("the command can be started");
     let printed = [output.stdout, output.stderr].concat();
     (output.status.code(), String::from_utf8_lossy(&printed).into_owned())
 }
@@ -32,7 +35,7 @@ fn scenarios_run_by_name_and_by_path_with_their_tables() {
     }
     let (status, printed) = netsplit(&folder, "run zoo/lock_no_fencing --seed 7 --no-shrink");
     assert!(status == Some(1) && printed.contains("run zoo/lock_no_fencing --seed 7"), "{printed}");
-    let (_, listed) = netsplit(&folder, "list");
+    let (_, listed) = netsplit(&folder, "list --all");
     assert!(listed.contains("\n  store_partition  ("), "{listed}");
 }
 

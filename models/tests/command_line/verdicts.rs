@@ -31,7 +31,7 @@ fn while_a_fault_lasts_to_the_end_an_eventual_check_is_not_judged() {
     let folder = folder("lasting", "replica-2", "1s", "");
     let (output, said) = netsplit(&folder, &["run", "s.toml", "--out", "out"]);
     assert_eq!(output.status.code(), Some(0), "{said}");
-    let line = format!("  not judged eventually: all follow a leader that serves clients ({WHY})");
+    let line = format!("  inconclusive eventually: all follow a leader that serves clients ({WHY})");
     assert!(said.contains(&line) && !said.contains("violated"), "{said}");
     let page = fs::read_to_string(folder.join("out/index.html")).expect("a page");
     assert!(page.contains(&format!(r#""holds":true,"judged":false,"reached":false,"at":0,"how":"{WHY}""#)));
@@ -51,7 +51,7 @@ fn an_explanation_names_the_checks_without_a_verdict() {
     let folder = folder("explain", "replica-2", "10ms", "");
     let (output, said) =
         netsplit(&folder, &["explain", "s.toml", "--set", "duration=40ms", "--set", "clients=1"]);
-    assert!(output.status.code() != Some(2) && said.contains("  not judged eventually: "), "{said}");
+    assert!(output.status.code() != Some(2) && said.contains("  inconclusive eventually: "), "{said}");
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn a_sweep_says_in_how_many_seeds_a_check_is_judged() {
     let (output, said) = netsplit(&folder, &[&sweep[..], &["--vary", "replicas=3,5"]].concat());
     assert_eq!(output.status.code(), Some(0), "{said}");
     assert!(
-        said.contains("failing 0; not judged 3;") && said.contains("all other checks hold in every row"),
+        said.contains("failing 0; inconclusive 3;") && said.contains("all other checks hold in every row"),
         "{said}"
     );
 }
@@ -86,7 +86,7 @@ fn a_saved_violation_of_a_check_that_is_not_judged_still_opens() {
     let (output, said) = netsplit(&folder, &["replay", &saved.display().to_string()]);
     assert_eq!(output.status.code(), Some(1), "{said}");
     assert!(said.contains("gone     violated  eventually: clients are served"), "{said}");
-    assert!(said.contains("now not judged: crash of") && said.contains("last to the end"), "{said}");
+    assert!(said.contains("now inconclusive: crash of") && said.contains("last to the end"), "{said}");
 }
 
 #[test]

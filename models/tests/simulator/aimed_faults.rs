@@ -3,8 +3,8 @@
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::{Message, MultiPaxos, Parameters, latest_leader};
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::BTreeSet;
 
 fn cluster(seed: u64) -> Simulation<Message> {

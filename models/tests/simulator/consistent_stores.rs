@@ -7,10 +7,10 @@ use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions, Keys};
 use netsplit::distribution::{constant, exponential};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::MultiPaxos;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::store::{Abd, AbdParameters, Dynamo, DynamoParameters, Message};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Few keys, so that clients access the same ones.
 fn workload() -> KeyValueOptions {

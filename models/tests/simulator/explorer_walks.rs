@@ -9,10 +9,10 @@ use netsplit::explorer::{Exploration, Messages};
 use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
 use netsplit::process::{Process, Value};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::counting::{register, ring_election, single_decree};
 use netsplit_models::two_phase;
 use netsplit_models::two_phase_commit::{Coordinator, Parameters, Participant, TwoPhaseCommit};
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 

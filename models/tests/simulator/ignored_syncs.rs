@@ -5,12 +5,12 @@ use netsplit::check::Report;
 use netsplit::client::ClientOptions;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::{self, MultiPaxos};
 use netsplit_models::paxos::{self, Paxos};
 use netsplit_models::queue::{self, Queue};
 use netsplit_models::store::{Abd, AbdParameters, Dynamo, DynamoParameters};
 use netsplit_models::two_phase_commit::{self, TwoPhaseCommit};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Returns a sweep with many crashes, with disks that respect syncs or ignore them.
 fn sweep<M: Model>(model: &M, parameters: &M::Parameters, seeds: u64, ignore_syncs: bool) -> Report

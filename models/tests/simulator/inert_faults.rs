@@ -2,8 +2,8 @@
 
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::multi_paxos::MultiPaxos;
+use netsplit_scenario::model::{Model, Setup};
 
 /// The replicas set timers but read no clock.
 #[test]

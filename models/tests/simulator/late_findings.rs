@@ -4,12 +4,12 @@ use netsplit::check::Sweep;
 use netsplit::prelude::*;
 use netsplit::shrink::Case;
 use netsplit::{distribution::uniform, nemesis};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::diskless::{self, Diskless};
 use netsplit_models::handshake::{self, Handshake};
 use netsplit_models::raft::Raft;
 use netsplit_models::reconfiguration::{self, Mistake, Reconfiguration};
 use netsplit_models::viewstamped::Viewstamped;
+use netsplit_scenario::model::{Model, Setup};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 

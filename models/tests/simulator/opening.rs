@@ -5,8 +5,8 @@ use netsplit::distribution::{exponential, uniform};
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::time::{Duration, Time};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Two proposers and a single acceptor, so that few states are enough.
 fn paxos(mistake: Mistake) -> impl Fn(u64) -> Simulation<netsplit_models::paxos::Message> + Sync {

@@ -5,8 +5,8 @@ mod delivery;
 pub mod http;
 pub mod tcp;
 
-use netsplit_command::Models;
 use netsplit_models_common::{MOST_NODES, validate_count, validate_span};
+use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
 pub fn models() -> Models {
@@ -19,7 +19,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
-const SCENARIOS: &[(&str, &str)] = netsplit_command::scenarios![
+const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "arq_line.toml",
     "arq_nemesis.toml",
     "http_head_of_line.toml",

@@ -1,23 +1,23 @@
 //! What `netsplit lab` and the site share: the list of all scenarios, and the known bugs as exercises under neutral names.
 
-use super::shrink::shrunk;
-use crate::models::{KnownBug, Models};
 use crate::results::change::{Portable, page};
 use crate::results::document::escaped;
-use crate::results::page::of_case;
-use crate::runner::{Observe, Runner};
+use crate::results::failure::reduce;
 use anyhow::{Context, Result, bail};
 use netsplit::check::experiment::Trial;
-use netsplit::check::seeds::first_failing;
 use netsplit::check::shrink::Options as Search;
 use netsplit::page::Page;
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::models::{KnownBug, Models};
+use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::seeds::SeedLoop;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
 /// A scenario in the list of all.
 #[derive(Clone, Debug)]
 pub struct Listed {
-    /// The name of its file, without the ending.
+    /// The name of its file, without the extension.
     pub name: String,
     /// The name of its model.
     pub model: String,
@@ -57,7 +57,7 @@ pub fn contents(models: &Models, scenarios: &[Listed], address: &dyn Fn(&str) ->
             writeln!(html, "<details><summary>Under random faults</summary>\n<ul>\n{links}</ul></details>");
     }
     if !models.zoo().is_empty() {
-        html += "<h2>Find the broken rule</h2>\n<p>Each of these protocols has one mistake. Its page shows the smallest run in which that \
+        html += "<h2>Find the broken rule</h2>\n<p>Each of these protocols has one injected bug. Its page shows the smallest run in which that \
                  matters.</p>\n<p>";
         for number in 1..=models.zoo().len() {
             let _ =
@@ -97,7 +97,7 @@ fn exercise_text(bug: &KnownBug, number: usize) -> String {
         text.push('\n');
     }
     let causes = bug.cause.iter().map(|cause| format!("A cause: {cause}."));
-    let mistake = format!("The mistake: {}. {}", title.unwrap_or_default(), bug.source);
+    let mistake = format!("The bug: {}. {}", title.unwrap_or_default(), bug.source);
     let hints: Vec<String> = [bug.question.to_string()]
         .into_iter()
         .chain(causes)
@@ -105,7 +105,7 @@ fn exercise_text(bug: &KnownBug, number: usize) -> String {
         .map(|hint| quoted(&hint))
         .collect();
     text += &format!(
-        "\n[[tasks]]\ntext = \"Which rule does somebody break? Change one thing, so that it does no harm.\"\n\
+        "\n[[tasks]]\ntext = \"Which rule does a node break? Change one thing so that all checks hold.\"\n\
          goal = [\"violated checks <= 0\"]\nmax_changes = 1\nhints = [{}]\n",
         hints.join(", ")
     );
@@ -121,18 +121,15 @@ const SHRINK_RUNS: u64 = 1_000;
 /// # Errors
 /// If there is no such bug.
 pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
-    let scenario = exercise(models, number)?.scenario(&[])?;
-    let model = models.of(&scenario)?;
-    let runner = Runner::new(model, &scenario)?;
+    let runner = Runner::new(models, exercise(models, number)?.scenario(&[])?)?;
     let search = Search { runs: SHRINK_RUNS, ..Search::default() };
-    let seed = first_failing(MOST_SEEDS, search.threads, &|| true, &|seed| runner.fails(seed));
+    let seed = SeedLoop::new(vec![(&runner, 0..MOST_SEEDS)], search.threads, &|| true).run()?.failing[0];
     let seed = seed.with_context(|| format!("bug {number}: no run fails"))?;
     let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
     let check = finished.violated().context("the model is not deterministic")?;
-    let shrunk =
-        shrunk(&runner, &finished.case(seed), check, search).context("the model is not deterministic")?;
-    let mut page = page(models, &scenario)?;
-    let mut run = of_case(model, &scenario, &runner, &shrunk.case, &shrunk.failure)?;
+    let mut run =
+        reduce(&runner, &Violation::Case(&finished.case(seed), check), search, true)?.runs?.remove(0);
+    let mut page = page(&runner)?;
     run.tasks = page.runs.remove(0).tasks;
     for task in &mut run.tasks {
         (task.reached, task.now) = (false, "violated checks: 1".to_string());

@@ -1,19 +1,18 @@
 //! `netsplit explain`: says what caused a failure, or which single faults a run that passes would not survive.
 
-use super::arguments::{Jobs, ScenarioArguments};
-use super::shrink::ShrinkOptions;
 use crate::Exit;
-use crate::models::Models;
-use crate::runner::{Observe, Runner, reason};
+use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::system::interrupt;
-use crate::system::output::{Folder, say_written};
-use crate::system::terminal::{progress_bar, report, say};
+use crate::system::output::{Directory, say_written};
+use crate::system::terminal::{progress_bar, report, say, say_heading};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::experiment::{End, Trial};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::plot;
 use netsplit::time::{Time, seconds};
+use netsplit_scenario::models::Models;
+use netsplit_scenario::runner::{Observe, Runner, reason};
 use std::path::PathBuf;
 
 /// The arguments of `netsplit explain`.
@@ -29,7 +28,7 @@ pub(crate) struct Options {
     against: Vec<String>,
     #[command(flatten)]
     jobs: Jobs,
-    /// Write a figure of when the failure was decided into this folder
+    /// Write a figure of when the failure was decided into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -37,11 +36,11 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.input.read(&[])?;
-    let model = models.of(&scenario)?;
+    let mut runner = Runner::new(models, options.input.read(&[])?)?;
+    let scenario = runner.scenario.clone();
     let seed = options.seed.unwrap_or(scenario.content.seed);
-    let mut runner = Runner::new(model, &scenario)?;
-    let folder = options.out.as_deref().map(|out| Folder::prepare(out, &[], &["decided"])).transpose()?;
+    let directory =
+        options.out.as_deref().map(|out| Directory::prepare(out, &[], &["decided"])).transpose()?;
     interrupt::listen();
     let finished = runner.run(&Trial::of(seed), &Observe::METRICS)?;
     let bar = progress_bar(None, "{pos} runs");
@@ -72,7 +71,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         }
     };
     bar.finish_and_clear();
-    scenario.say_heading(model.name(), &format!("seed {seed}"));
+    say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
     if interrupt::happened() {
         // Whatever was not tried would count as no cause.
         say(&format!("interrupted after {} runs, before there was an answer", bar.position()));
@@ -82,7 +81,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         bail!("the run is not reproduced by its faults and messages");
     };
     for check in finished.checks.iter().filter(|check| !check.is_judged()) {
-        say(&format!("  not judged {}: {} ({})", check.when, check.name, finished.reason(check)));
+        say(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
     say(&explanation.to_string());
     if !options.against.is_empty() {
@@ -93,9 +92,9 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         let difference = difference(models, options, &runner, small.unwrap_or(&case))?;
         say(&format!("\nas it is (-) and with {} (+)\n{difference}", options.against.join(", ")));
     }
-    if let (Some(mut folder), Explanation::Fails(explained)) = (folder, &explanation) {
+    if let (Some(mut directory), Explanation::Fails(explained)) = (directory, &explanation) {
         let figure = plot::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;
-        let written = folder.add_figure(&figure).and_then(|()| folder.finish());
+        let written = directory.add_figure(&figure).and_then(|()| directory.finish());
         report(written.map(|files| say_written(&files)));
     }
     Ok(match explanation {
@@ -109,7 +108,7 @@ fn difference(models: &Models, options: &Options, runner: &Runner, case: &Case) 
     let ScenarioArguments { scenario, set } = &options.input;
     let settings = [&set[..], &options.against[..]].concat();
     let scenario = ScenarioArguments { scenario: scenario.clone(), set: settings }.read(&[])?;
-    let other = Runner::new(models.of(&scenario)?, &scenario)?;
+    let other = Runner::new(models, scenario)?;
     let difference = runner.experiment.compare(case, (&other.experiment, case));
     difference.map_err(|check| anyhow!("--against: {}", reason(&check)))
 }

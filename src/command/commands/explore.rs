@@ -6,25 +6,25 @@
     reason = "the wall clock only measures the speed of the search"
 )]
 
-use super::arguments::{Jobs, ScenarioArguments};
-use super::shrink::{ShrinkOptions, say_shrunk};
 use crate::Exit;
-use crate::models::{AnyModel, KnownBug, Models};
-use crate::results::failure_file::{FailureFile, replay_line};
-use crate::results::page::{of_case, page, whole};
-use crate::runner::{Observe, Runner, reason};
-use crate::scenario::Scenario;
+use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
+use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::system::interrupt;
-use crate::system::output::Folder;
-use crate::system::terminal::{progress_bar, report, report_lost, say, say_under};
+use crate::system::output::Directory;
+use crate::system::terminal::{progress_bar, report, say, say_under, warn};
 use anyhow::{Result, bail};
 use netsplit::check::experiment::Trial;
-use netsplit::check::shrink::{Case, Failure};
+use netsplit::check::shrink::Case;
 use netsplit::check::timed::Obstacle;
 use netsplit::explorer::{Bound, Explored, MOST_SPLIT, Messages, Progress, Verdict};
 use netsplit::judge::Checked;
 use netsplit::promise::Promise;
 use netsplit::property::When;
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::models::{KnownBug, Models};
+use netsplit_scenario::page::{page, whole};
+use netsplit_scenario::runner::{Observe, Runner, reason};
 
 use serde_json::json;
 use std::path::PathBuf;
@@ -73,7 +73,7 @@ pub(crate) struct Options {
     /// Print one JSON object instead of the summary
     #[arg(long)]
     json: bool,
-    /// Write a page and the violation into this folder [default: netsplit-failures, without a page]
+    /// Write the trace viewer and the violation into this directory [default: netsplit-failures, without a viewer]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -100,15 +100,15 @@ struct Searched {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.input.read(&[])?;
-    if scenario.has_programs() {
+    let runner = Runner::new(models, options.input.read(&[])?)?;
+    let scenario = &*runner.scenario;
+    if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
     }
-    let model = models.of(&scenario)?;
-    let mut folder = options.out.as_deref().map(Folder::for_page).transpose()?;
+    let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     interrupt::listen();
     let (bar, start) = (progress_bar(None, "{spinner} {msg}"), Instant::now());
-    let searched = search(options, model, &scenario, &|progress| {
+    let searched = search(options, &runner, &|progress| {
         let Progress { distinct, depth, frontier, bytes, .. } = progress;
         let rate = *distinct as f64 / start.elapsed().as_secs_f64().max(1e-9);
         let mib = bytes >> 20;
@@ -119,10 +119,10 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         !interrupt::happened()
     })?;
     bar.finish_and_clear();
-    let mut json = searched.json(&scenario);
-    let mut shown = None;
+    let mut json = searched.json(scenario);
+    let mut shown = Ok(Vec::new());
     if !options.json {
-        searched.print(&scenario);
+        searched.print(scenario);
     }
     match &searched.timed {
         None => {}
@@ -133,23 +133,16 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             }
         }
         Some(Ok((case, check))) => {
-            let runner = Runner::new(model, &scenario)?;
-            let shrunk = options.shrink.shrink(&runner, case, Some(check));
-            let case = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
-            if folder.is_some() {
-                shown = Some(of_case(model, &scenario, &runner, case, &Failure::of(check))?);
-            }
-            let lines = case.to_string();
+            let search = options.shrink.search(&options.jobs);
+            let found = reduce(&runner, &Violation::Case(case, check), search, directory.is_some())?;
+            let lines = found.shrunk.as_ref().map_or(case, |shrunk| &shrunk.case).to_string();
             if !options.json {
                 say(&format!("\n  timed    a simulated run violates \"{}\": {}", check.name, reason(check)));
-                match &shrunk {
-                    Some(shrunk) => say_shrunk(&runner, shrunk),
-                    None => lines.lines().for_each(|line| say(&format!("    {line}"))),
-                }
+                lines.lines().filter(|_| found.shrunk.is_none()).for_each(|line| say(&format!("    {line}")));
+                say_shrunk(&runner, &found);
             }
-            let file = FailureFile::of_case(&runner, &scenario, case, &check.name);
-            let saved =
-                file.map_err(|error| report_lost(&error)).ok().and_then(|file| file.save(folder.as_mut()));
+            let saved = save(&found.file, directory.as_mut());
+            shown = found.runs;
             if let (Some(path), false) = (&saved, options.json) {
                 say(&format!("\n  replay  {}", replay_line(path)));
             }
@@ -160,16 +153,17 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if options.json {
         say(&json.to_string());
     }
-    if let Some(mut folder) = folder {
+    if let Some(mut directory) = directory {
         // Without a violation, the page shows a usual run.
         if !matches!(searched.explored.verdict, Verdict::Violated(_)) {
             let seed = scenario.content.seed;
-            let finished = Runner::new(model, &scenario)?.run(&Trial::of(seed), &Observe::PAGE)?;
-            shown = Some(whole(&scenario, &finished, seed, options.input.run_line(seed, &[]))?);
+            let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
+            shown = Ok(vec![whole(&runner, &finished, seed, options.input.run_line(seed, &[]), &warn)?]);
         }
         let about = searched.about();
-        let page = shown.map(|run| folder.add_page(page(&scenario, about, vec![run]))).transpose();
-        report(page.and_then(|_| folder.finish()));
+        let shown = Some(shown?).filter(|runs| !runs.is_empty());
+        let page = shown.map(|runs| directory.add_page(page(scenario, about, runs))).transpose();
+        report(page.and_then(|_| directory.finish()));
     }
     Ok(match (&searched.explored.verdict, searched.explored.stopped) {
         (Verdict::Holds, _) => Exit::Success,
@@ -203,8 +197,7 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
     let SearchFlags { options } =
         <SearchFlags as clap::Parser>::try_parse_from(line).map_err(|error| error.to_string())?;
     let searched = || -> Result<Searched> {
-        let (scenario, model) = bug.scenario(models, &options.input.set)?;
-        search(&options, model, &scenario, &|_| !interrupt::happened())
+        search(&options, &Runner::new(models, bug.parse(&options.input.set)?)?, &|_| !interrupt::happened())
     };
     let Searched { explored, left_out, took, timed, .. } =
         searched().map_err(|error| format!("{error:#}"))?;
@@ -227,21 +220,16 @@ struct SearchFlags {
 }
 
 /// Searches a scenario until `watch` returns false.
-fn search(
-    options: &Options,
-    model: &dyn AnyModel,
-    scenario: &Scenario,
-    watch: &dyn Fn(&Progress) -> bool,
-) -> Result<Searched> {
+fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool) -> Result<Searched> {
     let start = Instant::now();
-    let runner = Runner::new(model, scenario)?;
+    let Runner { model, scenario, .. } = runner;
     let sim = (runner.experiment.scenario)(0);
     let world = sim.world();
     let servers = world.ids().filter(|node| !world.is_client(*node)).count();
     if options.partitions > 0 && servers > MOST_SPLIT {
         bail!("--partitions: at most {MOST_SPLIT} nodes are supported, but {} has {servers}", scenario.file);
     }
-    let checks = Runner::new(model, scenario)?.experiment;
+    let checks = Runner::of_model(model, scenario)?.experiment;
     let (promises, at_end): (Vec<_>, Vec<_>) = checks.promises.into_iter().partition(Promise::holds_before);
     let mut left_out: Vec<String> = at_end.iter().map(|promise| promise.name().to_string()).collect();
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();

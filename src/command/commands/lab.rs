@@ -3,6 +3,7 @@
 //! | request | answer |
 //! |---|---|
 //! | `GET /`, `GET /NAME.html` | the front page and the lessons, as on the site; figures are at their own paths |
+//! | `GET /guide-NAME.html` | a page of the manual |
 //! | `GET /NAME/` | the page of the scenario with this name |
 //! | `GET /bug-7/` | a known bug as an exercise, under a neutral name |
 //! | `POST /NAME/run` with `{"settings": ["replicas=5"], "seed": "8"}` | the run of a seed, as [JSON](netsplit::page) |
@@ -14,15 +15,18 @@
 use super::exercises::{Listed, contents, exercise, exercise_page, number_of};
 use super::list::scenario_files;
 use crate::Exit;
-use crate::models::Models;
 use crate::results::change::{Change, page};
 use crate::results::document::document;
-use crate::results::text::Course;
-use crate::scenario::Scenario;
-use crate::scenario::overrides::Setting;
-use crate::scenario::shipped;
+use crate::results::lessons::Lesson;
+use crate::results::text::{Course, manual_page};
 use crate::system::terminal::say;
 use anyhow::{Context, Result, anyhow, bail};
+use netsplit_scenario::did_you_mean::{closest, unknown};
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::shipped;
+use netsplit_scenario::models::Models;
+use netsplit_scenario::runner::Runner;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -33,7 +37,8 @@ use tiny_http::{Method, Request, Server};
 /// The arguments of `netsplit lab`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The scenario: a file, or a name [default: all of `netsplit list`]
+    /// A scenario file, or the name of a scenario or a lesson, such as paxos or cap [default: all of them]
+    #[arg(value_name = "NAME")]
     scenario: Option<PathBuf>,
     /// Set a parameter of the model (replicas=5) or a key of the scenario (network.delay=5ms)
     #[arg(long, value_name = "KEY=VALUE")]
@@ -55,19 +60,27 @@ struct Lab<'m> {
 }
 
 pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
-    let files = match &options.scenario {
-        Some(file) => vec![file.clone()],
-        None => scenario_files(Path::new(shipped::FOLDER))
-            .context("models/scenarios: no scenarios; name a scenario file")?,
+    let (scenario, lesson) = match options.scenario.as_deref().map(|name| (name, shipped::resolve(name))) {
+        None => (None, None),
+        Some((name, file)) => match Lesson::find(models, &name.to_string_lossy()) {
+            // A directory of results can have the name of a lesson.
+            Some(lesson) if file.as_ref().map_or(true, |file| file.is_dir()) => (None, Some(lesson)),
+            _ => (Some(file.map_err(|error| misspelt(models, name).unwrap_or(error))?), None),
+        },
+    };
+    let files = match scenario {
+        Some(file) => vec![file],
+        None => scenario_files(Path::new(shipped::DIRECTORY)).unwrap_or_default(),
     };
     let lab = Lab { models, files, settings: options.set.clone(), exercises: RefCell::default() };
     if let [only] = &lab.files[..] {
-        models.of(&lab.read(only, &[])?)?;
+        Runner::new(models, lab.read(only, &[])?)?;
     }
     let server = Server::http(("127.0.0.1", options.port))
         .map_err(|error| anyhow!("cannot listen on port {}: {error}", options.port))?;
     let port = server.server_addr().to_ip().map_or(options.port, |address| address.port());
     let only = if let [only] = &lab.files[..] { stem(only) + "/" } else { String::new() };
+    let only = lesson.map_or(only, |lesson| format!("{}.html", lesson.file));
     say(&format!("http://127.0.0.1:{port}/{only}\n\nOpen this address in a browser. Ctrl-C ends the lab."));
     for mut request in server.incoming_requests() {
         let (status, kind, body) = match lab.answer(&mut request, port) {
@@ -78,6 +91,13 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
         let _ = respond(request, status, kind, &body);
     }
     Ok(Exit::Success)
+}
+
+/// Returns an error that suggests a lesson, if the name is close to one.
+fn misspelt(models: &Models, name: &Path) -> Option<anyhow::Error> {
+    let lessons: Vec<&str> = Lesson::all(models).map(|lesson| lesson.name()).collect();
+    let name = name.to_str()?;
+    closest(name, &lessons).map(|_| anyhow!(unknown("lesson", name, &lessons)))
 }
 
 /// Answers, and tells the browser to close the connection. Of several new connections, `tiny_http` can leave one waiting until another
@@ -108,7 +128,8 @@ impl Lab<'_> {
             return Ok(lesson);
         }
         if name.is_empty() {
-            let head = "<h1>Scenarios</h1>\n<p>Open one to watch its run, and to change it.</p>\n";
+            let head = "<h1>Scenarios</h1>\n<p>Open one to watch its run and to change it, or read the \
+                        <a href=\"guide-README.html\">manual</a>.</p>\n";
             return Ok(("text/html", document("netsplit lab", &format!("{head}{}", self.contents()))));
         }
         match (request.method(), path.next()) {
@@ -119,7 +140,7 @@ impl Lab<'_> {
             }
             (Method::Get, None) => {
                 let Some(number) = number_of(name) else {
-                    return Ok(("text/html", page(self.models, &self.scenario(name, &[])?)?.to_html()));
+                    return Ok(("text/html", page(&self.runner(name, &[])?)?.to_html()));
                 };
                 let mut exercises = self.exercises.borrow_mut();
                 if let Entry::Vacant(entry) = exercises.entry(number) {
@@ -131,8 +152,7 @@ impl Lab<'_> {
                 let mut body = String::new();
                 request.as_reader().take(LONGEST).read_to_string(&mut body)?;
                 let change = Change::parse(&body)?;
-                let scenario = self.scenario(name, &change.settings)?;
-                Ok(("application/json", change.run(self.models, &scenario)?))
+                Ok(("application/json", change.run(&self.runner(name, &change.settings)?)?))
             }
             (method, _) => bail!("{method} {url}: expected GET /{name}/ or POST /{name}/run"),
         }
@@ -140,7 +160,13 @@ impl Lab<'_> {
 
     /// Returns the type and the text of a lesson, or of a file that it links to. A lab of one scenario has no lessons.
     fn lesson(&self, path: &str) -> Option<(&'static str, String)> {
-        let file = |path: &str| self.models.lesson_file(path).filter(|_| self.files.len() > 1);
+        let file = |path: &str| {
+            let found = self.models.lessons().iter().find(|(known, _)| *known == path);
+            found.map(|(_, text)| *text).filter(|_| self.files.len() > 1)
+        };
+        if let Some(page) = manual_page(path) {
+            return Some(("text/html", page));
+        }
         let name = match (path, path.strip_suffix(".html")) {
             ("" | "index.html", _) => "README",
             (_, Some(name)) => name,
@@ -174,12 +200,15 @@ impl Lab<'_> {
     }
 
     /// Returns the scenario or the exercise with this name.
-    fn scenario(&self, name: &str, settings: &[String]) -> Result<Scenario> {
+    fn runner(&self, name: &str, settings: &[String]) -> Result<Runner> {
         if let Some(number) = number_of(name) {
-            return exercise(self.models, number)?.scenario(settings);
+            return Runner::new(self.models, exercise(self.models, number)?.scenario(settings)?);
         }
         let file = self.files.iter().find(|file| stem(file) == name);
-        self.read(file.with_context(|| format!("there is no scenario {name:?}"))?, settings)
+        Runner::new(
+            self.models,
+            self.read(file.with_context(|| format!("there is no scenario {name:?}"))?, settings)?,
+        )
     }
 
     fn read(&self, file: &Path, settings: &[String]) -> Result<Scenario> {
@@ -188,7 +217,7 @@ impl Lab<'_> {
     }
 }
 
-/// Returns the name of a scenario file without its ending.
+/// Returns the name of a scenario file without its extension.
 fn stem(file: &Path) -> String {
     file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }

@@ -1,131 +1,167 @@
-//! `netsplit list`: the models with their parameters and checks, and the scenarios.
+//! `netsplit list`: the models and scenarios by subject, and the details of each.
 
 use crate::Exit;
-use crate::models::{MakeSimulation, Models};
-use crate::runner::names;
-use crate::scenario::Scenario;
-use crate::scenario::shipped;
-use crate::system::terminal::say;
+use crate::results::lessons::{Lesson, is_same};
+use crate::system::terminal::{say, say_wrapped};
 use anyhow::{Result, bail};
-use std::fs;
-use std::io;
+use netsplit::page::Parameter;
+use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::file::{Scenario, shipped};
+use netsplit_scenario::models::{AnyModel, Models};
+use netsplit_scenario::runner::names;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-pub(crate) fn list(models: &Models, asked: Option<&Path>) -> Result<Exit> {
-    let folder = asked.unwrap_or(Path::new(shipped::FOLDER));
-    let files = match (scenario_files(folder), asked) {
-        (Err(error), Some(_)) => bail!("--scenarios {}: {error}", folder.display()),
-        (files, _) => files.unwrap_or_default(),
+/// The arguments of `netsplit list`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// A model, a scenario or a lesson to show in detail
+    name: Option<String>,
+    /// Show all models and scenarios in detail
+    #[arg(long, conflicts_with = "name")]
+    all: bool,
+    /// Show the scenarios of this directory instead of the built-in ones
+    #[arg(long, value_name = "DIR")]
+    scenarios: Option<PathBuf>,
+}
+
+/// A scenario file, which may be invalid.
+struct Listed {
+    name: String,
+    scenario: Result<Scenario>,
+}
+
+impl Listed {
+    fn model(&self) -> &str {
+        self.scenario.as_ref().map_or("", |scenario| scenario.content.model.get_ref())
+    }
+}
+
+pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
+    let directory = options.scenarios.as_deref().unwrap_or(Path::new(shipped::DIRECTORY));
+    let files = match scenario_files(directory) {
+        Err(error) if options.scenarios.is_some() => bail!("--scenarios {}: {error}", directory.display()),
+        files => files.unwrap_or_default(),
     };
-    say("Models");
-    for model in models.iter() {
-        say(&format!("\n  {}  {}", model.name(), model.about()));
-        for (name, default, help) in model.parameters(None)? {
-            match default.len() {
-                ..=12 => say(&format!("      {name:<22} {default:<12} {help}")),
-                _ => say(&format!("      {name:<22} {default}\n      {:<35} {help}", "")),
-            }
+    let read =
+        |file: &PathBuf| Listed { name: file.display().to_string(), scenario: Scenario::read(file, &[]) };
+    let all: Vec<Listed> = files.iter().map(read).collect();
+    let say_scenarios = |is_wanted: &dyn Fn(&Listed) -> bool| {
+        all.iter().filter(|listed| is_wanted(listed)).for_each(|listed| say_scenario(models, listed));
+    };
+    let Some(name) = &options.name else {
+        if options.all {
+            say("Models");
+            models.iter().try_for_each(say_model)?;
+            say("\nScenarios");
+        } else if options.scenarios.is_some() {
+            say(&format!(
+                "Scenarios in {}{}",
+                directory.display(),
+                if all.is_empty() { ": none" } else { "" }
+            ));
+        } else {
+            say_overview(models, &all);
+            return Ok(Exit::Success);
         }
-        say(&format!("      nodes    {}", nodes(&model.scenario(None)?)));
-        for (target, _) in model.targets() {
-            say(&format!("      target   @{target}"));
-        }
-        for (name, when) in names(&model.properties(), &model.promises()) {
-            say(&format!("      check    {when}: {name}"));
-        }
+        say_scenarios(&|_| true);
+        return Ok(Exit::Success);
+    };
+    if let Some(model) = models.iter().find(|model| is_same(model.name(), name)) {
+        say_model(model)?;
+        say_scenarios(&|listed| listed.model() == model.name());
+    } else if let Some(file) =
+        shipped::resolve(Path::new(name)).ok().filter(|file| file.is_file() || shipped::text(file).is_some())
+    {
+        say_scenario(models, &Listed { name: name.clone(), ..read(&file) });
+    } else if let Some(lesson) = Lesson::find(models, name) {
+        say_scenarios(&|listed| lesson.uses(&listed.name));
+    } else {
+        let known = models.iter().map(|model| model.name()).chain(all.iter().map(|listed| &*listed.name));
+        bail!(
+            "{}; `netsplit list` shows all",
+            unknown("model or scenario", name, &known.collect::<Vec<_>>())
+        );
     }
-    let is_inside = files.first().is_some_and(|file| !file.starts_with(folder));
-    say(&if is_inside { "\nScenarios".to_string() } else { format!("\nScenarios in {}", folder.display()) });
-    if files.is_empty() {
-        say("\n  none; use --scenarios DIR for another folder");
-    }
-    say_scenarios(models, &files);
     Ok(Exit::Success)
 }
 
-/// Prints the scenarios by the topics of their models, each with the lessons that use it.
-fn say_scenarios(models: &Models, files: &[PathBuf]) {
-    let scenarios = files.iter().map(|file| {
-        let scenario = Scenario::read(file, &[]);
-        let topic =
-            scenario.as_ref().ok().and_then(|scenario| models.topic_of(scenario.content.model.get_ref()));
-        // Scenarios without a topic come last.
-        (topic.is_none(), topic, file, scenario)
-    });
-    let mut scenarios: Vec<_> = scenarios.collect();
-    scenarios.sort_by_key(|(has_none, topic, ..)| (*has_none, *topic));
-    let lessons = lessons(Path::new("reports"));
-    let mut last = None;
-    for (_, topic, file, scenario) in scenarios {
-        if let Some((_, name)) = topic.filter(|_| topic != last) {
-            say(&format!("\n{name}"));
+/// Prints the names of the models and scenarios of each topic, with the lesson that introduces it.
+fn say_overview(models: &Models, all: &[Listed]) {
+    let names: Vec<&str> = models.iter().map(AnyModel::name).collect();
+    for names in names.chunk_by(|one, other| models.topic_of(one) == models.topic_of(other)) {
+        let scenarios =
+            all.iter().filter(|listed| names.contains(&listed.model())).map(|listed| &*listed.name);
+        let scenarios: Vec<&str> = scenarios.filter(|name| !name.ends_with("_nemesis")).collect();
+        let lesson = Lesson::all(models)
+            .find(|it| it.subject().is_some() && scenarios.iter().any(|name| it.uses(name)));
+        let lesson = lesson.map(|lesson| format!(" (start with `netsplit lab {}`)", lesson.name()));
+        say(&format!(
+            "{}{}",
+            models.topic_of(names[0]).map_or("Models", |(_, topic)| topic),
+            lesson.unwrap_or_default()
+        ));
+        say_wrapped("  models     ", ",", names);
+        say_wrapped("  scenarios  ", ",", &scenarios);
+    }
+    all.iter()
+        .filter(|listed| models.find(listed.model()).is_none())
+        .for_each(|listed| say_scenario(models, listed));
+    say("\n`netsplit list NAME` shows parameters, checks, and more scenarios with random faults.");
+    say("`netsplit run SCENARIO --out out` runs a scenario. `netsplit list --all` shows everything.");
+}
+
+fn say_model(model: &dyn AnyModel) -> Result<()> {
+    say(&format!("\n  {}  {}", model.name(), model.about()));
+    for Parameter { name, value, help, .. } in model.parameters(None)? {
+        match value.len() {
+            ..=12 => say(&format!("      {name:<22} {value:<12} {help}")),
+            _ => say(&format!("      {name:<22} {value}\n      {:<35} {help}", "")),
         }
-        last = topic;
-        match scenario {
-            Ok(scenario) => {
-                let (model, description) = (scenario.content.model.get_ref(), &scenario.content.description);
-                say(&format!("\n  {}  ({model})\n      {description}", file.display()));
-                for lesson in lessons.iter().filter(|lesson| lesson.uses(file)) {
-                    say(&format!("      lesson   {} ({})", lesson.title, lesson.page.display()));
-                }
-            }
-            Err(error) => say(&format!("\n  {}\n      error: {error:#}", file.display())),
+    }
+    if let Some(sim) = model.simulation(None).ok().and_then(|make| make(0).ok()) {
+        let nodes: Vec<&str> = sim.world().ids().map(|id| sim.world().name(id)).collect();
+        say_wrapped("      nodes    ", ",", &nodes);
+    }
+    for (target, _) in model.targets() {
+        say(&format!("      target   @{target}"));
+    }
+    for (name, when) in names(&model.properties(None), &model.promises(None)) {
+        say(&format!("      check    {when}: {name}"));
+    }
+    Ok(())
+}
+
+fn say_scenario(models: &Models, listed @ Listed { name, scenario }: &Listed) {
+    match scenario {
+        Ok(scenario) => {
+            say(&format!("\n  {name}  (scenario of {})\n      {}", listed.model(), scenario.title()))
         }
+        Err(error) => say(&format!("\n  {name}\n      error: {error:#}")),
+    }
+    for lesson in Lesson::all(models).filter(|lesson| lesson.uses(name)) {
+        say(&format!("      lesson   netsplit lab {}: {}", lesson.name(), lesson.title()));
     }
 }
 
-/// A section of a page in `reports/`.
-struct Lesson {
-    page: PathBuf,
-    title: String,
-    /// The commands that draw its figures.
-    commands: Vec<String>,
-}
-
-impl Lesson {
-    fn uses(&self, scenario: &Path) -> bool {
-        let names_it = |word: &str| Path::new(word).file_stem() == scenario.file_stem();
-        self.commands.iter().any(|command| command.split(' ').any(names_it))
-    }
-}
-
-/// Returns the lessons of a folder, by page. Without the folder, there are none.
-fn lessons(folder: &Path) -> Vec<Lesson> {
-    let mut lessons: Vec<Lesson> = Vec::new();
-    for page in files_ending_in(folder, "md").unwrap_or_default() {
-        for line in fs::read_to_string(&page).unwrap_or_default().lines() {
-            if let Some(title) = line.strip_prefix("# ") {
-                let (page, title) = (page.clone(), title.to_string());
-                lessons.push(Lesson { page, title, commands: Vec::new() });
-            } else if let (Some(command), Some(lesson)) = (line.strip_prefix("    "), lessons.last_mut()) {
-                lesson.commands.push(command.to_string());
-            }
-        }
-    }
-    lessons
-}
-
-/// Returns the scenario files of a folder, in alphabetical order. If the default folder has none, these are the scenarios inside
+/// Returns the scenario files of a directory, in alphabetical order. If the default directory has none, these are the scenarios inside
 /// the command.
-pub(crate) fn scenario_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let files = files_ending_in(folder, "toml");
+pub(crate) fn scenario_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let files = files_ending_in(directory, "toml");
     let inside = shipped::names();
     let has_none = files.as_ref().map_or(true, Vec::is_empty);
-    if has_none && folder == Path::new(shipped::FOLDER) && !inside.is_empty() { Ok(inside) } else { files }
+    if has_none && directory == Path::new(shipped::DIRECTORY) && !inside.is_empty() {
+        Ok(inside)
+    } else {
+        files
+    }
 }
 
-fn files_ending_in(folder: &Path, ending: &str) -> io::Result<Vec<PathBuf>> {
-    let paths = fs::read_dir(folder)?.filter_map(|entry| Some(entry.ok()?.path()));
+fn files_ending_in(directory: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
+    let paths = fs::read_dir(directory)?.filter_map(|entry| Some(entry.ok()?.path()));
     let mut files: Vec<PathBuf> = paths
-        .filter(|path| path.is_file() && path.extension().is_some_and(|found| found == ending))
+        .filter(|path| path.is_file() && path.extension().is_some_and(|found| found == extension))
         .collect();
     files.sort();
     Ok(files)
-}
-
-/// Returns the names of the nodes with default parameters.
-fn nodes(make: &MakeSimulation) -> String {
-    let Ok(sim) = make(0) else { return String::new() };
-    let names: Vec<&str> = sim.world().ids().map(|id| sim.world().name(id)).collect();
-    names.join(", ")
 }

@@ -1,33 +1,33 @@
 //! `netsplit maelstrom`: tests programs that speak Maelstrom's protocol, with the flags of Maelstrom.
 
-use super::arguments::Jobs;
-use super::run::say_caveats;
-use super::shrink::{ShrinkOptions, say_shrunk};
 use crate::Exit;
-use crate::models::{AnyModel, Models};
-use crate::results::failure_file::{FailureFile, replay_line};
+use crate::arguments::{Jobs, ShrinkOptions};
+use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
-use crate::results::page::{of_seed, page, whole};
-use crate::runner::{Finished, Observe, Runner, reason};
-use crate::scenario::Scenario;
-use crate::scenario::nodes::MAELSTROM;
-use crate::system::output::{Folder, say_written};
-use crate::system::terminal::{program, quoted, report, runs_bar, say, say_aside, say_under};
-use crate::system::{executable, interrupt};
+use crate::system::interrupt;
+use crate::system::output::{Directory, say_written};
+use crate::system::terminal::{
+    program, quoted, report, runs_bar, say, say_aside, say_caveats, say_heading, say_under, warn,
+};
 use anyhow::{Result, bail};
 use clap::builder::PossibleValuesParser;
 use netsplit::check::experiment::Trial;
-use netsplit::check::seeds::in_parallel;
+use netsplit::check::shrink::Options as Search;
 use netsplit::time::format_span;
+use netsplit_course::executable;
+use netsplit_course::maelstrom::{NAME, NO_FLOOD};
+use netsplit_scenario::Models;
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::page::whole;
+use netsplit_scenario::runner::{Finished, Observe, Runner, reason};
+use netsplit_scenario::seeds::SeedLoop;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-
-/// The check of `max_message_rate`. It is not shrunk, since each run would take long.
-pub(super) const NO_FLOOD: &str = "no node floods the network";
 
 const WORKLOADS: [&str; 10] = [
     "broadcast",
@@ -52,7 +52,7 @@ pub(crate) struct Options {
 
 #[derive(clap::Subcommand)]
 enum Command {
-    /// Test a program that speaks Maelstrom's protocol on its standard input and output
+    /// Test a program that speaks Maelstrom's protocol on stdin and stdout
     #[command(after_help = "\
 Exit status: 0 if all answers are right, 1 if not, 2 for bad input.
 Example: netsplit maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 100 --nemesis partition")]
@@ -61,7 +61,7 @@ Example: netsplit maelstrom test -w broadcast --bin ./node --node-count 5 --time
 
 #[derive(clap::Args)]
 struct TestOptions {
-    /// What clients ask
+    /// The workload: the requests that clients send
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv", value_parser = PossibleValuesParser::new(WORKLOADS))]
     workload: String,
     /// The program that runs a node
@@ -70,7 +70,7 @@ struct TestOptions {
     /// Number of nodes
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..=1000))]
     node_count: u16,
-    /// How long clients ask, in seconds of the simulated time
+    /// How long clients send requests, in simulated seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 60.0)]
     time_limit: f64,
     /// Average number of requests per second, of all clients
@@ -85,7 +85,7 @@ struct TestOptions {
     /// Average time between two partitions, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10.0)]
     nemesis_interval: f64,
-    /// The neighbours that the workload broadcast tells nodes
+    /// The topology that the workload broadcast sends to nodes
     #[arg(long, value_name = "NAME", default_value = "grid", value_parser = PossibleValuesParser::new(TOPOLOGIES))]
     topology: String,
     /// Average delay between nodes, in milliseconds
@@ -95,16 +95,16 @@ struct TestOptions {
     #[arg(long, value_name = "NAME", default_value = "constant",
         value_parser = PossibleValuesParser::new(["constant", "uniform", "exponential"]))]
     latency_dist: String,
-    /// The share of requests that must succeed, from 0 to 1, or total
-    #[arg(long, value_name = "SHARE")]
+    /// The fraction of requests that must succeed, from 0 to 1, or total
+    #[arg(long, value_name = "FRACTION")]
     availability: Option<String>,
-    /// The isolation of transactions, such as read-committed [default: strict-serializable]
+    /// The isolation level of transactions, such as read-committed [default: strict-serializable]
     #[arg(long, value_name = "NAME")]
     consistency_models: Option<String>,
     /// Number of keys in use at a time
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
     key_count: u32,
-    /// The largest number of steps of a transaction
+    /// Maximum number of operations in a transaction
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=1000))]
     max_txn_length: u32,
     /// About how many writes a key gets
@@ -122,20 +122,20 @@ struct TestOptions {
     /// The seeds, such as 0..20
     #[arg(long, value_name = "RANGE", value_parser = range, conflicts_with_all = ["seed", "test_count"])]
     seeds: Option<Range<u64>>,
-    /// Write the page of the first run, or of the first failure, into this folder
+    /// Write the trace viewer of the first run, or of the first failure, into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
     jobs: Jobs,
     #[command(flatten)]
     shrink: ShrinkOptions,
-    /// Has no effect: the page shows what nodes print to the standard error
+    /// Has no effect: the trace viewer shows what nodes print to stderr
     #[arg(long)]
     log_stderr: bool,
-    /// Has no effect: the page shows all messages
+    /// Has no effect: the trace viewer shows all messages
     #[arg(long)]
     log_net_send: bool,
-    /// Has no effect: the page shows all messages
+    /// Has no effect: the trace viewer shows all messages
     #[arg(long)]
     log_net_recv: bool,
     /// Arguments of the program; those that begin with - come after --
@@ -158,8 +158,7 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     let no_matrix = |_: &str| bail!("there is no topology section");
     let name = options.workload.clone();
     let scenario = Scenario::parse("the test".to_string(), name, options.scenario()?, &[], no_matrix)?;
-    let model = models.of(&scenario)?;
-    let runner = Runner::new(model, &scenario)?;
+    let (runner, search) = (Runner::new(models, scenario)?, options.shrink.search(&options.jobs));
     interrupt::listen();
     let seeds =
         options.seeds.clone().unwrap_or(options.seed..options.seed.saturating_add(options.test_count));
@@ -168,7 +167,7 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
         return Ok(Exit::Interrupted);
     };
     let about = if first == last { format!("seed {first}") } else { format!("seeds {first}..{}", last + 1) };
-    scenario.say_heading(&format!("{} nodes", options.node_count), &about);
+    say_heading(&runner.scenario, &format!("{} nodes", options.node_count), &about);
     let mut operations = Operations::default();
     runs.values().for_each(|run| operations.add(Operations::of(&run.metrics)));
     say_under("operations", [operations.to_string()]);
@@ -181,9 +180,9 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     let Some((seed, failed)) = runs.iter().find(|(_, run)| !run.all_hold()) else {
         say("\nAll answers are right.");
         if let Some(out) = &options.out {
-            let folder = Folder::for_page(out)?;
+            let directory = Directory::for_page(out)?;
             let again = options.line(*first);
-            report(write(&options.shrink, model, &scenario, &runner, *first, folder, again));
+            report(write(&runner, *first, search, directory, again));
         } else if first == last {
             say(&format!("\ndigest {}", run.digest));
         }
@@ -198,13 +197,13 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
         say("\n  If nodes are meant to send so much, add --latency 100, or raise --max-message-rate.");
     }
     let own = PathBuf::from(format!("netsplit-failures/{}-seed-{seed}", options.workload));
-    let folder = Folder::for_page(options.out.as_deref().unwrap_or(&own))?;
-    report(write(&options.shrink, model, &scenario, &runner, *seed, folder, options.line(*seed)));
+    let directory = Directory::for_page(options.out.as_deref().unwrap_or(&own))?;
+    report(write(&runner, *seed, search, directory, options.line(*seed)));
     Ok(Exit::Violated)
 }
 
 impl TestOptions {
-    /// Returns the program, with its folder unless it is a command of the system. Checks what would otherwise fail when a node starts.
+    /// Returns the program, with its directory unless it is a command of the system. Checks what would otherwise fail when a node starts.
     fn program(&self) -> Result<String> {
         let bin = self.bin.display();
         if self.bin.components().count() == 1 && !self.bin.exists() {
@@ -271,7 +270,7 @@ impl TestOptions {
             "exponential" => format!(r#"{{ exponential = "{latency}ms" }}"#),
             _ => format!(r#""{latency}ms""#),
         };
-        let time_out = if self.workload == "lin-kv" { (10 * latency).max(1000) } else { 5000 };
+        let timeout = if self.workload == "lin-kv" { (10 * latency).max(1000) } else { 5000 };
         // The last reads need the time after the limit.
         let rest = if ["broadcast", "g-set", "g-counter", "pn-counter", "kafka"].contains(&&*self.workload) {
             Duration::from_secs(12)
@@ -284,9 +283,9 @@ impl TestOptions {
             [self.program()?].into_iter().chain(self.arguments.iter().cloned()).collect();
         // The strings of JSON are valid in TOML.
         let mut text = format!(
-            "model = \"{MAELSTROM}\"\nduration = \"{duration}\"\n\n[parameters]\ncommand = {}\nworkload = \"{}\"\n\
+            "model = \"{NAME}\"\nduration = \"{duration}\"\n\n[parameters]\ncommand = {}\nworkload = \"{}\"\n\
              nodes = {}\nclients = {clients}\ninterval = \"{interval}\"\ntime_limit = \"{limit}\"\n\
-             time_out = \"{time_out}ms\"\ntopology = \"{}\"\nconsistency = {}\navailability = {availability:?}\n\
+             timeout = \"{timeout}ms\"\ntopology = \"{}\"\nconsistency = {}\navailability = {availability:?}\n\
              key_count = {}\nmax_txn_length = {}\nmax_writes_per_key = {}\nmax_message_rate = {}\n\n\
              [network]\ndelay = {delay}\n",
             json!(command),
@@ -315,24 +314,17 @@ impl TestOptions {
     fn run(&self, runner: &Runner, seeds: &Range<u64>) -> Result<BTreeMap<u64, Finished>> {
         let count = seeds.end - seeds.start;
         let (bar, runs) = (runs_bar(count), Mutex::new(BTreeMap::new()));
-        let finished = || runs.lock().unwrap_or_else(PoisonError::into_inner);
-        let fails = |run: &Result<Finished>| !run.as_ref().is_ok_and(Finished::all_hold);
-        let goes_on = |_| !interrupt::happened() && !finished().values().any(fails);
-        in_parallel(count, self.jobs.threads(), &goes_on, &|task| {
-            let seed = seeds.start + task;
-            // The digest of a single run is printed.
-            let observe = if count == 1 { Observe::STORY } else { Observe::METRICS };
-            let run = runner.run(&Trial::of(seed), &observe);
-            finished().insert(seed, run);
-            bar.inc(1);
-        });
+        let keep = |_, seed, run| drop(runs.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, run));
+        // The digest of a single run is printed.
+        let observe = if count == 1 { Observe::STORY } else { Observe::METRICS };
+        let seeds = SeedLoop::new(vec![(runner, seeds.clone())], self.jobs.threads(), &interrupt::goes_on);
+        let swept = SeedLoop { observe, each: Some(&keep), tick: &|| bar.inc(1), ..seeds }.run();
         bar.finish_and_clear();
+        let failing = swept?.failing[0].unwrap_or(u64::MAX);
         let mut runs = runs.into_inner().unwrap_or_else(PoisonError::into_inner);
-        // Others may have ended before it, on other threads.
-        if let Some(failing) = runs.iter().find(|(_, run)| fails(run)).map(|(seed, _)| *seed) {
-            runs.retain(|seed, _| *seed <= failing);
-        }
-        runs.into_iter().map(|(seed, run)| Ok((seed, run?))).collect()
+        // Higher seeds may have ended before it, on other threads.
+        runs.retain(|seed, _| *seed <= failing);
+        Ok(runs)
     }
 
     /// Returns the command that runs a seed again.
@@ -355,33 +347,31 @@ impl TestOptions {
 
 /// Shrinks a failure, and writes the page of a seed. `again` is the command that runs it again.
 pub(super) fn write(
-    shrink: &ShrinkOptions,
-    model: &dyn AnyModel,
-    scenario: &Scenario,
     runner: &Runner,
     seed: u64,
-    mut folder: Folder,
+    search: Search,
+    mut directory: Directory,
     again: String,
 ) -> Result<()> {
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-    let violated = finished.violated().filter(|check| check.name != NO_FLOOD);
-    let shrunk = shrink.shrink(runner, &finished.case(seed), violated);
-    if let Some(shrunk) = &shrunk {
-        say_shrunk(runner, shrunk);
-    }
-    let failure = (!finished.all_hold()).then(|| {
-        FailureFile::new(scenario, seed, &finished)
-            .with_shrunk(runner, shrunk.as_ref())
-            .save(Some(&mut folder))
-    });
-    let whole = whole(scenario, &finished, seed, again.clone())?;
-    let runs = of_seed(model, scenario, runner, whole, shrunk.as_ref())?;
-    folder.add_page(page(scenario, "maelstrom".to_string(), runs))?;
+    let (failure, runs) = if finished.all_hold() {
+        (None, vec![whole(runner, &finished, seed, again.clone(), &warn)?])
+    } else {
+        let found = reduce(
+            runner,
+            &Violation::Seed { seed, finished: &finished, command: again.clone() },
+            search,
+            true,
+        )?;
+        say_shrunk(runner, &found);
+        (save(&found.file, Some(&mut directory)), found.runs?)
+    };
+    directory.add_runs(runner, runs)?;
     say("");
-    say_written(&folder.finish()?);
+    say_written(&directory.finish()?);
     say(&format!("\ndigest {}", finished.digest));
     say(&format!("again  {again}"));
-    if let Some(path) = failure.flatten() {
+    if let Some(path) = failure {
         say(&format!("replay {}", replay_line(&path)));
     }
     Ok(())

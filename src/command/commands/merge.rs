@@ -4,17 +4,17 @@ use crate::Exit;
 use crate::commands::sweep::part::{Progress, parts_in};
 use crate::commands::sweep::results::{ReportOptions, conclude};
 use crate::commands::sweep::tally::SweepResults;
-use crate::models::Models;
 use crate::system::interrupt;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
+use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// The arguments of `netsplit merge`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The folders of --out of the parts, or the files in them
+    /// The directories of --out of the parts, or the files in them
     #[arg(required = true, value_name = "DIR")]
     parts: Vec<PathBuf>,
     #[command(flatten)]
@@ -40,28 +40,28 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     // Parts from other machines may name a file that only those have.
     let has_scenario = |(_, part): &&(PathBuf, Progress)| part.plan().input.scenario.is_file();
     let sample = parts.values().find(has_scenario).or(parts.values().next());
-    let (first, sample) = sample.context("there is no part among these files and folders")?;
+    let (first, sample) = sample.context("there is no part among these files and directories")?;
     let plan = sample.plan();
     let mut rows = plan.rows(models, true)?;
     sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
     sample.warn_of_engine(first);
-    let folder = options.report.folder()?;
+    let directory = options.report.directory()?;
     interrupt::listen();
     for (path, _) in parts.values() {
         Progress::add_runs(path, &mut rows)?;
     }
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
     let missing = ranges((1..=sample.part().of).filter(is_missing));
-    conclude(models, SweepResults { plan, rows, missing }, folder, &options.report)
+    conclude(SweepResults { plan, rows, missing }, directory, &options.report)
 }
 
-/// Returns the files of parts among these files, and in these folders.
+/// Returns the files of parts among these files, and in these directories.
 fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
         let parts = parts_in(path)?;
         if parts.is_empty() && !path.is_file() {
-            say_aside(&format!("{}: there is no part in this folder", path.display()));
+            say_aside(&format!("{}: there is no part in this directory", path.display()));
         }
         files.extend(parts);
     }

@@ -1,11 +1,12 @@
-//! The subcommands, each in the file or folder of its name.
+//! The subcommands, each in the file or directory of its name.
 
-pub(crate) mod arguments;
 pub(crate) mod course;
 pub(crate) mod exercises;
 pub(crate) mod explain;
 pub(crate) mod explore;
 pub(crate) mod grade;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod guide;
 pub(crate) mod history;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod lab;

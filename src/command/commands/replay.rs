@@ -1,14 +1,12 @@
 //! `netsplit replay`: runs a saved failure again and compares.
 
-use super::course::solution::check_compiled;
-use super::run::say_caveats;
 use crate::Exit;
-use crate::models::Models;
-use crate::results::failure_file::Saved;
-use crate::system::output::{Folder, say_written};
-use crate::system::terminal::{report, say};
+use crate::system::output::{Directory, say_written};
+use crate::system::terminal::{report, say, say_caveats, say_heading, warn};
 use anyhow::{Result, bail};
 use netsplit::shrink::Failure;
+use netsplit_scenario::failure::file::Saved;
+use netsplit_scenario::models::Models;
 use std::path::PathBuf;
 
 /// The arguments of `netsplit replay`.
@@ -19,25 +17,24 @@ pub(crate) struct Options {
     /// Run the whole seed instead of the shrunk case
     #[arg(long)]
     whole: bool,
-    /// Write the page of the run into this folder
+    /// Write the trace viewer into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
 pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     let mut saved = Saved::read(models, &options.file)?;
-    check_compiled(&saved.scenario.text.text)?;
     if options.whole {
         if saved.file.violations.is_empty() {
             bail!("--whole: {} was found by exhaustive search, without a seed", options.file.display());
         }
         (saved.case, saved.file.shrunk) = (None, None);
     }
-    let folder = options.out.as_deref().map(Folder::for_page).transpose()?;
+    let directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     let edits = saved.case().edits;
-    let finished = saved.run()?;
-    let Saved { file, scenario, .. } = &saved;
-    scenario.say_heading(scenario.content.model.get_ref(), &format!("seed {}", file.seed));
+    let finished = saved.run(&warn)?;
+    let Saved { file, runner, .. } = &saved;
+    say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
     say(&match same_digest {
@@ -51,7 +48,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         }
     }
     // A change of the model may change the digest of a shrunk case without fixing its violation.
-    let reproduced = saved.say_comparison(&finished) && (same_digest || saved.case.is_some());
+    let reproduced = saved.compare(&finished, &say) && (same_digest || saved.case.is_some());
     say_caveats([&finished.caveats]);
     let story = match (&saved.case, saved.violated(&finished)) {
         (Some(case), Some(violated)) => saved.runner.scene(case, violated).to_string(),
@@ -65,10 +62,11 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         (true, false) => "\nreproduced, with another digest",
         _ => "\nnot reproduced",
     });
-    if let Some(mut folder) = folder {
+    if let Some(mut directory) = directory {
         let failure = saved.violated(&finished).map(Failure::of);
-        let page = saved.page(saved.case.as_ref().zip(failure.as_ref()));
-        let written = page.and_then(|page| folder.add_page(page)).and_then(|()| folder.finish());
+        let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
+        let written =
+            runs.and_then(|runs| directory.add_runs(runner, runs)).and_then(|()| directory.finish());
         report(written.map(|files| say_written(&files)));
     }
     Ok(if reproduced { Exit::Success } else { Exit::Violated })

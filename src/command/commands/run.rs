@@ -1,27 +1,27 @@
 //! `netsplit run`: runs a scenario once.
 
-use super::arguments::ScenarioArguments;
-use super::shrink::{ShrinkOptions, say_shrunk};
 use crate::Exit;
-use crate::models::Models;
-use crate::results::failure_file::{FailureFile, replay_line};
+use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
+use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
-use crate::results::page::{of_seed, page, warn_if_cut, whole};
 use crate::results::received::{Per, Received};
-use crate::runner::trace::{Trace, export, format_of};
-use crate::runner::{Finished, Observe, Runner, verdict};
-use crate::scenario::Scenario;
+use crate::results::trace::{Trace, export, format_of};
 use crate::system::interrupt;
-use crate::system::output::{Folder, say_written};
-use crate::system::terminal::{report, say, say_aside, say_under};
+use crate::system::output::{Directory, say_written};
+use crate::system::terminal::{report, say, say_caveats, say_heading, say_under, warn};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
 use netsplit::metrics::{Band, Gauge, Level, Metrics, Side, percentile};
 use netsplit::plot;
-use netsplit::simulation::Caveats;
+use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
 use netsplit::time::{Time, format_span};
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::models::Models;
+use netsplit_scenario::page::{warn_if_cut, whole};
+use netsplit_scenario::runner::{Finished, INCONCLUSIVE, Observe, Runner, verdict};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -35,7 +35,7 @@ pub(crate) struct Options {
     /// The seed [default: the seed of the scenario]
     #[arg(long)]
     seed: Option<u64>,
-    /// Write the page of the run, the plots of the scenario, a summary and the failure into this folder
+    /// Write the trace viewer, the plots of the scenario, a summary and the failure into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Write every event as a line of JSON, or for another tool if the file ends in .mmd (Mermaid), .json (Perfetto),
@@ -45,6 +45,11 @@ pub(crate) struct Options {
     /// Print one JSON object instead of the summary
     #[arg(long)]
     json: bool,
+    /// Also print the messages that each node has received
+    #[arg(short, long)]
+    verbose: bool,
+    #[command(flatten)]
+    jobs: Jobs,
     #[command(flatten)]
     shrink: ShrinkOptions,
 }
@@ -52,57 +57,52 @@ pub(crate) struct Options {
 /// Prints the verdict first, so that it is not lost if shrinking is interrupted or a file cannot be written. The cause of a violation
 /// comes before the summary of the run.
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.input.read(&[])?;
-    let model = models.of(&scenario)?;
+    let runner = Runner::new(models, options.input.read(&[])?)?;
+    let scenario = &*runner.scenario;
     scenario.check_plots(None)?;
     let files = ["index.html", "summary.json", "reads.csv"];
-    let folder = options.out.as_deref().map(|out| Folder::prepare(out, &files, &plot::NAMES));
-    let mut folder = folder.transpose()?;
+    let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &plot::NAMES));
+    let mut directory = directory.transpose()?;
     let trace = options.trace.as_deref().map(Trace::create).transpose()?;
     let format = options.trace.as_deref().map(format_of).transpose()?.flatten();
     let trace = trace.filter(|_| format.is_none());
     let seed = options.seed.unwrap_or(scenario.content.seed);
-    let runner = Runner::new(model, &scenario)?;
     let observe = match format {
-        _ if folder.is_some() => Observe::PAGE,
+        _ if directory.is_some() => Observe::PAGE,
         // Other tools do not show states.
         Some(_) => Observe::OVERVIEW,
         None => Observe::STORY,
     };
-    let observe = Observe { trace, ..observe };
-
-    let finished = runner.run(&Trial::of(seed), &observe)?.with_inert_faults();
+    let attach = |sim: &mut Engine| trace.iter().for_each(|trace| _ = sim.observe(trace.clone()));
+    let finished = runner.run_with(&Trial::of(seed), &observe, &attach)?.with_inert_faults();
     interrupt::listen();
 
-    let is_violated = !finished.all_hold();
+    let (is_violated, command) = (!finished.all_hold(), options.input.run_line(seed, &[]));
     if !options.json {
-        scenario.say_heading(scenario.content.model.get_ref(), &format!("seed {seed}"));
+        say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
         if !is_violated {
-            print_summary(&scenario, &runner, &finished);
+            print_summary(&runner, &finished, options.verbose);
             say("");
         }
         print_verdicts(&finished);
     }
-    let shrunk = options.shrink.shrink(&runner, &finished.case(seed), finished.violated());
-    if !options.json && shrunk.is_none() && !finished.story.is_empty() {
+    let violation = Violation::Seed { seed, finished: &finished, command: command.clone() };
+    let search = options.shrink.search(&options.jobs);
+    let found = is_violated.then(|| reduce(&runner, &violation, search, directory.is_some())).transpose()?;
+    if !options.json
+        && found.as_ref().is_none_or(|found| found.shrunk.is_none())
+        && !finished.story.is_empty()
+    {
         say(&format!("\n{}", finished.story));
     }
-    if !options.json && is_violated {
-        match &shrunk {
-            Some(shrunk) => say_shrunk(&runner, shrunk),
-            None if options.shrink.no_shrink || finished.violated().is_none() => {}
-            None if interrupt::happened() => say("\n  not shrunk: interrupted"),
-            None => say("\n  not shrunk: the failure does not occur again when its faults are replayed"),
-        }
+    if let Some(found) = found.as_ref().filter(|_| !options.json) {
+        say_shrunk(&runner, found);
         say("\nThe whole run:");
-        print_summary(&scenario, &runner, &finished);
-        say(&format!("\n  replay  {}", options.input.run_line(seed, &[])));
+        print_summary(&runner, &finished, options.verbose);
+        say(&format!("\n  replay  {command}"));
     }
-    let saved = is_violated.then(|| {
-        let failure = FailureFile::new(&scenario, seed, &finished).with_shrunk(&runner, shrunk.as_ref());
-        failure.save(folder.as_mut())
-    });
-    let (saved, summary) = (saved.flatten(), summary_json(&scenario, seed, &finished));
+    let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
+    let summary = summary_json(scenario, seed, &finished);
     if options.json {
         let mut summary = summary.clone();
         if let Some(path) = &saved {
@@ -112,26 +112,27 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     } else if let Some(path) = &saved {
         say(&format!("  replay  {}", replay_line(path)));
     }
-    if let Some(mut folder) = folder {
-        let written = add_figures(&mut folder, &scenario, &finished).and_then(|skipped| {
-            folder.add("summary.json", format!("{summary:#}\n"))?;
-            let command = options.input.run_line(seed, &[]);
-            let whole = whole(&scenario, &finished, seed, command)?;
-            let runs = of_seed(model, &scenario, &runner, whole, shrunk.as_ref())?;
-            folder.add_page(page(&scenario, scenario.content.model.get_ref().clone(), runs))?;
-            Ok((folder.finish()?, skipped))
+    if let Some(mut directory) = directory {
+        let written = add_figures(&mut directory, scenario, &finished).and_then(|skipped| {
+            directory.add("summary.json", format!("{summary:#}\n"))?;
+            let runs = match found {
+                Some(found) => found.runs?,
+                None => vec![whole(&runner, &finished, seed, command, &warn)?],
+            };
+            directory.add_runs(&runner, runs)?;
+            Ok((directory.finish()?, skipped))
         });
         match written {
-            Ok((written, skipped)) if !options.json => say_outputs(&written, &skipped),
+            Ok((written, skipped)) if !options.json => say_outputs(scenario, &written, &skipped),
             written => report(written),
         }
     }
-    if let Some(trace) = &observe.trace {
+    if let Some(trace) = &trace {
         report(trace.finish());
     }
     if let (Some(path), Some(format)) = (&options.trace, format) {
         report(export(path, &finished.recording, format));
-        warn_if_cut(&path.display().to_string(), &finished.recording);
+        warn_if_cut(&path.display().to_string(), &finished.recording, &warn);
     }
     if !options.json {
         say(&format!("\ndigest {}", finished.digest));
@@ -140,23 +141,32 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Adds the plots of the scenario, and returns the names of those that need a sweep.
-fn add_figures<'s>(folder: &mut Folder, scenario: &'s Scenario, finished: &Finished) -> Result<Vec<&'s str>> {
+fn add_figures<'s>(
+    directory: &mut Directory,
+    scenario: &'s Scenario,
+    finished: &Finished,
+) -> Result<Vec<&'s str>> {
     for figure in scenario.figures(&finished.metrics)? {
-        folder.add_figure(&figure)?;
+        directory.add_figure(&figure)?;
     }
     for warning in scenario.absent_types(&finished.metrics) {
-        say_aside(&format!("warning: {warning}"));
+        warn(&warning);
     }
     if finished.staleness.stale_share().is_some() {
-        folder.add("reads.csv", finished.staleness.csv())?;
+        directory.add("reads.csv", finished.staleness.csv())?;
     }
     let names = scenario.content.plots.iter().map(|name| name.get_ref().as_str());
     Ok(names.filter(|name| !plot::NAMES.contains(name)).collect())
 }
 
-fn say_outputs(written: &[String], skipped: &[&str]) {
+fn say_outputs(scenario: &Scenario, written: &[String], skipped: &[&str]) {
     say("");
     say_written(written);
+    if scenario.content.plots.is_empty() {
+        say(
+            "  no figure: the scenario has no line such as plots = [\"availability\", \"latency-over-time\"]",
+        );
+    }
     if !skipped.is_empty() {
         say(&format!("  skipped {}: only `netsplit sweep` draws it", skipped.join(", ")));
     }
@@ -229,7 +239,8 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished) -> serde_js
 }
 
 fn check_json(finished: &Finished, check: &Checked) -> serde_json::Value {
-    let mut json = json!({"name": check.name, "when": check.when, "verdict": verdict(check)});
+    let verdict = verdict(check).replace(INCONCLUSIVE, "not judged");
+    let mut json = json!({"name": check.name, "when": check.when, "verdict": verdict});
     let reason = finished.reason(check);
     if !reason.is_empty() {
         json["reason"] = json!(reason);
@@ -251,8 +262,8 @@ fn staleness_json(staleness: &Staleness) -> Option<serde_json::Value> {
     }))
 }
 
-fn print_summary(scenario: &Scenario, runner: &Runner, finished: &Finished) {
-    let metrics = &finished.metrics;
+fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
+    let (scenario, metrics) = (&runner.scenario, &finished.metrics);
     if !metrics.operations().is_empty() {
         let operations = Operations::of(metrics);
         let rate = operations.ok_per_second(finished.end.as_seconds());
@@ -303,7 +314,9 @@ fn print_summary(scenario: &Scenario, runner: &Runner, finished: &Finished) {
     let (sent, dropped) = (metrics.sent(), metrics.dropped());
     let kinds = if kinds.is_empty() { String::new() } else { format!(" ({})", kinds.join(", ")) };
     say_under("messages", [format!("{sent} between nodes{kinds}; {dropped} dropped")]);
-    say_under("received", Received::of(metrics).lines(Per::of(Operations::of(metrics), 1)));
+    if is_verbose {
+        say_under("received", Received::of(metrics).lines(Per::of(Operations::of(metrics), 1)));
+    }
     let unsynced = match finished.unsynced {
         0 => String::new(),
         writes => format!("; {writes} writes not synced at the end"),
@@ -313,7 +326,7 @@ fn print_summary(scenario: &Scenario, runner: &Runner, finished: &Finished) {
     say_under("storage", has_written.then(|| format!("{syncs} syncs of {writes} writes{unsynced}")));
     let gauges = levels(finished).map(|(name, level)| {
         let (mean, above_zero) = (three_digits(level.mean), rounded(level.above_zero));
-        format!("{name}: mean {mean}, at most {}, above zero for {above_zero}", level.maximum)
+        format!("{name}: mean {mean}, max {}, above zero for {above_zero}", level.maximum)
     });
     say_under("gauges", gauges);
     say_under("counted", finished.counts.iter().map(|(name, count)| format!("{name}: {count}")));
@@ -322,13 +335,6 @@ fn print_summary(scenario: &Scenario, runner: &Runner, finished: &Finished) {
     let inert = inert.map(|applied| format!("{} at {}", metrics.named(&applied.fault), applied.at));
     say_under("no effect", inert);
     say_caveats([&finished.caveats]);
-}
-
-/// Lists what was not simulated, and what may differ between runs, in all of these runs.
-pub(crate) fn say_caveats<'c>(runs: impl IntoIterator<Item = &'c Caveats>) {
-    let mut all = Caveats::default();
-    runs.into_iter().for_each(|caveats| all.merge(caveats));
-    all.to_string().lines().for_each(say);
 }
 
 fn print_verdicts(finished: &Finished) {
@@ -342,7 +348,7 @@ fn print_verdicts(finished: &Finished) {
 /// Describes how available a system was on both sides of a partition.
 fn by_side(band: &Band, sides: &[Side; 2]) -> String {
     let [(smaller, few), (larger, many)] = sides.each_ref().map(|side| {
-        let share = side.outcomes.availability().map_or("nothing ended".to_string(), percent);
+        let share = side.outcomes.availability().map_or("nothing finished".to_string(), percent);
         (share, side.clients.len())
     });
     format!("{smaller} for {few} of the clients, {larger} for the other {many} (partition at {})", band.from)

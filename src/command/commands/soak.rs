@@ -1,28 +1,29 @@
 //! `netsplit soak`: runs correct models under random harsh settings until one breaks.
 //!
-//! Messages are lost and duplicated, and links and disks are slower than the time-outs of the models. Under such conditions a
-//! system may stop, but must not go wrong, so only properties are judged that must always hold. Long soaks also search as a sweep does
-//! before its seeds: exhaustively, by random walks, and with spread delays.
+//! Messages are lost and duplicated, and links and disks are slower than the timeouts of the models. Under such conditions a
+//! system may stop, but must not go wrong, so only properties are checked that must always hold. Long soaks also search as a sweep does
+//! before its seeds: exhaustively, by random walks, and with delay perturbation.
 
-use super::arguments::{Jobs, run_line};
 use super::list::scenario_files;
 use crate::Exit;
+use crate::arguments::{Jobs, ShrinkOptions, run_line};
 use crate::commands::sweep::plan::seeds;
-use crate::models::Models;
-use crate::results::failure_file::{FailureFile, replay_line};
-use crate::runner::{Observe, Runner, reason};
-use crate::scenario::Scenario;
-use crate::scenario::overrides::Setting;
-use crate::scenario::shipped;
+use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::system::interrupt;
 use crate::system::terminal::{progress_bar, say};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::experiment::Trial;
-use netsplit::check::opening::Found;
 use netsplit::check::seeds::first_failing;
 use netsplit::fingerprint::fingerprint;
 use netsplit::promise::Promise;
 use netsplit::property::When;
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::shipped;
+use netsplit_scenario::models::Models;
+use netsplit_scenario::runner::{Observe, Runner, reason};
+use netsplit_scenario::seeds::SeedLoop;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -39,6 +40,8 @@ pub(crate) struct Options {
     seeds: Option<Range<u64>>,
     #[command(flatten)]
     jobs: Jobs,
+    #[command(flatten)]
+    shrink: ShrinkOptions,
 }
 
 /// How many seeds share random settings. Reading a scenario takes as long as a short run.
@@ -49,7 +52,7 @@ const STATES: usize = 10_000;
 
 pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     let files = match &options.scenarios[..] {
-        [] => lossy(Path::new(shipped::FOLDER))?,
+        [] => lossy(Path::new(shipped::DIRECTORY))?,
         files => files.to_vec(),
     };
     let Range { start, end } = options.seeds.clone().unwrap_or(0..u64::MAX);
@@ -60,7 +63,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     };
     let runner = |file: &Path, settings: &[String]| -> Result<Runner> {
         let scenario = Scenario::read(file, &Setting::all(settings))?;
-        let mut runner = Runner::new(models.of(&scenario)?, &scenario)?;
+        let mut runner = Runner::new(models, scenario)?;
         runner.experiment.properties.retain(|property| property.when == When::Always);
         runner.experiment.promises.retain(Promise::holds_before);
         Ok(runner)
@@ -81,15 +84,13 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     };
     let fails = |task| {
         let (file, seeds) = of(task);
-        let runner = runner(file, &settings(seeds.start));
-        runner.is_ok_and(|runner| {
-            let breaks = seeds.clone().take_while(|_| !interrupt::happened()).any(|seed| {
-                bar.inc(1);
-                // An interrupt also ends the runs in progress, since overloaded ones can take long. Checks that must
-                // always hold do not need a complete run.
-                runner.breaks(&Trial { interrupted: Some(&interrupt::happened), ..Trial::of(seed) })
-            });
-            breaks || search(&runner, seeds.start).is_some()
+        runner(file, &settings(seeds.start)).is_ok_and(|runner| {
+            // An interrupt also ends the runs in progress, since overloaded ones can take long. Checks that must always hold do not
+            // need a complete run.
+            let trial = Trial { interrupted: Some(&interrupt::happened), ..Trial::of(0) };
+            let batch = SeedLoop::new(vec![(&runner, seeds.clone())], 1, &interrupt::goes_on);
+            let swept = SeedLoop { trial, tick: &|| bar.inc(1), ..batch }.run();
+            swept.is_ok_and(|swept| swept.failing[0].is_some()) || search(&runner, seeds.start).is_some()
         })
     };
     let tasks = (end - start).div_ceil(SHARING).saturating_mul(count);
@@ -103,38 +104,39 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     };
     let (file, seeds) = of(task);
     let (mut settings, runner) = (settings(seeds.start), runner(file, &settings(seeds.start))?);
-    let Some(seed) = seeds.clone().find(|seed| runner.breaks(&Trial::of(*seed))) else {
-        let Found { case, violated, way } =
-            search(&runner, seeds.start).context("the model is not deterministic")?;
-        let scenario = Scenario::read(file, &Setting::all(&settings))?;
-        let saved = FailureFile::of_case(&runner, &scenario, &case, &violated.name)?.save(None);
-        say(&format!("  violated  {}: {} ({})", violated.when, violated.name, reason(&violated)));
-        say(&format!("            {way}, after {runs}"));
-        saved.iter().for_each(|saved| say(&format!("            replay  {}", replay_line(saved))));
-        return Ok(Exit::Violated);
+    let seed = SeedLoop::new(vec![(&runner, seeds.clone())], 1, &|| true).run()?.failing[0];
+    let (finished, searched);
+    let (violation, check, how) = if let Some(seed) = seed {
+        finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
+        let check = finished.violated().context("the model is not deterministic")?;
+        if runner.checks().iter().any(|(name, _)| *name == check.name) {
+            settings.push(format!("checks=[{:?}]", check.name));
+        }
+        let how = format!("after {runs}\n            replay  {}", run_line(file, seed, &settings));
+        (Violation::Seed { seed, finished: &finished, command: String::new() }, check, how)
+    } else {
+        searched = search(&runner, seeds.start).context("the model is not deterministic")?;
+        let how = format!("{}, after {runs}", searched.way);
+        (Violation::Case(&searched.case, &searched.violated), &searched.violated, how)
     };
-    let finished = runner.run(&Trial::of(seed), &Observe::METRICS)?;
-    let check = finished.violated().context("the model is not deterministic")?;
-    if runner.checks().iter().any(|(name, _)| *name == check.name) {
-        settings.push(format!("checks=[{:?}]", check.name));
-    }
-    say(&format!("  violated  {}: {} ({})", check.when, check.name, reason(check)));
-    say(&format!("            after {runs}"));
-    say(&format!("            replay  {}", run_line(file, seed, &settings)));
+    say(&format!("  violated  {}: {} ({})\n            {how}", check.when, check.name, reason(check)));
+    let found = reduce(&runner, &violation, options.shrink.search(&options.jobs), false)?;
+    say_shrunk(&runner, &found);
+    save(&found.file, None).iter().for_each(|saved| say(&format!("\n  replay  {}", replay_line(saved))));
     Ok(Exit::Violated)
 }
 
-/// Returns the scenarios of a folder that draw faults for each seed and lose messages. Models of the others need a reliable
+/// Returns the scenarios of a directory that draw faults for each seed and lose messages. Models of the others need a reliable
 /// network.
-fn lossy(folder: &Path) -> Result<Vec<PathBuf>> {
+fn lossy(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut files =
-        scenario_files(folder).with_context(|| format!("{}: name a scenario", folder.display()))?;
+        scenario_files(directory).with_context(|| format!("{}: name a scenario", directory.display()))?;
     let is_lossy = |scenario: Scenario| scenario.content.nemesis.is_some() && scenario.loses_messages();
     files.retain(|file| Scenario::read(file, &[]).is_ok_and(is_lossy));
     ensure!(
         !files.is_empty(),
         "{}: no scenario has a nemesis and loses messages; name one",
-        folder.display()
+        directory.display()
     );
     Ok(files)
 }

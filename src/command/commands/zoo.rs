@@ -6,21 +6,22 @@
 
 mod times;
 
-use super::arguments::Jobs;
 use super::explore::{Looked, look_for as explore};
-use super::shrink::{scene, shrunk};
 use crate::Exit;
-use crate::models::{KnownBug, Models};
-use crate::runner::{Observe, Runner};
-use crate::system::did_you_mean::unknown;
+use crate::arguments::Jobs;
+use crate::results::failure::{reduce, scene};
 use crate::system::interrupt;
-use crate::system::output::{Folder, say_written};
+use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, runs_bar, say};
 use anyhow::{Context, Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::check::scene::Scene;
-use netsplit::check::seeds::{first_failing, in_parallel};
 use netsplit::check::shrink::{Options as Search, Shrunk};
+use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::failure::Violation;
+use netsplit_scenario::models::{KnownBug, Models};
+use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::seeds::{SeedLoop, Swept};
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -35,8 +36,8 @@ pub(crate) struct Options {
     #[arg(long, value_name = "N", default_value_t = 5)]
     repetitions: u64,
     /// Maximum number of seeds of a search
-    #[arg(long, value_name = "N", default_value_t = 50_000)]
-    most_seeds: u64,
+    #[arg(long, value_name = "N", default_value_t = 50_000, alias = "most-seeds")]
+    max_seeds: u64,
     /// Maximum number of runs to shrink a failure
     #[arg(long, value_name = "N", default_value_t = 5_000)]
     shrink_runs: u64,
@@ -46,12 +47,12 @@ pub(crate) struct Options {
     /// With --correct, also take this number of random walks in each correct model
     #[arg(long, value_name = "N", requires = "correct", default_value_t = 0, hide_default_value = true)]
     walks: u64,
-    /// Measure the processor seconds that each way of searching needs instead: the median of ten searches
+    /// Measure the CPU seconds that each search strategy needs instead: the median of ten searches
     #[arg(long, conflicts_with_all = ["correct", "out"])]
     times: bool,
     #[command(flatten)]
     jobs: Jobs,
-    /// Write the table and the shrunk failures as Markdown into this folder
+    /// Write the table and the shrunk failures as Markdown into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -82,8 +83,11 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
     if options.times {
         return times::print(models, &bugs, options.jobs.threads());
     }
-    let folder =
-        options.out.as_deref().map(|out| Folder::prepare(out, &["table.md", "cases.md"], &[])).transpose()?;
+    let directory = options
+        .out
+        .as_deref()
+        .map(|out| Directory::prepare(out, &["table.md", "cases.md"], &[]))
+        .transpose()?;
     if let Some(seeds) = options.correct {
         return correct(models, &bugs, seeds, options.walks, options.jobs.threads());
     }
@@ -98,7 +102,7 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
         all.push(found);
     }
     say_times(&all);
-    report(folder.map(|folder| write(folder, &all)).transpose());
+    report(directory.map(|directory| write(directory, &all)).transpose());
     Ok(match all.iter().all(FoundBug::is_small) {
         _ if interrupt::happened() => Exit::Interrupted,
         true => Exit::Success,
@@ -106,10 +110,10 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
     })
 }
 
-fn write(mut folder: Folder, all: &[FoundBug]) -> Result<()> {
-    folder.add("table.md", table(all))?;
-    folder.add("cases.md", cases(all))?;
-    say_written(&folder.finish()?);
+fn write(mut directory: Directory, all: &[FoundBug]) -> Result<()> {
+    directory.add("table.md", table(all))?;
+    directory.add("cases.md", cases(all))?;
+    say_written(&directory.finish()?);
     Ok(())
 }
 
@@ -125,17 +129,16 @@ fn chosen(models: &Models, names: &[String]) -> Result<Vec<KnownBug>> {
 
 fn look_for(models: &Models, bug: KnownBug, options: &Options) -> Result<FoundBug> {
     let threads = options.jobs.threads();
-    let (scenario, model) = bug.scenario(models, &[])?;
-    let runner = Runner::new(model, &scenario)?;
+    let runner = Runner::new(models, bug.parse(&[])?)?;
     let (mut seeds, mut all, mut times) = (Vec::new(), Vec::new(), Vec::new());
     for repetition in 0..options.repetitions.max(1) {
-        let (start, count) = (repetition * SEEDS_APART, options.most_seeds.min(SEEDS_APART));
-        let failing =
-            first_failing(count, threads, &|| !interrupt::happened(), &|task| runner.fails(start + task));
-        seeds.push(failing.unwrap_or(count) + 1);
-        if let Some(task) = failing {
+        let (start, count) = (repetition * SEEDS_APART, options.max_seeds.min(SEEDS_APART));
+        let search = SeedLoop::new(vec![(&runner, start..start + count)], threads, &interrupt::goes_on);
+        let failing = search.run()?.failing[0];
+        seeds.push(failing.map_or(count, |seed| seed - start) + 1);
+        if let Some(seed) = failing {
             let begin = Instant::now();
-            all.extend(shrink_seed(&runner, start + task, options)?);
+            all.extend(shrink_seed(&runner, seed, options)?);
             times.push(begin.elapsed());
         }
         // After one search without success, further ones would only take long.
@@ -153,11 +156,15 @@ fn look_for(models: &Models, bug: KnownBug, options: &Options) -> Result<FoundBu
 
 fn shrink_seed(runner: &Runner, seed: u64, options: &Options) -> Result<Option<(Shrunk, String)>> {
     let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
-    let check = finished.violated().context("the model is not deterministic")?;
-    let search = Search { runs: options.shrink_runs, threads: options.jobs.threads() };
-    let shrunk = shrunk(runner, &finished.case(seed), check, search);
-    let digest = |shrunk: &Shrunk| Ok(runner.run(&Trial::case(&shrunk.case), &Observe::STORY)?.digest);
-    shrunk.map(|shrunk| digest(&shrunk).map(|digest| (shrunk, digest))).transpose()
+    finished.violated().context("the model is not deterministic")?;
+    let search = Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() };
+    let found = reduce(
+        runner,
+        &Violation::Seed { seed, finished: &finished, command: String::new() },
+        search,
+        false,
+    )?;
+    Ok(found.shrunk.zip(found.file.shrunk.map(|saved| saved.digest)))
 }
 
 /// The largest number of faults and messages that counts as small.
@@ -252,33 +259,24 @@ fn say_time(what: &str, mut times: Vec<(Duration, &str)>) {
 
 /// Runs the correct models under the same faults.
 fn correct(models: &Models, bugs: &[KnownBug], seeds: u64, walks: u64, threads: usize) -> Result<Exit> {
-    let runner = |bug: &KnownBug| {
-        let (scenario, model) = bug.scenario(models, &[bug.correct.to_string()])?;
-        Runner::new(model, &scenario)
-    };
+    let runner = |bug: &KnownBug| Runner::new(models, bug.parse(&[bug.correct.to_string()])?);
     let runners = bugs.iter().map(runner).collect::<Result<Vec<_>>>()?;
-    let lowest: Vec<AtomicU64> = bugs.iter().map(|_| AtomicU64::new(u64::MAX)).collect();
-    let tasks = seeds.checked_mul(bugs.len() as u64).context("--correct: too many runs")?;
     let count = bugs.len() as u64;
-    let bar = runs_bar(tasks);
-    let done = in_parallel(tasks, threads, &|_| !interrupt::happened(), &|task| {
-        // Models take turns, so after an interrupt their numbers of seeds differ by at most one.
-        let (seed, place) = (task / count, (task % count) as usize);
-        let is_known = seed > lowest[place].load(Ordering::SeqCst);
-        if !is_known && runners[place].fails(seed) {
-            lowest[place].fetch_min(seed, Ordering::SeqCst);
-        }
-        bar.inc(1);
-    });
+    let bar = runs_bar(seeds.checked_mul(count).context("--correct: too many runs")?);
+    let all = SeedLoop::new(
+        runners.iter().map(|runner| (runner, 0..seeds)).collect(),
+        threads,
+        &interrupt::goes_on,
+    );
+    let Swept { turns: done, failing } = SeedLoop { tick: &|| bar.inc(1), ..all }.run()?;
     bar.finish_and_clear();
-    let failing: Vec<u64> = lowest.into_iter().map(AtomicU64::into_inner).collect();
     let mut all_hold = true;
     for (((bug, runner), failing), place) in bugs.iter().zip(&runners).zip(failing).zip(0..) {
         let seeds = done / count + u64::from(place < done % count);
         let verdict = match failing {
-            u64::MAX if walks == 0 => Ok(format!("{seeds} seeds")),
-            u64::MAX => walk(runner, walks, threads).map(|walks| format!("{seeds} seeds, {walks} walks")),
-            seed => Err(format!("seed {seed}")),
+            None if walks == 0 => Ok(format!("{seeds} seeds")),
+            None => walk(runner, walks, threads).map(|walks| format!("{seeds} seeds, {walks} walks")),
+            Some(seed) => Err(format!("seed {seed}")),
         };
         all_hold &= verdict.is_ok();
         say(&match verdict {

@@ -1,17 +1,17 @@
 //! Changing a run from its page, in `netsplit lab` and in the browser.
 
-use super::lesson::tasks;
-use super::page::{page as page_of, run, whole};
-use super::rust_test;
-use crate::models::Models;
-use crate::runner::{Observe, Runner};
-use crate::scenario::overrides::Setting;
-use crate::scenario::{KEYS, Matrix, Scenario};
+use crate::programs::with_programs;
+use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
 use netsplit::page::{Page, Parameter, Run};
 use netsplit::shrink::{Case, Failure};
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Content, Matrix, Scenario};
+use netsplit_scenario::models::Models;
+use netsplit_scenario::page::{page as page_of, run, rust_test, tasks, whole};
+use netsplit_scenario::runner::{Observe, Runner};
 use serde::Deserialize;
 
 /// A change of a run: settings of the scenario, and either the seed or the case to run.
@@ -30,9 +30,7 @@ impl Change {
     }
 
     /// Returns the changed run of a scenario, to which the settings have been applied, as JSON.
-    pub(crate) fn run(&self, models: &Models, scenario: &Scenario) -> Result<String> {
-        let model = models.of(scenario)?;
-        let runner = Runner::new(model, scenario)?;
+    pub(crate) fn run(&self, runner: &Runner) -> Result<String> {
         let (mut finished, case) = match (&self.case, &self.seed) {
             (Some(case), None) => {
                 let case: Case = case.parse()?;
@@ -54,8 +52,8 @@ impl Change {
         };
         let judged = finished.checks.iter().find(|check| check.is_judged());
         let failure = finished.violated().map(Failure::of).or_else(|| judged.map(holds));
-        let test = failure.and_then(|failure| rust_test::test(model, scenario, &case, &failure));
-        let tasks = tasks(scenario, &finished)?;
+        let test = failure.and_then(|failure| rust_test::test(runner, &case, &failure));
+        let tasks = tasks(&runner.scenario, &finished)?;
         let recording = std::mem::take(&mut finished.recording);
         let changed = Run { test: test.unwrap_or_default(), tasks, recording, ..run("", &case, &finished) };
         Ok(changed.to_json())
@@ -63,22 +61,18 @@ impl Change {
 }
 
 /// Returns the page of a scenario, on which one can change its run.
-pub(crate) fn page(models: &Models, scenario: &Scenario) -> Result<Page> {
-    let model = models.of(scenario)?;
-    let runner = Runner::new(model, scenario)?;
+pub(crate) fn page(runner: &Runner) -> Result<Page> {
+    let scenario = &*runner.scenario;
     let seed = scenario.content.seed;
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-    let run = whole(scenario, &finished, seed, String::new())?;
+    let run = whole(runner, &finished, seed, String::new(), &warn)?;
     let mut page = page_of(scenario, scenario.content.model.get_ref().clone(), vec![run]);
-    let parameters = model.parameters(Some(scenario))?.into_iter().zip(model.choices());
-    // A setting named like a section of the scenario would change that section.
-    let path =
-        |name: &str| if KEYS.contains(&name) { format!("parameters.{name}") } else { name.to_string() };
-    let parameters = parameters.map(|((name, value, help), choices)| Parameter {
-        name: path(name),
-        value,
-        help: help.to_string(),
-        choices,
+    let parameters = runner.model.parameters(Some(scenario))?.into_iter().map(|mut parameter| {
+        // A setting named like a section of the scenario would change that section.
+        if Content::names().contains(&&*parameter.name) {
+            parameter.name.insert_str(0, "parameters.");
+        }
+        parameter
     });
     page.parameters = parameters.chain(network(scenario)).collect();
     Ok(page)
@@ -91,8 +85,8 @@ fn network(scenario: &Scenario) -> impl Iterator<Item = Parameter> {
     let delay = shown(toml::Value::try_from(&link.delay)).filter(|_| scenario.setup.topology.is_none());
     let loss = shown(toml::Value::try_from(link.loss_probability));
     let keys = [
-        ("network.delay", delay, "how long a message is on its way"),
-        ("network.loss_probability", loss, "the share of messages that get lost"),
+        ("network.delay", delay, "the delay of a message"),
+        ("network.loss_probability", loss, "the probability that a message is lost"),
     ];
     let parameter = |(name, value, help): (&str, Option<String>, &str)| {
         Some(Parameter {
@@ -121,7 +115,7 @@ impl Portable {
     /// # Errors
     /// If the scenario is invalid.
     pub fn page(&self, models: &Models) -> Result<Page> {
-        page(models, &self.scenario(&[])?)
+        page(&self.runner(models, &[])?)
     }
 
     /// Returns a changed run as JSON. `change` is what the page of a run sends.
@@ -130,7 +124,7 @@ impl Portable {
     /// If the change does not fit the scenario.
     pub fn run(&self, models: &Models, change: &str) -> Result<String> {
         let change = Change::parse(change)?;
-        change.run(models, &self.scenario(&change.settings)?)
+        change.run(&self.runner(models, &change.settings)?)
     }
 
     /// Sets the scenario up, without running it.
@@ -138,8 +132,11 @@ impl Portable {
     /// # Errors
     /// If the scenario or a setting such as `replicas=5` is invalid.
     pub fn check(&self, models: &Models, settings: &[String]) -> Result<()> {
-        let scenario = self.scenario(settings)?;
-        Runner::new(models.of(&scenario)?, &scenario).map(drop)
+        self.runner(models, settings).map(drop)
+    }
+
+    fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
+        Runner::new(&with_programs(models), self.scenario(settings)?)
     }
 
     pub(crate) fn scenario(&self, settings: &[String]) -> Result<Scenario> {

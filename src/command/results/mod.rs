@@ -1,13 +1,13 @@
-//! Results that several commands write, and read again: failures, pages and counts.
+//! Results that several commands print or write: failures, traces, counts, and the pages of the lab.
 
 pub(crate) mod change;
 pub(crate) mod document;
-pub(crate) mod failure_file;
-pub(crate) mod lesson;
+pub(crate) mod failure;
+pub(crate) mod lessons;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod manual;
 pub(crate) mod operations;
-pub(crate) mod page;
-mod programs;
 pub(crate) mod received;
-pub(crate) mod rust_test;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod text;
+pub(crate) mod trace;

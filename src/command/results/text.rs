@@ -1,10 +1,12 @@
-//! The texts of lessons as HTML, with their runs to watch and to change. `netsplit lab` and the site show the same.
+//! Lessons with their runs, and the manual, as HTML. `netsplit lab` and the site show the same.
 
 use super::document::document;
-use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, html};
+use super::manual;
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
 use std::mem;
 
-const HOME: &str = "<nav><a href=\"index.html\">netsplit</a></nav>\n";
+const HOME: &str =
+    "<nav><a href=\"index.html\">netsplit</a> · <a href=\"guide-README.html\">manual</a></nav>\n";
 
 /// The scenarios that lessons can link to.
 pub struct Course<'a> {
@@ -18,34 +20,72 @@ impl Course<'_> {
     /// Returns the page of the lesson `NAME.md`, and the figures and other files that it refers to. The page belongs at
     /// `NAME.html`, and that of `README.md` at `index.html`.
     pub fn page(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
-        let title = markdown.lines().next().unwrap_or_default().trim_start_matches("# ");
-        let text = with_runs(markdown, self);
-        let mut used = Vec::new();
-        let events = Parser::new_ext(&text, Options::ENABLE_TABLES).map(|event| match event {
-            Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
-                used.push(dest_url.to_string());
-                Event::Start(Tag::Image { link_type, dest_url, title, id })
-            }
-            Event::Start(Tag::Link { link_type, dest_url, title, id }) => {
-                let dest_url = linked(dest_url, &mut used);
-                Event::Start(Tag::Link { link_type, dest_url, title, id })
-            }
-            Event::Code(code) => match address(&code, self) {
-                Some(address) => {
-                    let text = code.replace('&', "&amp;").replace('<', "&lt;");
-                    Event::InlineHtml(format!("<a href=\"{address}\"><code>{text}</code></a>").into())
-                }
-                None => Event::Code(code),
-            },
-            other => other,
-        });
-        let mut body = HOME.to_string();
-        html::push_html(&mut body, events);
+        let (mut body, used) = to_html(&with_runs(markdown, self), "reports", &|code| address(code, self));
         if name == "README" {
             body += &format!("<h2>Runs to watch and to change</h2>\n{}", self.contents);
         }
-        (document(title, &body), used)
+        (document(title(markdown), &body), used)
     }
+}
+
+/// Returns the pages of the manual, which belong beside those of [`Course::page`]: the name of each file, and its HTML.
+pub fn manual_pages() -> impl Iterator<Item = (String, String)> {
+    let files = manual::PAGES.iter().map(|(name, _)| format!("guide-{name}.html"));
+    files.filter_map(|file| manual_page(&file).map(|html| (file, html)))
+}
+
+/// Returns the page of the manual that has this file name.
+pub(crate) fn manual_page(file: &str) -> Option<String> {
+    let markdown = manual::page(file.strip_prefix("guide-")?.strip_suffix(".html")?)?;
+    Some(document(title(markdown), &to_html(markdown, "docs", &|_| None).0))
+}
+
+fn title(markdown: &str) -> &str {
+    markdown.lines().next().unwrap_or_default().trim_start_matches("# ")
+}
+
+/// Returns a page of `directory` as HTML, and the files of `reports` that it refers to. `address` turns commands into links.
+fn to_html(
+    markdown: &str,
+    directory: &str,
+    address: &dyn Fn(&str) -> Option<String>,
+) -> (String, Vec<String>) {
+    let (mut used, mut is_dead) = (Vec::new(), false);
+    let events = Parser::new_ext(markdown, Options::ENABLE_TABLES).into_offset_iter().filter_map(
+        |(mut event, source)| {
+            match &mut event {
+                Event::Start(Tag::Image { dest_url, .. }) => {
+                    *dest_url = linked(dest_url, directory, &mut used).unwrap_or_default().into()
+                }
+                Event::Start(Tag::Link { dest_url, .. }) => {
+                    let url = linked(dest_url, directory, &mut used);
+                    is_dead = url.is_none();
+                    *dest_url = url?.into();
+                }
+                Event::End(TagEnd::Link) if is_dead => return None,
+                Event::Start(Tag::Heading { id, .. }) => *id = Some(anchor(&markdown[source]).into()),
+                Event::Code(code) => {
+                    if let Some(address) = address(code) {
+                        let text = code.replace('&', "&amp;").replace('<', "&lt;");
+                        return Some(Event::InlineHtml(
+                            format!("<a href=\"{address}\"><code>{text}</code></a>").into(),
+                        ));
+                    }
+                }
+                _ => {}
+            }
+            Some(event)
+        },
+    );
+    let mut body = HOME.to_string();
+    html::push_html(&mut body, events);
+    (body, used)
+}
+
+/// Returns the anchor that code hosts give to a heading.
+fn anchor(heading: &str) -> String {
+    let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+    words.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), "")
 }
 
 /// Adds the run of a lesson to its text, below the paragraph that begins with "Watch".
@@ -109,24 +149,23 @@ fn escaped(value: &str) -> String {
     value.bytes().map(escape).collect()
 }
 
-/// Returns where a link of a report leads on the site. Files that are no reports are added to `used`.
-fn linked<'t>(url: CowStr<'t>, used: &mut Vec<String>) -> CowStr<'t> {
-    const SOURCES: &str = "https://docs.rs/netsplit-models";
+/// Returns where a link in `directory` leads on the site, or `None` for a file that only the repository has. Adds figures and tables
+/// to `used`.
+fn linked(url: &str, directory: &str, used: &mut Vec<String>) -> Option<String> {
     if url.contains("://") || url.starts_with('#') {
-        return url;
+        return Some(url.to_string());
     }
-    if let Some(page) = url.strip_prefix("../docs/").and_then(|file| file.strip_suffix(".md")) {
-        return format!("https://docs.rs/netsplit/latest/netsplit/guide/{page}/index.html").into();
-    }
-    if url.starts_with("../") {
-        return SOURCES.into();
-    }
-    match url.strip_suffix(".md") {
-        Some("README") => "index.html".into(),
-        Some(report) if !report.contains('/') => format!("{report}.html").into(),
-        _ => {
-            used.push(url.to_string());
-            url
+    let (path, anchor) = url.split_at(url.find('#').unwrap_or(url.len()));
+    let (directory, file) =
+        path.strip_prefix("../").map_or(Some((directory, path)), |path| path.split_once('/'))?;
+    match (directory, file.strip_suffix(".md").filter(|name| !name.contains('/'))) {
+        ("docs", Some(name)) => Some(format!("guide-{name}.html{anchor}")),
+        ("reports", Some("README")) => Some(format!("index.html{anchor}")),
+        ("reports", Some(name)) => Some(format!("{name}.html{anchor}")),
+        ("reports", None) => {
+            used.push(file.to_string());
+            Some(format!("{file}{anchor}"))
         }
+        _ => None,
     }
 }

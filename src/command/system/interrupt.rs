@@ -69,3 +69,8 @@ pub(crate) fn listen() {
 pub(crate) fn happened() -> bool {
     HAPPENED.load(Ordering::SeqCst)
 }
+
+/// Returns whether the command should go on.
+pub(crate) fn goes_on() -> bool {
+    !happened()
+}

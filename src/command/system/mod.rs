@@ -1,7 +1,5 @@
-//! The surroundings of a command: output files, the terminal, signals, and errors for misspelt names.
+//! The surroundings of a command: output files, the terminal and signals.
 
-pub(crate) mod did_you_mean;
-pub(crate) mod executable;
 pub(crate) mod interrupt;
 #[cfg(target_family = "wasm")]
 mod no_terminal;

@@ -1,11 +1,13 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
-use super::terminal::say;
+use super::terminal::{say, say_aside};
 use super::written::{self, Entry, Written, entry};
 use crate::Exit;
 use anyhow::{Context, Result, bail};
-use netsplit::page::Page;
+use netsplit::page::{Page, Run};
 use netsplit::plot::{self, Figure};
+use netsplit_scenario::page::page;
+use netsplit_scenario::runner::Runner;
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -17,7 +19,7 @@ type Paths = Mutex<BTreeSet<PathBuf>>;
 /// The files that no output may replace.
 static INPUTS: Paths = Mutex::new(BTreeSet::new());
 
-/// Temporary files and new folders.
+/// Temporary files and new directories.
 static UNFINISHED: Paths = Mutex::new(BTreeSet::new());
 
 fn lock(paths: &Paths) -> MutexGuard<'_, BTreeSet<PathBuf>> {
@@ -33,19 +35,19 @@ pub(crate) fn protect(input: &Path) {
 
 /// Ends the process and removes unfinished output.
 pub(crate) fn leave(exit: Exit) -> ! {
-    // Nothing is created while this is locked. Folders come before their files.
+    // Nothing is created while this is locked. Directories come before their files.
     let unfinished = lock(&UNFINISHED);
     unfinished.iter().rev().for_each(|path| remove(path));
     std::process::exit(exit as i32);
 }
 
-/// Removes a file or an empty folder, if it exists.
+/// Removes a file or an empty directory, if it exists.
 fn remove(path: &Path) {
     let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
 }
 
-/// The path of a temporary file or a new folder, which is removed on drop. This spares finished output: a finished file
-/// has been renamed, and a finished folder is not empty.
+/// The path of a temporary file or a new directory, which is removed on drop. This spares finished output: a finished file
+/// has been renamed, and a finished directory is not empty.
 struct Unfinished(PathBuf);
 
 impl Unfinished {
@@ -108,7 +110,7 @@ impl PartialFile {
     }
 }
 
-/// A lock of a folder, which one command holds at a time. The operating system releases it when the command ends, even by a kill.
+/// A lock of a directory, which one command holds at a time. The operating system releases it when the command ends, even by a kill.
 struct Lock {
     // Removed before it is unlocked.
     _path: Unfinished,
@@ -116,18 +118,18 @@ struct Lock {
 }
 
 impl Lock {
-    fn take(folder: &Path) -> Result<Lock> {
+    fn take(directory: &Path) -> Result<Lock> {
         let locked =
-            Unfinished::create(folder.join(".netsplit.lock"), |path| claim(File::create(path)?, path));
-        let folder = folder.display();
+            Unfinished::create(directory.join(".netsplit.lock"), |path| claim(File::create(path)?, path));
+        let directory = directory.display();
         match locked {
             Ok((path, file)) => Ok(Lock { _path: path, _file: file }),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 bail!(
-                    "{folder}: another netsplit command is writing there; wait for it, or choose another folder"
+                    "{directory}: another netsplit command is writing there; wait for it, or choose another directory"
                 )
             }
-            Err(error) => Err(error).with_context(|| format!("{folder}: cannot write to this folder")),
+            Err(error) => Err(error).with_context(|| format!("{directory}: cannot write to this directory")),
         }
     }
 }
@@ -163,13 +165,13 @@ const FILES: [&str; 5] = [PAGE, "summary.json", "sweep.csv", "table.md", "cases.
 
 /// Returns whether a command that writes these files and figures writes one with this name. A page can have several files.
 fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
-    let (stem, ending) = name.rsplit_once('.').unwrap_or((name, ""));
-    let is_page = ending == "html" && stem.starts_with("index-") && files.contains(&PAGE);
-    files.contains(&name) || is_page || FIGURE.contains(&ending) && figures.contains(&stem)
+    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
+    let is_page = extension == "html" && stem.starts_with("index-") && files.contains(&PAGE);
+    files.contains(&name) || is_page || FIGURE.contains(&extension) && figures.contains(&stem)
 }
 
-/// The folder of `--out`. Its files appear together when it is finished.
-pub(crate) struct Folder {
+/// The directory of `--out`. Its files appear together when it is finished.
+pub(crate) struct Directory {
     path: PathBuf,
     failures: BTreeSet<String>,
     /// The results, with their paths.
@@ -178,28 +180,28 @@ pub(crate) struct Folder {
     has_page: bool,
     /// The earlier results. `None` if this command only writes failures.
     written: Option<(Written, Lock)>,
-    /// The folders that did not exist before, the innermost first.
+    /// The directories that did not exist before, the innermost first.
     _created: Vec<Unfinished>,
 }
 
-impl Folder {
-    /// Creates the folder if it does not exist. Several commands can save failures in it at the same time.
-    pub(crate) fn for_failures(path: &Path) -> Result<Folder> {
-        let missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.exists();
+impl Directory {
+    /// Creates the directory if it does not exist. Several commands can save failures in it at the same time.
+    pub(crate) fn for_failures(path: &Path) -> Result<Directory> {
+        let missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
         let missing: Vec<&Path> = path.ancestors().take_while(missing).collect();
         let mut created = Vec::new();
-        for folder in missing.into_iter().rev() {
-            match Unfinished::create(folder.to_path_buf(), |path| fs::create_dir(path)) {
-                Ok((folder, ())) => created.insert(0, folder),
-                // Parts of a sweep start together, and share the outer folder.
+        for directory in missing.into_iter().rev() {
+            match Unfinished::create(directory.to_path_buf(), |path| fs::create_dir(path)) {
+                Ok((directory, ())) => created.insert(0, directory),
+                // Parts of a sweep start together, and share the outer directory.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => {
-                    let problem = format!("{}: cannot write to this folder", path.display());
+                    let problem = format!("{}: cannot write to this directory", path.display());
                     return Err(error).context(problem);
                 }
             }
         }
-        Ok(Folder {
+        Ok(Directory {
             path: path.to_path_buf(),
             failures: BTreeSet::new(),
             files: Vec::new(),
@@ -210,9 +212,9 @@ impl Folder {
         })
     }
 
-    /// Creates the folder if it does not exist, and checks that a command may write these files and figures into it.
-    pub(crate) fn prepare(path: &Path, files: &[&str], figures: &[&str]) -> Result<Folder> {
-        let folder = Folder::for_failures(path)?;
+    /// Creates the directory if it does not exist, and checks that a command may write these files and figures into it.
+    pub(crate) fn prepare(path: &Path, files: &[&str], figures: &[&str]) -> Result<Directory> {
+        let directory = Directory::for_failures(path)?;
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
         let all_figures = [&plot::NAMES[..], &plot::sweep::names(), &["decided"]].concat();
@@ -229,19 +231,22 @@ impl Folder {
             }
             if file.path().canonicalize().is_ok_and(|path| lock(&INPUTS).contains(&path)) {
                 let path = file.path();
-                bail!("{}: cannot overwrite an input of this command; choose another folder", path.display());
+                bail!(
+                    "{}: cannot overwrite an input of this command; choose another directory",
+                    path.display()
+                );
             }
             written.check(&name)?;
         }
-        Ok(Folder { written: Some((written, claim)), ..folder })
+        Ok(Directory { written: Some((written, claim)), ..directory })
     }
 
-    /// Prepares the folder for a page.
-    pub(crate) fn for_page(path: &Path) -> Result<Folder> {
-        Folder::prepare(path, &[PAGE], &[])
+    /// Prepares the directory for a page.
+    pub(crate) fn for_page(path: &Path) -> Result<Directory> {
+        Directory::prepare(path, &[PAGE], &[])
     }
 
-    /// Adds a result, which appears with [`Folder::finish`].
+    /// Adds a result, which appears with [`Directory::finish`].
     pub(crate) fn add(&mut self, name: &str, content: impl AsRef<[u8]>) -> Result<()> {
         self.results.insert(entry(name, content.as_ref()));
         let file = self.write(name, content.as_ref())?;
@@ -268,23 +273,36 @@ impl Folder {
         Ok((path.display().to_string(), file))
     }
 
-    /// Returns the text of a file in the folder, or `None` if there is none with this name.
+    /// Returns the text of a file in the directory, or `None` if there is none with this name.
     pub(crate) fn read(&self, name: &str) -> Option<String> {
         let path = self.path.join(name);
         path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
     }
 
-    /// Adds a figure as SVG and PNG, and its data as CSV.
+    /// Adds a figure as SVG and PNG, and its data as CSV. If it is empty, says on stderr what it needs instead.
     pub(crate) fn add_figure(&mut self, figure: &Figure) -> Result<()> {
+        if let Some(why) = figure.why_empty() {
+            say_aside(&format!(
+                "note: {} is not written: {why}; it needs {}",
+                figure.name,
+                needs(figure.name)
+            ));
+            return Ok(());
+        }
         let contents = [figure.svg.as_bytes(), &figure.png, figure.csv.as_bytes()];
         let mut files = FIGURE.iter().zip(contents);
-        files.try_for_each(|(ending, content)| self.add(&format!("{}.{ending}", figure.name), content))
+        files.try_for_each(|(extension, content)| self.add(&format!("{}.{extension}", figure.name), content))
     }
 
-    /// Adds a page as `index.html`. [`Folder::finish`] then removes the results of earlier commands from the folder.
+    /// Adds a page as `index.html`. [`Directory::finish`] then removes the results of earlier commands from the directory.
     pub(crate) fn add_page(&mut self, page: Page) -> Result<()> {
         self.has_page = true;
         page.to_files("index").into_iter().try_for_each(|(name, page)| self.add(&name, page))
+    }
+
+    /// Adds the page of these runs of a scenario.
+    pub(crate) fn add_runs(&mut self, runner: &Runner, runs: Vec<Run>) -> Result<()> {
+        self.add_page(page(&runner.scenario, runner.model.name().to_string(), runs))
     }
 
     /// Moves all files to their paths and returns these.
@@ -311,21 +329,31 @@ impl Folder {
     }
 }
 
-/// Prints which files were written: pages first, and a figure with its endings on one line.
+/// Returns what a figure needs to show any data.
+fn needs(figure: &str) -> &'static str {
+    match figure {
+        "counted" => "a model that counts something at the end of a run",
+        _ if figure.starts_with("gauge") => "a model with gauges, such as the length of a queue",
+        _ if figure.ends_with("staleness") => "clients that read keys and values",
+        _ => "clients whose operations succeed, or programs that print a `history`",
+    }
+}
+
+/// Prints which files were written: pages first, and a figure with its extensions on one line.
 pub(crate) fn say_written(files: &[String]) {
     let mut stems: Vec<(&str, Vec<&str>)> = Vec::new();
     for file in files {
-        let (stem, ending) = file.rsplit_once('.').unwrap_or((file, ""));
+        let (stem, extension) = file.rsplit_once('.').unwrap_or((file, ""));
         match stems.last_mut().filter(|(last, _)| *last == stem) {
-            Some((_, endings)) => endings.push(ending),
-            None => stems.push((stem, vec![ending])),
+            Some((_, extensions)) => extensions.push(extension),
+            None => stems.push((stem, vec![extension])),
         }
     }
-    stems.sort_by_key(|(_, endings)| endings[0] != "html");
-    for (stem, endings) in stems {
-        match &endings[..] {
-            [ending] => say(&format!("  wrote {stem}.{ending}")),
-            endings => say(&format!("  wrote {stem}.{{{}}}", endings.join(","))),
+    stems.sort_by_key(|(_, extensions)| extensions[0] != "html");
+    for (stem, extensions) in stems {
+        match &extensions[..] {
+            [extension] => say(&format!("  wrote {stem}.{extension}")),
+            extensions => say(&format!("  wrote {stem}.{{{}}}", extensions.join(","))),
         }
     }
 }
@@ -338,19 +366,19 @@ mod tests {
     fn nothing_is_written_or_removed_outside_the_folder() {
         let above = std::env::temp_dir().join(format!("netsplit-outside-{}", std::process::id()));
         let (out, outside) = (above.join("out"), above.join("outside"));
-        Folder::for_page(&out).and_then(Folder::finish).expect("an empty folder with a list");
+        Directory::for_page(&out).and_then(Directory::finish).expect("an empty directory with a list");
         fs::write(&outside, "real").expect("a file");
         let (print, name) = entry("../outside", b"real");
         let list = fs::read_to_string(out.join(written::NAME)).expect("the list");
         fs::write(out.join(written::NAME), format!("{list}{print} {name}\n")).expect("the list");
 
-        let mut folder = Folder::for_page(&out).expect("the folder");
-        assert!(folder.add_failure(&name, "other").is_err());
-        assert!(folder.add_failure(&outside.display().to_string(), "other").is_err());
-        folder.has_page = true;
-        folder.finish().expect("the folder");
+        let mut directory = Directory::for_page(&out).expect("the directory");
+        assert!(directory.add_failure(&name, "other").is_err());
+        assert!(directory.add_failure(&outside.display().to_string(), "other").is_err());
+        directory.has_page = true;
+        directory.finish().expect("the directory");
         let left = fs::read_to_string(&outside).ok();
-        fs::remove_dir_all(above).expect("the folder of the test");
+        fs::remove_dir_all(above).expect("the directory of the test");
         assert_eq!(left.as_deref(), Some("real"));
     }
 

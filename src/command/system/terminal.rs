@@ -3,6 +3,10 @@
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use netsplit::simulation::Caveats;
+use netsplit::time::format_span;
+use netsplit_scenario::file::Scenario;
+pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,6 +39,28 @@ pub(crate) fn say_aside(line: &str) {
     let _ = writeln!(io::stderr(), "{}", printable(line));
 }
 
+/// Prints a warning to stderr.
+pub(crate) fn warn(problem: &str) {
+    say_aside(&format!("warning: {problem}"));
+}
+
+/// Prints the first lines of a summary.
+pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
+    let duration = format_span(scenario.content.duration);
+    say(&format!("{}  ({models}, {seeds}, engine {}, {duration})", scenario.name, netsplit::ENGINE));
+    if !scenario.content.description.is_empty() {
+        say(&format!("  {}", scenario.content.description));
+    }
+    say("");
+}
+
+/// Lists what was not simulated, and what may differ between runs, in all of these runs.
+pub(crate) fn say_caveats<'c>(runs: impl IntoIterator<Item = &'c Caveats>) {
+    let mut all = Caveats::default();
+    runs.into_iter().for_each(|caveats| all.merge(caveats));
+    all.to_string().lines().for_each(say);
+}
+
 /// Reports that an output could not be written. The command goes on, and its exit status is 2 instead of 0.
 pub(crate) fn report_lost(error: &anyhow::Error) {
     LOST.store(true, Ordering::SeqCst);
@@ -64,6 +90,26 @@ fn printable(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.replace("\r\n", "\n").chars().map(escape).collect())
 }
 
+/// The width of a terminal, in columns.
+pub(crate) const WIDTH: usize = 100;
+
+/// Prints a list after a heading, in lines that fit into [`WIDTH`]. Prints nothing for an empty list.
+pub(crate) fn say_wrapped(heading: &str, separator: &str, items: &[impl AsRef<str>]) {
+    let mut line = heading.to_string();
+    for (index, item) in items.iter().map(AsRef::as_ref).enumerate() {
+        if index > 0 && line.chars().count() + item.chars().count() + 3 > WIDTH {
+            say(&format!("{line}{separator}"));
+            line = " ".repeat(heading.len());
+        } else if index > 0 {
+            line = format!("{line}{separator} ");
+        }
+        line += item;
+    }
+    if !items.is_empty() {
+        say(&line);
+    }
+}
+
 /// The longest list that is printed.
 const LINES: usize = 12;
 
@@ -77,15 +123,6 @@ pub(crate) fn say_under(heading: &str, lines: impl IntoIterator<Item = String>) 
     }
     for (index, line) in lines.into_iter().enumerate() {
         say(&format!("  {:<12} {line}", if index == 0 { heading } else { "" }));
-    }
-}
-
-/// Quotes a word for a shell, if it needs quotes.
-pub(crate) fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "_-./=:,+@%".contains(c);
-    match !word.is_empty() && word.chars().all(plain) {
-        true => word.to_string(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
     }
 }
 

@@ -1,6 +1,6 @@
-//! The list of the files that netsplit has written into a folder. Commands replace and remove only these.
+//! The list of the files that netsplit has written into a directory. Commands replace and remove only these.
 //!
-//! The list is the file `.netsplit` in the folder. It has a fingerprint of each file, because a file that was edited since
+//! The list is the file `.netsplit` in the directory. It has a fingerprint of each file, because a file that was edited since
 //! belongs to the user:
 //!
 //! ```text
@@ -9,7 +9,7 @@
 //! ```
 //!
 //! Results without a list were written by netsplit 0.1.0, or copied with `cp out/*`. Nothing tells whether they were edited, so
-//! new results do not replace them: they move to the folder `old`.
+//! new results do not replace them: they move to the directory `old`.
 
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
@@ -27,10 +27,10 @@ const HEAD: &str = "# Written by netsplit, which replaces these files if they ar
 pub(crate) type Entry = (String, String);
 
 pub(crate) struct Written {
-    folder: PathBuf,
+    directory: PathBuf,
     /// After a kill, a file may have two entries: for its old content and the new one.
     entries: BTreeSet<Entry>,
-    /// The names of earlier results, which are in the way. `None` if the folder has a list, or no results.
+    /// The names of earlier results, which are in the way. `None` if the directory has a list, or no results.
     unlisted: Option<BTreeSet<String>>,
 }
 
@@ -45,16 +45,16 @@ pub(crate) fn is_file_name(name: &str) -> bool {
 }
 
 impl Written {
-    /// Reads the list of `folder`.
-    pub(crate) fn read(folder: &Path) -> Result<Written> {
-        let path = folder.join(NAME);
+    /// Reads the list of `directory`.
+    pub(crate) fn read(directory: &Path) -> Result<Written> {
+        let path = directory.join(NAME);
         let mut unlisted = None;
         let entries = match fs::read_to_string(&path) {
             Ok(text) => {
                 let mut lines = text.lines();
                 if lines.next() != Some(HEAD) {
                     bail!(
-                        "{}: this version of netsplit cannot read the list; choose another folder with --out",
+                        "{}: this version of netsplit cannot read the list; choose another directory with --out",
                         path.display()
                     );
                 }
@@ -63,17 +63,17 @@ impl Written {
                 lines.filter_map(entry).filter(|(_, name): &Entry| is_file_name(name)).collect()
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                unlisted = has_results(folder).then(BTreeSet::new);
+                unlisted = has_results(directory).then(BTreeSet::new);
                 BTreeSet::new()
             }
             Err(error) => return Err(error).with_context(|| path.display().to_string()),
         };
-        Ok(Written { folder: folder.to_path_buf(), entries, unlisted })
+        Ok(Written { directory: directory.to_path_buf(), entries, unlisted })
     }
 
-    /// Fails if the folder has something else under this name, unless [`Written::make_room`] can move it.
+    /// Fails if the directory has something else under this name, unless [`Written::make_room`] can move it.
     pub(crate) fn check(&mut self, name: &str) -> Result<()> {
-        let path = self.folder.join(name);
+        let path = self.directory.join(name);
         if !path.exists() || self.is_unchanged(name) {
             return Ok(());
         }
@@ -85,19 +85,21 @@ impl Written {
             false => "is not from netsplit",
         };
         let path = path.display();
-        bail!("{path} {why}, and this command would replace it; move it, or choose another folder with --out")
+        bail!(
+            "{path} {why}, and this command would replace it; move it, or choose another directory with --out"
+        )
     }
 
     /// Returns whether a file is an earlier result without a list, and notes that [`Written::make_room`] moves it. A link stays: it
     /// would move without its file.
     pub(crate) fn moves(&mut self, name: &str) -> bool {
-        let is_link = self.folder.join(name).is_symlink();
+        let is_link = self.directory.join(name).is_symlink();
         let unlisted = self.unlisted.as_mut().filter(|_| !is_link);
         unlisted.map(|unlisted| unlisted.insert(name.to_string())).is_some()
     }
 
     fn is_unchanged(&self, name: &str) -> bool {
-        let content = fs::read(self.folder.join(name));
+        let content = fs::read(self.directory.join(name));
         content.is_ok_and(|content| self.entries.contains(&entry(name, &content)))
     }
 
@@ -115,21 +117,22 @@ impl Written {
         self.move_away(names.cloned().collect(), "a single run does not replace the results of a sweep")
     }
 
-    /// Moves files to the folder `old`, or to `old-2` and so on.
+    /// Moves files to the directory `old`, or to `old-2` and so on.
     fn move_away(&self, names: BTreeSet<String>, why: &str) -> Result<()> {
         if names.is_empty() {
             return Ok(());
         }
         let others = (2..).map(|number| format!("old-{number}"));
-        let mut folders = ["old".to_string()].into_iter().chain(others).map(|name| self.folder.join(name));
-        let old = folders.find(|old| !old.exists()).expect("some number is free");
+        let mut directories =
+            ["old".to_string()].into_iter().chain(others).map(|name| self.directory.join(name));
+        let old = directories.find(|old| !old.exists()).expect("some number is free");
         fs::create_dir(&old).with_context(|| old.display().to_string())?;
         for name in names {
-            let path = self.folder.join(&name);
+            let path = self.directory.join(&name);
             fs::rename(&path, old.join(&name)).with_context(|| path.display().to_string())?;
         }
-        let (folder, old) = (self.folder.display(), old.display());
-        say_aside(&format!("{folder}: {why}; moved them to {old}"));
+        let (directory, old) = (self.directory.display(), old.display());
+        say_aside(&format!("{directory}: {why}; moved them to {old}"));
         Ok(())
     }
 
@@ -143,7 +146,7 @@ impl Written {
         let is_other = |entry: &&Entry| !new.iter().any(|(_, name)| *name == entry.1);
         let mut current = new.clone();
         for other in self.entries.iter().filter(is_other).filter(|(_, name)| self.is_unchanged(name)) {
-            if !removes_others || fs::remove_file(self.folder.join(&other.1)).is_err() {
+            if !removes_others || fs::remove_file(self.directory.join(&other.1)).is_err() {
                 current.insert(other.clone());
             }
         }
@@ -164,9 +167,9 @@ const SIGNS: [(&str, &str); 3] = [
     ("decided.svg", "viewBox=\"0 0 1000 640\""),
 ];
 
-fn has_results(folder: &Path) -> bool {
+fn has_results(directory: &Path) -> bool {
     let has = |(name, sign): &(&str, &str)| {
-        fs::read_to_string(folder.join(name)).is_ok_and(|text| text.contains(sign))
+        fs::read_to_string(directory.join(name)).is_ok_and(|text| text.contains(sign))
     };
     SIGNS.iter().any(has)
 }

@@ -340,6 +340,7 @@ impl<'a> Sweep<'a> {
     /// [aborts](crate::process::Context::abort) a run.
     #[track_caller]
     pub fn run(mut self) {
+        // Environment: `NETSPLIT_SEED=N` makes `check()` run only this seed, and print its whole trace.
         let alone = std::env::var("NETSPLIT_SEED").ok();
         if let Some(seed) = &alone {
             let number: Option<u64> = seed.parse().ok().filter(|number| *number < u64::MAX);

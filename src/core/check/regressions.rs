@@ -18,7 +18,7 @@ use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-/// The environment variable that makes a check save its failure.
+// Environment: `NETSPLIT_KEEP=1` makes `check()` save its shrunk failure in `regressions/`.
 pub(super) const KEEP: &str = "NETSPLIT_KEEP";
 
 /// Returns the directory for the failures of a caller. The caller's path is relative to the workspace, while tests

@@ -25,6 +25,7 @@ impl Part {
     /// Panics if it is set to something else than a part.
     #[track_caller]
     pub fn of_environment() -> Part {
+        // Environment: `NETSPLIT_PART=K/N` makes `check()` run one of N equal parts of its seeds.
         let text = std::env::var("NETSPLIT_PART").ok();
         let part =
             |text: String| text.parse().unwrap_or_else(|problem| panic!("NETSPLIT_PART={text}: {problem}"));

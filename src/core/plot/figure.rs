@@ -63,7 +63,15 @@ pub(super) struct Drawing {
     pub png: Vec<u8>,
 }
 
+/// Begins the comment that ends an SVG without data.
+pub(super) const EMPTY: &str = "<!-- empty: ";
+
 impl Figure {
+    /// Returns the text that the figure shows instead of data, such as `no operations finished`, or `None` if it has data.
+    pub fn why_empty(&self) -> Option<&str> {
+        self.svg.strip_suffix(" -->\n")?.rsplit_once(EMPTY).map(|(_, why)| why)
+    }
+
     pub(super) fn new(name: &'static str, Drawing { svg, png }: Drawing, csv: String) -> Figure {
         Figure { name, svg, png, csv }
     }

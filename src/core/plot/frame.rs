@@ -4,7 +4,7 @@
 use super::axis::Axis;
 use super::bands::{self, LABEL_SIZE, Lane, Span};
 use super::colour::{GREEN, GREY, ORANGE, PURPLE, SKY, YELLOW, is_light};
-use super::figure::{Drawing, PlotError};
+use super::figure::{Drawing, EMPTY, PlotError};
 use super::labels::{self, Rect};
 use super::page::{BOTTOM, FONT_SCALE, LEFT, Page, RIGHT, SIZE};
 use super::raster::Raster;
@@ -124,6 +124,7 @@ impl<'a> Frame<'a> {
         let area = Page::new(&mut svg, &mut raster).into_drawing_area();
         self.draw_on(&area, draw_data).map_err(|error| PlotError::Drawing(error.to_string()))?;
         drop(area);
+        svg.extend(self.placeholder.into_iter().flat_map(|why| [EMPTY, why, " -->\n"]));
         Ok(Drawing { svg, png: raster.encode()? })
     }
 

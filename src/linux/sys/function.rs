@@ -3,6 +3,7 @@
 use std::process::{ExitCode, Termination};
 
 /// The variable of the environment that names the function.
+// Environment: `NETSPLIT_FUNCTION` is internal. It tells a node which Rust function to run.
 const VARIABLE: &str = "NETSPLIT_FUNCTION";
 
 /// Returns the environment variable with which this executable, as the first process of a node, calls `function` instead of `main`.

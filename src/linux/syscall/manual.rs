@@ -44,6 +44,7 @@ fn the_page_of_syscalls_is_current() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/syscalls.md");
     let page = std::fs::read_to_string(path).expect("the guide has the page");
     let (written, generated) = page.split_once(MARKER).expect("the page has the marker");
+    // Environment: `NETSPLIT_BLESS=1` makes netsplit's own tests rewrite the generated pages of the manual.
     if std::env::var_os("NETSPLIT_BLESS").is_some() {
         return std::fs::write(path, [written, MARKER, &tables()].concat()).expect("the page can be written");
     }

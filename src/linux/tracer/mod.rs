@@ -25,7 +25,7 @@ use watch::Watch;
 
 /// Programs may run ahead of the simulation by this many nanoseconds, so that short sleeps need no event.
 const AHEAD: u64 = 100_000;
-/// The environment variable that names a directory for logs of all syscalls that stop.
+// Environment: `NETSPLIT_CALLS=DIR` logs the simulated syscalls of each node that runs a program.
 const LOG_VARIABLE: &str = "NETSPLIT_CALLS";
 
 /// The simulation's handle on a tracer. Dropping it kills the programs.

@@ -7,7 +7,7 @@ use netsplit::distribution::{Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 
 /// What is promised of messages to everybody. Each guarantee includes those before it.
@@ -38,7 +38,7 @@ pub enum Mistake {
     IgnoresOthers,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Broadcast`].
     #[derive(Hash)]
     pub struct Parameters {

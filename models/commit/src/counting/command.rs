@@ -4,13 +4,13 @@ use crate::two_phase::{self, ResourceManager, TransactionManager};
 use netsplit::explorer::Exploration;
 use netsplit::property::Property;
 use netsplit::simulation::Simulation;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 
 /// The model of [`two_phase`], for `netsplit explore`.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhase;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`TwoPhase`].
     pub struct Parameters {
         /// number of resource managers

@@ -6,7 +6,7 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub enum Mistake {
     IgnoresAccepted,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`PaxosCommit`].
     pub struct Parameters {
         /// number of resource managers, which take part in every transaction

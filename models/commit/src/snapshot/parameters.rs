@@ -8,10 +8,10 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::BTreeMap;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`SnapshotStore`].
     pub struct Parameters {
         /// isolation level: snapshot (write conflicts abort), serializable (read conflicts abort), or

@@ -6,11 +6,11 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`ThreePhaseCommit`].
     pub struct Parameters {
         /// number of sites beside the coordinator

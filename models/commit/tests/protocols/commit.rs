@@ -8,10 +8,10 @@ use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_commit::paxos_commit::{self, PaxosCommit};
 use netsplit_models_commit::three_phase_commit::{self, ThreePhaseCommit};
 use netsplit_models_commit::two_phase_commit::{Decision, Ledger, TransactionId};
+use netsplit_scenario::model::{Model, Setup};
 
 /// The delay of every message.
 const DELAY: Duration = milliseconds(10);

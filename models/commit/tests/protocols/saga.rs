@@ -4,8 +4,8 @@ use netsplit::fault::Edit;
 use netsplit::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_commit::saga::{Bank, Message, Mistake, Parameters, Saga};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Each client makes a few payments, one after the other, and asks until it has an answer.
 fn payments(operations: u64) -> Parameters {

@@ -6,8 +6,8 @@ use netsplit::distribution::uniform;
 use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_commit::snapshot::{Isolation, Message, Parameters, SnapshotStore};
+use netsplit_scenario::model::{Model, Setup};
 
 fn store(isolation: Isolation, seed: u64) -> Simulation<Message> {
     let probability = |p: f64| Probability::try_from(p).expect("a probability");

@@ -11,8 +11,8 @@ use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::simulation::{Mailbox, Observed};
 use netsplit::time::{Duration, Time};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_commit::two_phase_commit::*;
+use netsplit_scenario::model::{Model, Setup};
 
 /// The delay of every message.
 const DELAY: Duration = milliseconds(10);

@@ -4,14 +4,14 @@ use super::{Answers, Message, Replica, Writer};
 use crate::majority;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Replicas without disks; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Diskless;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Diskless`].
     pub struct Parameters {
         /// number of replicas

@@ -5,14 +5,14 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Fast-HotStuff; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct HotStuff;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`HotStuff`].
     pub struct Parameters {
         /// number of replicas

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct MultiPaxos;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`MultiPaxos`].
     pub struct Parameters {
         /// number of replicas

@@ -6,14 +6,14 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Paxos;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Paxos`].
     pub struct Parameters {
         /// number of acceptors; a majority chooses the value

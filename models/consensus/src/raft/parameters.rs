@@ -10,7 +10,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -54,7 +54,7 @@ pub enum Reads {
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Raft`].
     pub struct Parameters {
         /// number of servers that are members at first

@@ -4,7 +4,7 @@ use super::{Configuration, Message, Role, Server, Term};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Reconfiguration;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Reconfiguration`].
     pub struct Parameters {
         /// number of servers that are members at first

@@ -5,7 +5,7 @@ use crate::majority;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Viewstamped;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Viewstamped`].
     pub struct Parameters {
         /// number of replicas

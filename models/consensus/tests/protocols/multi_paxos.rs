@@ -7,13 +7,13 @@ use netsplit::nemesis;
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::topology::Topology;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::key_value::StoreClient;
 use netsplit_models_consensus::multi_paxos::{
     Command, Learned, Message, MultiPaxos, Parameters, Replica, Requests, Vote, agree, latest_leader, leader,
     works,
 };
 use netsplit_models_consensus::paxos::Ballot;
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -8,10 +8,10 @@ use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::topology::Topology;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_consensus::paxos::{
     Acceptor, Backoff, Ballot, Message, Parameters, Paxos, Proposer, Vote, Votes,
 };
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 fn paxos(parameters: &Parameters, seed: u64) -> Simulation<Message> {

@@ -10,10 +10,10 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::distribution::{Decimal, exponential, uniform};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_consensus::raft::{
     Administrator, Message, Mistake, Parameters, Raft, Reads, Server, latest_leader, works,
 };
+use netsplit_scenario::model::{Model, Setup};
 use std::ops::Range;
 
 fn raft(parameters: &Parameters, seed: u64) -> Simulation<Message> {

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Set;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 
 /// A monitor with heartbeats; see [`heartbeat`].
 #[derive(Clone, Copy, Debug)]

@@ -38,7 +38,7 @@ pub enum SwimMistake {
     KeepsIncarnation,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Heartbeats`](super::Heartbeats).
     #[derive(Hash)]
     pub struct HeartbeatParameters {
@@ -55,7 +55,7 @@ netsplit_command::parameters! {
     }
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Membership`](super::Membership).
     #[derive(Hash)]
     pub struct SwimParameters {

@@ -12,7 +12,7 @@ use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// The bully algorithm; see [`bully`].

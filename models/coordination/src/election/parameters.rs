@@ -37,7 +37,7 @@ pub enum LeaseMistake {
     KeepsLeading,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`BullyElection`](super::BullyElection).
     pub struct BullyParameters {
         /// number of nodes
@@ -51,7 +51,7 @@ netsplit_command::parameters! {
     }
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`RingElection`](super::RingElection).
     pub struct RingParameters {
         /// number of nodes; their order on the ring is random
@@ -65,7 +65,7 @@ netsplit_command::parameters! {
     }
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`LeaseElection`](super::LeaseElection).
     #[derive(Hash)]
     pub struct LeaseParameters {

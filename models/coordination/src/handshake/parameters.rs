@@ -4,14 +4,14 @@ use super::{Agent, Liar, Message};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// The handshake of Needham and Schroeder; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Handshake;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Handshake`].
     pub struct Parameters {
         /// number of honest agents

@@ -3,7 +3,7 @@
 use super::{Lock, Message, Store, Worker};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ impl Process for StoreWithoutFencing {
 #[derive(Clone, Copy, Debug)]
 pub struct LockService;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`LockService`].
     pub struct Parameters {
         /// number of workers that want the lock

@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::sorted::Set;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Redlock;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Redlock`].
     #[derive(Hash)]
     pub struct Parameters {

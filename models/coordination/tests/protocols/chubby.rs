@@ -4,9 +4,9 @@ use netsplit::distribution::uniform;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_consensus::raft::{Service, leader_of};
 use netsplit_models_coordination::chubby::{Call, Chubby, Locks, Parameters, Received, Request, Worker};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Checks the properties with these numbers under these faults.
 fn check(parameters: &Parameters, properties: std::ops::Range<usize>, faults: Nemesis, seeds: u64) {

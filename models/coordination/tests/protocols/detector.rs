@@ -4,11 +4,11 @@ use netsplit::distribution::log_normal;
 use netsplit::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::time::Time;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_coordination::detector::heartbeat::Monitor;
 use netsplit_models_coordination::detector::models::{Detector, HeartbeatParameters, SwimParameters};
 use netsplit_models_coordination::detector::swim::{Member, State};
 use netsplit_models_coordination::detector::{Heartbeats, Membership, SUSPECTED};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 // ---- Heartbeats ----

@@ -1,7 +1,6 @@
 //! Elections by bully, ring and lease: who leads when nodes crash, and what a partition does.
 
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_coordination::election::bully::Bully;
 use netsplit_models_coordination::election::lease::Candidate;
 use netsplit_models_coordination::election::models::RingParameters;
@@ -9,6 +8,7 @@ use netsplit_models_coordination::election::ring::Ring;
 use netsplit_models_coordination::election::{
     BullyElection, Elector, LeaseElection, RingElection, all_follow, leader, one_leads,
 };
+use netsplit_scenario::model::{Model, Setup};
 
 /// Nodes crash one after the other, from the highest to the second one, and come back.
 fn survives_crashes<M: Model, E: Elector<Message = M::Message>>(model: &M, highest_leads: bool) {

@@ -6,8 +6,8 @@ use netsplit::nemesis::{self, Nemesis};
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_coordination::redlock::{Message, Mistake, Parameters, Persistence, Redlock, Worker};
+use netsplit_scenario::model::{Model, Setup};
 
 fn locks(parameters: &Parameters, seed: u64) -> Simulation<Message> {
     let probability = |p: f64| Probability::try_from(p).expect("a probability");

@@ -12,8 +12,8 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::transport::Sockets;
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Kafka;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Kafka`], with Kafka's defaults. Scenarios shorten the timeouts, so that short runs show them.
     pub struct Parameters {
         /// number of brokers; each has a replica of every partition

@@ -12,7 +12,7 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct KafkaTransactions;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`KafkaTransactions`]. Times are Kafka's defaults.
     pub struct Parameters {
         /// number of brokers, which lead the partitions in turn

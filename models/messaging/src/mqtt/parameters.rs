@@ -5,7 +5,7 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub enum Mistake {
     PassesOn,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Mqtt`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -5,8 +5,8 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_command::model::{Count, Model, Setup};
 use netsplit_models_common::transport::BUFFER;
+use netsplit_scenario::model::{Count, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ pub enum Mistake {
     SubscribesAgain,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`ZeroMq`].
     pub struct ZeroMqParameters {
         /// who gets a message: pub_sub (all subscribers) or push_pull (one of them)
@@ -45,7 +45,7 @@ netsplit_command::parameters! {
     }
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Nats`].
     pub struct NatsParameters {
         /// number of publishers
@@ -73,7 +73,7 @@ netsplit_command::parameters! {
     }
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`JetStream`].
     pub struct JetStreamParameters {
         /// number of publishers

@@ -10,7 +10,7 @@ use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::{Property, When};
-use netsplit_command::model::{Count, Model, Setup};
+use netsplit_scenario::model::{Count, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub enum Mistake {
     RedeliversLast,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Queue`].
     pub struct Parameters {
         /// number of producers

@@ -10,7 +10,7 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::{Property, When};
 use netsplit::simulation::Target;
-use netsplit_command::model::{Count, Model, Setup};
+use netsplit_scenario::model::{Count, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -83,7 +83,7 @@ pub type Keys = Vec<String>;
 /// The binding keys of each queue.
 pub type Queues = BTreeMap<String, Keys>;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`RabbitMq`]. Timeouts are those of RabbitMQ 4.3.
     #[derive(Hash)]
     pub struct Parameters {

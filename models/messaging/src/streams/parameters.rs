@@ -9,7 +9,7 @@ use netsplit::distribution::exponential;
 use netsplit::prelude::*;
 use netsplit::property::{Property, When};
 use netsplit::time::Time;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub enum Mistake {
     DoesNotAlign,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Streams`].
     #[derive(Hash)]
     pub struct Parameters {

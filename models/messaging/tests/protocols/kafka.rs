@@ -8,7 +8,6 @@ use netsplit::metrics::Metrics;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::kafka::checks::{
     Acknowledged, Progress, first_leader, leader, leaders_have_acknowledged_records, no_record_is_skipped,
     works,
@@ -17,6 +16,7 @@ use netsplit_models_messaging::kafka::{
     Acks, Broker, Consumer, Controller, GroupProtocol, Kafka, Message, Offset, Parameters, Partition,
     Producer, Record,
 };
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Short time-outs, for short runs.

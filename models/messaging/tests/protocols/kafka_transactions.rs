@@ -4,10 +4,10 @@ use netsplit::client::Arrivals;
 use netsplit::distribution::constant;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::kafka_transactions::{
     Broker, Client, IsolationLevel, KafkaTransactions, Log, Message, Mistake, Parameters, ProcessingGuarantee,
 };
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Short time-outs, for short runs.

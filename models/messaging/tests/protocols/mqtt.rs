@@ -4,8 +4,8 @@ use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, flapping, partitions, pauses, slow_links};
 use netsplit::prelude::*;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::mqtt::{Client, Frame, Inbox, Mqtt, Parameters};
+use netsplit_scenario::model::{Model, Setup};
 
 const SERVER: usize = 0;
 const PUBLISHER: usize = 1;

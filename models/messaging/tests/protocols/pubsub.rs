@@ -7,10 +7,10 @@ use netsplit::nemesis::{crashes, flapping, isolations, partitions, pauses};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::pubsub::parameters::{JetStreamParameters, NatsParameters, ZeroMqParameters};
 use netsplit_models_messaging::pubsub::{Client, Frame, Hub, JetStream, Nats, Pattern, ZeroMq};
 use netsplit_models_messaging::rabbitmq::{Consumer, Parameters as RabbitMqParameters, RabbitMq};
+use netsplit_scenario::model::{Model, Setup};
 
 const DELAY: Duration = milliseconds(10);
 const SYNC: Duration = milliseconds(2);

@@ -7,11 +7,11 @@ use netsplit::nemesis::{crashes, partitions, pauses, slow_links};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::time::{Duration, Time};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::queue::{
     Broker, Cluster, Confirm, Consumer, ConsumerOptions, Durability, Guarantee, Known, LINE, Message,
     MessageId, Parameters, Processed, Producer, Queue, Window, add_cluster, lost, nothing_is_processed_twice,
 };
+use netsplit_scenario::model::{Model, Setup};
 
 /// One producer with a message every 10 ms, and two consumers that need 100 ms for each. Timeouts are long.
 fn slow(guarantee: Guarantee) -> Parameters {

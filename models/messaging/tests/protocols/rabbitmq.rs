@@ -6,12 +6,12 @@ mod exchanges;
 use netsplit::client::RequestId;
 use netsplit::nemesis::{crashes, isolations, partitions, pauses, slow_links};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_consensus::raft::{self, Effect, Service, leader_of};
 use netsplit_models_messaging::rabbitmq::{
     Command, Confirmed, Consumer, Hands, Message, Node, Overflow, Parameters, Publisher, RabbitMq, Version,
     VirtualHost, confirmed_messages_stay, consumers_lose_nothing, count_lost, count_repeated, works,
 };
+use netsplit_scenario::model::{Model, Setup};
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use serde::de::value::Error;

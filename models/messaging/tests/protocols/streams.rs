@@ -7,10 +7,10 @@ use netsplit::metrics::Metrics;
 use netsplit::network::Link;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_messaging::streams::{
     DeliveryGuarantee, JobManager, Message, Parameters, Sink, Streams, Task, Transaction,
 };
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// One device that sends an event every 100 ms.

@@ -7,7 +7,7 @@ use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Balancing;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Balancing`].
     pub struct Parameters {
         /// how a balancer chooses a server: random, round_robin, least_loaded, two_choices, modulo, ring, rendezvous or jump

@@ -8,11 +8,11 @@ use netsplit::prelude::*;
 use netsplit::property::{Property, When};
 use netsplit::sorted::Set;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::sync::Arc;
 use std::time::Duration;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Calls`].
     #[derive(Hash)]
     pub struct Parameters {

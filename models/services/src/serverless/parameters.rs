@@ -7,7 +7,7 @@ use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Serverless;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Serverless`].
     #[derive(Hash)]
     pub struct Parameters {

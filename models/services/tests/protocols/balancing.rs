@@ -5,9 +5,9 @@ use netsplit::metrics::Metrics;
 use netsplit::network::Link;
 use netsplit::prelude::*;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::hashing::{Hashing, Placement, jump};
 use netsplit_models_services::balancing::{Balancing, Parameters, Policy};
+use netsplit_scenario::model::{Model, Setup};
 use std::collections::BTreeMap;
 
 // ---- Waiting times ----

@@ -9,8 +9,8 @@ use netsplit::network::Link;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::time::{Duration, Time};
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_services::calls::{Calls, Message, Parameters, Service};
+use netsplit_scenario::model::{Model, Setup};
 
 /// The two-sided 99.9 % quantile of the normal distribution.
 const NORMAL: f64 = 3.2905;

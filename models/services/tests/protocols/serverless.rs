@@ -4,8 +4,8 @@ use netsplit::distribution::{constant, exponential};
 use netsplit::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_services::serverless::{Parameters, Serverless};
+use netsplit_scenario::model::{Model, Setup};
 
 /// With Poisson arrivals and short work, a request finds no instance if none came within the keep-alive time before it. The
 /// probability is e^(-rate x keep-alive).

@@ -7,14 +7,14 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Caches beside a database; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Cache;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Cache`].
     pub struct Parameters {
         /// how caches learn of writes: none, delete or lease

@@ -3,7 +3,7 @@
 use super::{Message, Node};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Chord;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Chord`].
     pub struct Parameters {
         /// number of members that never leave; more than successors

@@ -3,7 +3,7 @@
 use super::{Letter, Place, Text, Writer};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Editing;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Editing`].
     pub struct Parameters {
         /// number of people who write

@@ -16,7 +16,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Replication;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Replication`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -3,7 +3,7 @@
 use super::{Copy, Message, Peer};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Scuttlebutt;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Scuttlebutt`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -12,7 +12,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Sharding;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Sharding`].
     pub struct Parameters {
         /// number of servers

@@ -9,14 +9,14 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Abd;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Abd`].
     pub struct AbdParameters {
         /// number of replicas

@@ -8,7 +8,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -18,7 +18,7 @@ const CONVERGENCE: Convergence = Convergence { within: seconds(1), reads: 20 };
 #[derive(Clone, Copy, Debug)]
 pub struct Dynamo;
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Dynamo`].
     pub struct DynamoParameters {
         /// number of replicas

@@ -6,8 +6,8 @@ use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_storage::cache::{Cache, Invalidation, Parameters};
+use netsplit_scenario::model::{Model, Setup};
 
 fn check(invalidation: Invalidation, seeds: u64) {
     let probability = |p: f64| Probability::try_from(p).expect("a probability");

@@ -11,10 +11,10 @@ use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_storage::crdt::{Causal, Data};
 use netsplit_models_storage::replication::master::Master;
 use netsplit_models_storage::replication::{Message, Mistake, Parameters, Replication, Scheme};
+use netsplit_scenario::model::{Model, Setup};
 
 fn parameters(scheme: Scheme) -> Parameters {
     let client = ClientOptions { timeout: milliseconds(500), operations: 100, ..ClientOptions::default() };

@@ -5,11 +5,11 @@ use netsplit::client::{ClientOptions, KeyValueOptions, Keys};
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::hashing::Hashing;
 use netsplit_models_storage::sharding::controller::Controller;
 use netsplit_models_storage::sharding::server::Server;
 use netsplit_models_storage::sharding::{Message, Mistake, Parameters, Sharding};
+use netsplit_scenario::model::{Model, Setup};
 
 fn parameters() -> Parameters {
     let client = ClientOptions { timeout: milliseconds(500), operations: 200, ..ClientOptions::default() };

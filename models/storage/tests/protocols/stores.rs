@@ -11,11 +11,11 @@ use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::staleness::Staleness;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::key_value;
 use netsplit_models_consensus::multi_paxos::{self, MultiPaxos};
 use netsplit_models_storage::store::{Abd, AbdParameters, AfterRead, Dynamo, DynamoParameters, Message};
 use netsplit_models_storage::store::{Numbered, Options, Replica, Requests, add_replicas, converged};
+use netsplit_scenario::model::{Model, Setup};
 
 mod sweeps;
 

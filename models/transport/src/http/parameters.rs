@@ -5,7 +5,7 @@ use netsplit::client::{Arrivals, Client, ClientOptions, Protocol, Reply, Request
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +35,7 @@ pub enum Mistake {
     KeepsConnection,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Http`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub enum Mistake {
     ReusesNumbers,
 }
 
-netsplit_command::parameters! {
+netsplit_scenario::parameters! {
     /// The parameters of [`Tcp`].
     #[derive(Hash)]
     pub struct Parameters {

@@ -6,9 +6,9 @@ use netsplit::metrics::Metrics;
 use netsplit::nemesis::{one_way_partitions, partitions, pauses, slow_links};
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_transport::arq::Protocol::{GoBackN, SelectiveRepeat, StopAndWait};
 use netsplit_models_transport::arq::{Arq, Message, Parameters, Protocol, Receiver, Sender};
+use netsplit_scenario::model::{Model, Setup};
 
 /// A sender and a receiver with `delay` between them.
 fn line(parameters: &Parameters, delay: u64) -> Simulation<Message> {

@@ -7,8 +7,8 @@ use netsplit::network::Link;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::time::Duration;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_transport::http::{Http, Mode, Parameters};
+use netsplit_scenario::model::{Model, Setup};
 
 /// Runs the model for this long, with a round trip of 100 ms between proxy and server, and none between clients and proxy.
 /// Returns the latencies in the order of the requests.

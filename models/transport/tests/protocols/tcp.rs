@@ -5,8 +5,8 @@ use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, partitions, pauses, slow_links};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_transport::tcp::{CWND, Host, Mistake, Parameters, SSTHRESH, Segment, State, Tcp};
+use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;
 
 /// Returns senders and receivers with a constant delay between them.

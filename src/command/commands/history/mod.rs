@@ -6,21 +6,21 @@
     reason = "the time limit needs the wall clock"
 )]
 
-mod folder;
+mod directory;
 
 use crate::Exit;
-use crate::scenario::read_text;
-use crate::system::did_you_mean::{closest, unknown};
 use crate::system::interrupt;
 use crate::system::output::{PartialFile, leave, protect};
 use crate::system::terminal::{self, quoted, say, say_aside};
 use anyhow::{Result, anyhow, bail};
-use folder::find;
+use directory::find;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail, SPECIFICATIONS, proposals};
 use netsplit::checker::{Budget, Progress, Verdict, Witness};
 use netsplit::history::recorded::HistoryError;
 use netsplit::history::{Datum, Kind, RecordedHistory};
 use netsplit::time::parse_span;
+use netsplit_scenario::did_you_mean::{closest, unknown};
+use netsplit_scenario::file::read_text;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -32,7 +32,7 @@ use std::time::{Duration, Instant};
 /// The arguments of `netsplit history`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// A result folder of Jepsen or Maelstrom, or a history: EDN, JSON (an array or one object per line), history.txt or
+    /// A result directory of Jepsen or Maelstrom, or a history: EDN, JSON (an array or one object per line), history.txt or
     /// jepsen.log
     file: PathBuf,
     /// The data type: register, cas-register, kv, counter, set, queue (first in, first out), unordered-queue,
@@ -47,7 +47,7 @@ pub(crate) struct Options {
     /// The initial value as EDN: 0, nil, "x", {0 10, 1 10}. A register begins with nil; a bank with what the first read shows
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     initial: Option<String>,
-    /// Treat :fail as an answer, such as a failed comparison (etcd). Otherwise the operation did not take place (Knossos)
+    /// Treat :fail as an answer, such as a failed comparison (etcd). Otherwise the operation had no effect (Knossos)
     #[arg(long)]
     fail_is_answer: bool,
     /// The time limit
@@ -74,10 +74,10 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     }
     let asked = options.consistency.as_deref().map(Model::parse).transpose()?;
     if let Some(out) = &options.out
-        && let Some(ending) = out.extension().filter(|ending| !ending.eq_ignore_ascii_case("svg"))
+        && let Some(extension) = out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
     {
-        let ending = ending.display();
-        bail!("--out {}: cannot write {ending}: expected a name that ends with .svg", out.display());
+        let extension = extension.display();
+        bail!("--out {}: cannot write {extension}: expected a name that ends with .svg", out.display());
     }
     let path = find(&options.file)?;
     let text = read_text(&path, "the history")?;

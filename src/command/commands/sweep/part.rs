@@ -10,6 +10,7 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::seeds::Part;
 use netsplit::fingerprint::fingerprint;
+use netsplit_scenario::runner::Runner;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -60,7 +61,7 @@ impl Progress {
         let seeds = plan.seeds.end - plan.seeds.start;
         let runs = seeds.checked_mul(rows.len() as u64).context("--seeds: too many runs")?;
         let of_rows = |what: fn(&str) -> String| {
-            let of_row = |Row { scenario, .. }: &Row| {
+            let of_row = |Row { runner: Runner { scenario, .. }, .. }: &Row| {
                 (what(&scenario.text.text), scenario.matrix.as_ref().map(|matrix| matrix.text.clone()))
             };
             format!("{:032x}", fingerprint(&rows.iter().map(of_row).collect::<Vec<_>>()))
@@ -149,7 +150,7 @@ impl Progress {
     }
 }
 
-/// Returns the files of parts in a folder. If `path` is a file, returns it unless it cannot be a part.
+/// Returns the files of parts in a directory. If `path` is a file, returns it unless it cannot be a part.
 pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
     let is_part = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str());
@@ -157,7 +158,7 @@ pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
         number.is_some_and(|number| number.is_empty() || number.ends_with(|c: char| c.is_ascii_digit()))
     };
     if path.is_file() {
-        let is_other = path.extension().is_none_or(|ending| ending != "jsonl")
+        let is_other = path.extension().is_none_or(|extension| extension != "jsonl")
             || path.file_stem().is_some_and(|name| name.to_string_lossy().contains("-old"));
         return Ok(if is_other { Vec::new() } else { vec![path.to_path_buf()] });
     }

@@ -1,6 +1,6 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use crate::commands::arguments::ScenarioArguments;
+use crate::arguments::ScenarioArguments;
 use netsplit::plot::sweep::Key;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;

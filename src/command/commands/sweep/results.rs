@@ -4,17 +4,12 @@ use super::plan::Plan;
 use super::summary;
 use super::tally::{FailingCheck, Row, SweepResults};
 use crate::Exit;
-use crate::commands::arguments::Jobs;
-use crate::commands::shrink::ShrinkOptions;
-use crate::models::{AnyModel, Models};
-use crate::results::failure_file::FailureFile;
-use crate::results::page::{of_case, of_seed, page, whole};
-use crate::runner::{Observe, reason};
+use crate::arguments::{Jobs, ShrinkOptions};
+use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
-use crate::system::output::Folder;
-use crate::system::terminal::{progress_bar, report, say, say_aside};
+use crate::system::output::Directory;
+use crate::system::terminal::{progress_bar, report, say, say_aside, warn};
 use anyhow::Result;
-use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Found;
 use netsplit::check::shrink::Shrunk;
@@ -23,6 +18,9 @@ use netsplit::page::{self, Page};
 use netsplit::plot::Figure;
 use netsplit::plot::sweep::{self, Runs, SweepData};
 use netsplit::time::Time;
+use netsplit_scenario::failure::{Reduction, Violation};
+use netsplit_scenario::page::{page, shown, whole};
+use netsplit_scenario::runner::{Observe, reason};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
@@ -33,13 +31,16 @@ use std::path::PathBuf;
 pub(crate) struct ReportOptions {
     #[command(flatten)]
     pub(crate) jobs: Jobs,
-    /// Write a page, plots, a table, a summary and failures into this folder
+    /// Write the trace viewer, plots, a table, a summary and failures into this directory
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
     /// Print one JSON object instead of the summary
     #[arg(long)]
     json: bool,
-    /// Maximum number of states of the exhaustive search before the seeds; 0 also leaves out random walks and spread delays
+    /// Print everything that was measured, with confidence intervals, and each check that holds
+    #[arg(short, long)]
+    verbose: bool,
+    /// Maximum number of states of the exhaustive search before the seeds; 0 also leaves out random walks and delay perturbation
     #[arg(long, value_name = "N", default_value_t = 20_000)]
     search_states: usize,
     #[command(flatten)]
@@ -47,40 +48,38 @@ pub(crate) struct ReportOptions {
 }
 
 impl ReportOptions {
-    /// Prepares the folder of `--out`.
-    pub(crate) fn folder(&self) -> Result<Option<Folder>> {
+    /// Prepares the directory of `--out`.
+    pub(crate) fn directory(&self) -> Result<Option<Directory>> {
         let files = ["index.html", "summary.json", "sweep.csv"];
-        self.out.as_deref().map(|out| Folder::prepare(out, &files, &sweep::names())).transpose()
+        self.out.as_deref().map(|out| Directory::prepare(out, &files, &sweep::names())).transpose()
     }
 }
 
 /// Explains the failures of a sweep, and prints and writes its results.
 pub(crate) fn conclude(
-    models: &Models,
     mut results: SweepResults<'_>,
-    mut folder: Option<Folder>,
+    mut directory: Option<Directory>,
     options: &ReportOptions,
 ) -> Result<Exit> {
     for row in results.rows.iter_mut().filter(|_| !interrupt::happened()) {
-        row.searched = search(row, &results.plan.seeds, options, folder.as_mut())?;
+        search(row, &results.plan.seeds, options, directory.as_mut())?;
     }
     for row in &mut results.rows {
-        let model = models.of(&row.scenario)?;
-        (row.failures, row.shown) = explain(model, results.plan, row, folder.as_mut(), options)?;
+        explain(results.plan, row, directory.as_mut(), options)?;
     }
 
     let summary = summary::json(&results);
     match options.json {
         true => say(&summary.to_string()),
-        false => summary::print(&results),
+        false => summary::print(&results, options.verbose),
     }
-    if let Some(mut folder) = folder {
+    if let Some(mut directory) = directory {
         let written = draw(results.plan, &results.rows).and_then(|(figures, not_drawn)| {
-            figures.iter().try_for_each(|figure| folder.add_figure(figure))?;
-            folder.add_page(page_of(models, &results, figures)?)?;
-            folder.add("sweep.csv", summary::csv(&results.rows))?;
-            folder.add("summary.json", format!("{summary:#}\n"))?;
-            Ok((folder.finish()?, not_drawn))
+            figures.iter().try_for_each(|figure| directory.add_figure(figure))?;
+            directory.add_page(page_of(&results, figures)?)?;
+            directory.add("sweep.csv", summary::csv(&results.rows))?;
+            directory.add("summary.json", format!("{summary:#}\n"))?;
+            Ok((directory.finish()?, not_drawn))
         });
         match written {
             Ok((written, not_drawn)) if !options.json => {
@@ -101,7 +100,7 @@ pub(crate) fn conclude(
 /// Draws the plots of the scenario, or all suitable ones if it lists none. Also returns the names of the suitable plots
 /// that were not drawn.
 fn draw(plan: &Plan, rows: &[Row]) -> Result<(Vec<Figure>, Vec<&'static str>)> {
-    let Row { scenario, .. } = &rows[0];
+    let scenario = &rows[0].runner.scenario;
     let settings: Vec<Runs> = rows.iter().map(described).collect();
     let sweep = SweepData { title: scenario.title(), keys: &plan.vary, settings: settings.iter().collect() };
     let listed: Vec<&str> = scenario.content.plots.iter().map(|name| name.get_ref().as_str()).collect();
@@ -113,7 +112,8 @@ fn draw(plan: &Plan, rows: &[Row]) -> Result<(Vec<Figure>, Vec<&'static str>)> {
 }
 
 /// Returns the runs of a row, with what figures need beyond their metrics.
-fn described(Row { scenario, tally, .. }: &Row) -> Runs {
+fn described(Row { runner, tally, .. }: &Row) -> Runs {
+    let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
     let victims = faults
         .filter_map(|fault| Some((Time::ZERO + scenario.span(&fault.at).ok()?, fault.victim()?.to_string())));
@@ -125,7 +125,7 @@ fn described(Row { scenario, tally, .. }: &Row) -> Runs {
 const MOST_COMPARED: usize = 4;
 
 /// Returns the page of a sweep: its figures, its failures, and a run of each row that holds.
-fn page_of(models: &Models, results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
+fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
     let SweepResults { plan: Plan { input, seeds, .. }, rows, missing } = results;
     let (mut failing, mut holding) = (Vec::new(), Vec::new());
     for row in rows {
@@ -135,17 +135,12 @@ fn page_of(models: &Models, results: &SweepResults<'_>, figures: Vec<Figure>) ->
             true => run.clone(),
             false => page::Run { name: format!("{values}: {}", run.name), ..run.clone() },
         };
-        if let Some(Shrunk { case, failure, .. }) =
-            row.searched.as_ref().and_then(|(_, found)| found.shrunk.as_ref())
-        {
-            let model = models.of(&row.scenario)?;
-            failing.push(named(&of_case(model, &row.scenario, &row.runner, case, failure)?));
-        }
         failing.extend(row.shown.iter().map(named));
         if row.holds() && holding.len() < MOST_COMPARED {
             let finished = row.runner.run(&Trial::of(seeds.start), &Observe::OVERVIEW)?;
             let line = input.run_line(seeds.start, &row.values);
-            holding.push(page::Run { name: values, ..whole(&row.scenario, &finished, seeds.start, line)? });
+            holding
+                .push(page::Run { name: values, ..whole(&row.runner, &finished, seeds.start, line, &warn)? });
         }
     }
     let runs: u64 = rows.iter().map(|row| row.tally.seeds).sum();
@@ -153,7 +148,7 @@ fn page_of(models: &Models, results: &SweepResults<'_>, figures: Vec<Figure>) ->
     let unjudged: u64 = rows.iter().map(|row| row.tally.unjudged()).sum();
     let mut about = match rows.iter().all(Row::holds) {
         true if unjudged > 0 => {
-            format!("No check is violated in {runs} runs. In {unjudged} of them, not all are judged.")
+            format!("No check is violated in {runs} runs. In {unjudged} of them, some are inconclusive.")
         }
         true => format!("All checks hold in all {runs} runs."),
         false => format!("{failures} of {runs} runs violate a check."),
@@ -164,17 +159,16 @@ fn page_of(models: &Models, results: &SweepResults<'_>, figures: Vec<Figure>) ->
     if !missing.is_empty() {
         about += &format!(" Parts are missing: {missing}.");
     }
-    let figures = figures.into_iter().map(|figure| (figure.name.to_string(), figure.svg)).collect();
-    Ok(Page { figures, ..page(&rows[0].scenario, about, [failing, holding].concat()) })
+    Ok(Page { figures: shown(figures), ..page(&rows[0].runner.scenario, about, [failing, holding].concat()) })
 }
 
-/// Searches every order of the first events, takes random walks, and spreads delays. Saves the violation if there is one.
+/// Searches every order of the first events, takes random walks, and perturbs delays. Saves the violation if there is one.
 fn search(
-    row: &Row,
+    row: &mut Row,
     seeds: &Range<u64>,
     options: &ReportOptions,
-    folder: Option<&mut Folder>,
-) -> Result<Option<(Way, FailingCheck)>> {
+    directory: Option<&mut Directory>,
+) -> Result<()> {
     let (experiment, threads) = (&row.runner.experiment, options.jobs.threads());
     let bar = progress_bar(None, "{spinner} searching beyond the seeds, {elapsed}");
     let goes_on = || {
@@ -183,19 +177,20 @@ fn search(
     };
     let say_why = |why: &str| {
         // Every program reads its clock, and nobody expects an exhaustive search of one.
-        if !row.scenario.has_programs() {
+        if !row.runner.model.runs_programs() {
             say_aside(&format!("netsplit: {why}"));
         }
     };
     let found = experiment.beside_seeds(options.search_states, seeds, threads, &goes_on, &say_why);
     bar.finish_and_clear();
-    let Some(Found { case, violated, way }) = found else { return Ok(None) };
-    let shrunk = options.shrink.shrink(&row.runner, &case, Some(&violated));
-    let smallest = shrunk.as_ref().map_or(&case, |shrunk| &shrunk.case);
-    let failure = FailureFile::of_case(&row.runner, &row.scenario, smallest, &violated.name)?;
-    let file = failure.save(folder);
+    let Some(Found { case, violated, way }) = found else { return Ok(()) };
+    let search = options.shrink.search(&options.jobs);
+    let found = reduce(&row.runner, &Violation::Case(&case, &violated), search, directory.is_some())?;
+    let (file, shrunk) = (save(&found.file, directory), found.shrunk);
+    row.shown.extend(found.runs?);
     let (check, reason) = (violated.name.clone(), reason(&violated));
-    Ok(Some((way, FailingCheck { check, seed: case.seed, reason, file, shrunk })))
+    row.searched = Some((way, FailingCheck { check, seed: case.seed, reason, file, shrunk }));
+    Ok(())
 }
 
 /// The reason of a violation that a second run of its seed does not show.
@@ -204,38 +199,32 @@ const NOT_REPEATED: &str = "the model is not deterministic: only one of two runs
 /// The checks of a failing seed, the path of its failure file, and the shrunk failure.
 type Explained = (Vec<Checked>, Option<String>, Option<Shrunk>);
 
-/// Runs the lowest failing seed of each check again, shrinks it and saves it. With a folder, also returns the runs for its
-/// page.
+/// Runs the lowest failing seed of each check again, shrinks it and saves it. With a directory, also keeps the runs for its page.
 fn explain(
-    model: &dyn AnyModel,
     plan: &Plan,
-    row: &Row,
-    mut folder: Option<&mut Folder>,
+    row: &mut Row,
+    mut directory: Option<&mut Directory>,
     options: &ReportOptions,
-) -> Result<(Vec<FailingCheck>, Vec<page::Run>)> {
-    let observe = if folder.is_some() { Observe::PAGE } else { Observe::STORY };
-    let mut shown = Vec::new();
+) -> Result<()> {
+    let (search, has_page) = (options.shrink.search(&options.jobs), directory.is_some());
     let mut runs: BTreeMap<u64, Explained> = BTreeMap::new();
-    let mut failures = Vec::new();
     for check in &row.tally.checks {
         let Some(seed) = check.lowest_failing else { continue };
         if let Entry::Vacant(vacant) = runs.entry(seed) {
-            let finished = row.runner.run(&Trial::of(seed), &observe)?;
-            let shrunk = options.shrink.shrink(&row.runner, &finished.case(seed), finished.violated());
-            let file = finished.violated().and_then(|_| {
-                let failure = FailureFile::new(&row.scenario, seed, &finished);
-                failure.with_shrunk(&row.runner, shrunk.as_ref()).save(folder.as_deref_mut())
-            });
-            if folder.is_some() {
-                let line = plan.input.run_line(seed, &row.values);
-                let whole = whole(&row.scenario, &finished, seed, line)?;
-                shown.extend(of_seed(model, &row.scenario, &row.runner, whole, shrunk.as_ref())?);
-            }
-            vacant.insert((finished.checks, file, shrunk));
+            let finished = row.runner.run(&Trial::of(seed), &Reduction::observe(has_page))?;
+            let violation = Violation::Seed {
+                seed,
+                finished: &finished,
+                command: plan.input.run_line(seed, &row.values),
+            };
+            let found = reduce(&row.runner, &violation, search, has_page)?;
+            let file = finished.violated().and_then(|_| save(&found.file, directory.as_deref_mut()));
+            row.shown.extend(found.runs?);
+            vacant.insert((finished.checks, file, found.shrunk));
         }
         let (checks, file, shrunk) = &runs[&seed];
         let again = checks.iter().find(|again| again.name == check.name && !again.holds());
-        failures.push(FailingCheck {
+        row.failures.push(FailingCheck {
             check: check.name.clone(),
             seed,
             reason: again.map_or(NOT_REPEATED.to_string(), reason),
@@ -243,5 +232,5 @@ fn explain(
             shrunk: shrunk.clone().filter(|shrunk| shrunk.failure.property == check.name),
         });
     }
-    Ok((failures, shown))
+    Ok(())
 }

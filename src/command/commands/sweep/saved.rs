@@ -21,12 +21,12 @@ pub(crate) struct Saved {
 }
 
 impl Saved {
-    /// Opens the file of a part in the folder `out`. With `resume`, continues from its runs.
+    /// Opens the file of a part in the directory `out`. With `resume`, continues from its runs.
     pub(crate) fn open(out: &Path, progress: &mut Progress, rows: &mut [Row], resume: bool) -> Result<Saved> {
         let Part { number, of } = progress.part();
         let whole = out.join("part.jsonl");
         let path = if of == 1 { whole.clone() } else { out.join(format!("part-{number}-of-{of}.jsonl")) };
-        // Reports a folder that cannot be written before the runs.
+        // Reports a directory that cannot be written before the runs.
         PartialFile::create(&path)?;
         let mut saved = Saved { path, is_current: false, is_earlier: false, old: None };
         let mut earlier = Progress::read(&saved.path)?;
@@ -59,7 +59,7 @@ impl Saved {
     /// Saves the runs so far.
     pub(crate) fn save(&mut self, progress: &Progress, rows: &[Row]) -> Result<()> {
         if !self.is_earlier && self.path.exists() && !is_same(&self.path, progress) {
-            bail!("{}: another sweep saves its runs here; choose another folder", self.path.display());
+            bail!("{}: another sweep saves its runs here; choose another directory", self.path.display());
         }
         if let Some(old) = self.old.take() {
             fs::rename(&self.path, &old).with_context(|| old.display().to_string())?;

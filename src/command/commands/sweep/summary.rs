@@ -3,12 +3,11 @@
 use super::table;
 use super::tally::{CheckTally, FailingCheck, Row, SweepResults, Unjudged};
 use super::values::{BAND, SIDES, latency, mean, ok_per_second, with_band, within};
-use crate::commands::run::{RANKS, rounded, say_caveats};
-use crate::commands::shrink::{cause, describe_size, folded};
-use crate::results::failure_file::replay_line;
+use crate::commands::run::{RANKS, rounded};
+use crate::results::failure::{cause, describe_size, folded, replay_line};
 use crate::results::received::Per;
 use crate::system::output::say_written;
-use crate::system::terminal::{say, say_under};
+use crate::system::terminal::{say, say_caveats, say_heading, say_under};
 use netsplit::check::Way;
 use netsplit::check::shrink::{Case, Shrunk};
 use netsplit::plot::sweep::OverSeeds;
@@ -38,7 +37,7 @@ fn over_seeds(value: Option<OverSeeds>, unit: fn(u64) -> f64) -> Json {
 
 /// Returns the summary as one JSON object.
 pub(crate) fn json(sweep: &SweepResults<'_>) -> Json {
-    let first = &sweep.rows[0].scenario;
+    let first = &sweep.rows[0].runner.scenario;
     let mut json = json!({
         "models": models(&sweep.rows),
         "scenario": first.name,
@@ -89,7 +88,7 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
                 "p50_ms": over_seeds(p50, nanoseconds_as_milliseconds),
                 "p99_ms": over_seeds(p99, nanoseconds_as_milliseconds),
             },
-            "deadline_ms": row.scenario.content.deadline.map(milliseconds),
+            "deadline_ms": row.runner.scenario.content.deadline.map(milliseconds),
             "availability_per_seed": over_seeds(runs.availability(), billionths_as_share),
             "smaller_side_availability_per_seed": over_seeds(runs.sides()[0], billionths_as_share),
             "larger_side_availability_per_seed": over_seeds(runs.sides()[1], billionths_as_share),
@@ -143,7 +142,7 @@ fn check_json(sweep: &SweepResults<'_>, row: &Row, check: &CheckTally) -> Json {
 fn models(rows: &[Row]) -> Vec<&str> {
     let mut models: Vec<&str> = Vec::new();
     for row in rows {
-        let model = row.scenario.content.model.get_ref().as_str();
+        let model = row.runner.scenario.content.model.get_ref().as_str();
         if !models.contains(&model) {
             models.push(model);
         }
@@ -230,18 +229,19 @@ fn count(row: &Row, name: &str) -> Option<String> {
 }
 
 /// Prints the summary.
-pub(crate) fn print(sweep: &SweepResults<'_>) {
+pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
     let rows = &sweep.rows;
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
-    rows[0].scenario.say_heading(&models(rows).join(", "), &format!("seeds {from}..{to}"));
+    say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &format!("seeds {from}..{to}"));
     match &rows[..] {
         [row] if row.values.is_empty() => {
             if let Some(cause) = row.smallest(|_| true).and_then(|shrunk| cause(&row.runner, shrunk)) {
                 say(&format!("{cause}\n"));
             }
-            print_metrics(row);
+            print_metrics(row, is_verbose);
         }
-        _ => table::print(rows),
+        _ if is_verbose => table::print(rows),
+        _ => table::print_brief(rows),
     }
     say_caveats(rows.iter().map(|row| &row.tally.caveats));
     say("");
@@ -254,8 +254,10 @@ pub(crate) fn print(sweep: &SweepResults<'_>) {
         let is_judged =
             |row: &Row| row.tally.checks.iter().all(|check| check.never_judged(row.tally.seeds).is_none());
         let all = if rows.iter().all(is_judged) { "all" } else { "all other" };
-        say(&format!("  {all} checks hold in every row:"));
-        print_common_checks(rows);
+        say(&format!("  {all} checks hold in every row{}", if is_verbose { ":" } else { "" }));
+        if is_verbose {
+            print_common_checks(rows);
+        }
     }
     if rows.len() > 1 && !is_complete && rows.iter().all(|row| row.tally.failing == 0) {
         say("  no check is violated in any row so far");
@@ -306,13 +308,15 @@ fn print_common_checks(rows: &[Row]) {
     for (when, name) in checks {
         let has = |row: &Row| row.tally.checks.iter().any(|check| check.name == name);
         let mut of = models(rows);
-        of.retain(|model| rows.iter().any(|row| row.scenario.content.model.get_ref() == model && has(row)));
+        of.retain(|model| {
+            rows.iter().any(|row| row.runner.scenario.content.model.get_ref() == model && has(row))
+        });
         let of = if rows.iter().all(has) { String::new() } else { format!(" ({})", of.join(", ")) };
         say(&format!("  holds     {when}: {name}{of}"));
     }
 }
 
-fn print_metrics(row: &Row) {
+fn print_metrics(row: &Row, is_verbose: bool) {
     let (tally, runs) = (&row.tally, &row.tally.runs);
     say_under("seeds", [format!("{} finished, {} failing", tally.seeds, tally.failing)]);
     if tally.operations != Default::default() {
@@ -342,7 +346,7 @@ fn print_metrics(row: &Row) {
     let per_seed = per_seed.into_iter().filter_map(|(name, text)| Some(format!("{name} median {}", text?)));
     say_under("per seed", per_seed);
     say_under("messages", [format!("{} between nodes; {} dropped", tally.sent, tally.dropped)]);
-    if let Some(received) = &tally.received {
+    if let Some(received) = tally.received.as_ref().filter(|_| is_verbose) {
         say_under("received", received.lines(Per::of(tally.operations, tally.seeds)));
     }
     say_under("counted", tally.counts.iter().map(|(name, count)| format!("{name}: {count}")));
@@ -364,13 +368,13 @@ fn unjudged_lines(check: &CheckTally, seeds: u64, prints_all: bool) -> Vec<Strin
     let CheckTally { name, when, unjudged, .. } = check;
     match unjudged {
         Some(Unjudged { why, .. }) if check.never_judged(seeds).is_some() => {
-            vec![format!("  not judged {when}: {name} (in no seed: {why})")]
+            vec![format!("  inconclusive {when}: {name} (in every seed: {why})")]
         }
         Some(Unjudged { seeds: without, lowest, why }) if prints_all => {
             let judged = seeds - without;
             vec![
-                format!("  holds     {when}: {name} (judged in {judged} of {seeds} seeds)"),
-                format!("            not judged in seed {lowest}, for example: {why}"),
+                format!("  holds     {when}: {name} (conclusive in {judged} of {seeds} seeds)"),
+                format!("            inconclusive in seed {lowest}, for example: {why}"),
             ]
         }
         _ => Vec::new(),
@@ -414,7 +418,7 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
     if let Some((way, FailingCheck { check, reason, file, shrunk, .. })) = &row.searched {
         let way = match way {
             Way::Walk => "a random walk",
-            Way::Spread => "a run with spread delays",
+            Way::Spread => "a run with delay perturbation",
             Way::Search | Way::Seed => "the exhaustive search",
         };
         lines.push(format!("  violated  in {way} before the seeds: {check} ({reason})"));

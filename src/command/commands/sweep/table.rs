@@ -4,13 +4,10 @@ use super::tally::Row;
 use super::values::{SIDES, latency, mean, ok_per_second, with_band, within};
 use crate::commands::run::rounded;
 use crate::results::received::Per;
-use crate::system::terminal::say;
+use crate::system::terminal::{WIDTH, say, say_wrapped};
 use netsplit::plot::sweep::share_text;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The width of a terminal. Further columns follow below, with the values of `--vary` again.
-const WIDTH: usize = 100;
 
 /// The largest number of lines about received messages. The kinds that are received most come first.
 const LINES: usize = 24;
@@ -19,12 +16,23 @@ const LINES: usize = 24;
 struct Column {
     name: String,
     cells: Vec<String>,
+    /// A part of the names of the figures that show this measure, [`VERDICT`] or [`DETAIL`].
+    figure: &'static str,
 }
+
+/// Marks a column that comes first in the brief table.
+const VERDICT: &str = "(verdict)";
+/// Marks a column that the brief table leaves out.
+const DETAIL: &str = "(detail)";
 
 impl Column {
     fn new<T>(name: &str, lines: &[T], cell: impl Fn(&T) -> Option<String>) -> Column {
         let cells = lines.iter().map(|line| cell(line).unwrap_or_default()).collect();
-        Column { name: name.to_string(), cells }
+        Column { name: name.to_string(), cells, figure: DETAIL }
+    }
+
+    fn of(self, figure: &'static str) -> Column {
+        Column { figure, ..self }
     }
 
     fn is_empty(&self) -> bool {
@@ -42,6 +50,25 @@ impl Column {
     }
 }
 
+/// Prints one table without confidence intervals. Of the measures in which the rows differ, it has those that fit, beginning with
+/// those that the figures of the scenario show.
+pub(crate) fn print_brief(rows: &[Row]) {
+    let plots = &rows[0].runner.scenario.content.plots;
+    let place = |column: &Column| plots.iter().position(|plot| plot.get_ref().contains(column.figure));
+    let (keys, mut columns) = (keys(rows, |row| row), measured(rows));
+    columns.retain(|column| !column.is_empty() && column.figure != DETAIL);
+    for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
+        cell.truncate(cell.find(" [").unwrap_or(cell.len()));
+    }
+    columns.sort_by_key(|column| (column.figure != VERDICT, place(column).unwrap_or(usize::MAX)));
+    if columns.iter().any(|column| column.common().is_none()) {
+        columns.retain(|column| column.common().is_none());
+    }
+    say_columns(&keys, &columns[..fitting(&keys, &columns)]);
+    say("  --verbose adds confidence intervals and all other measures");
+}
+
+/// Prints all measures.
 pub(crate) fn print(rows: &[Row]) {
     let mut columns = measured(rows);
     columns.retain(|column| !column.is_empty());
@@ -49,12 +76,12 @@ pub(crate) fn print(rows: &[Row]) {
         columns.into_iter().partition(|column| column.common().is_some());
     say_columns(&keys(rows, |row| row), &different);
     if different.iter().flat_map(|column| &column.cells).any(|cell| cell.ends_with(']')) {
-        say("\n  in brackets: 95 % confidence for the median over seeds");
+        say("\n  in brackets: 95 % confidence interval of the median over seeds");
     }
     if !common.is_empty() {
         say("\n  the same in every row:");
         let values = common.iter().filter_map(|column| Some(format!("{} {}", column.name, column.common()?)));
-        say_folded(values);
+        say_wrapped("    ", ";", &values.collect::<Vec<_>>());
     }
     print_received(rows);
 }
@@ -77,30 +104,33 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     };
     let mut columns = vec![
         of_seeds("seeds", |row| row.tally.seeds),
-        of_seeds("failing", |row| row.tally.failing),
-        column("not judged", &|row| {
+        of_seeds("failing", |row| row.tally.failing).of(VERDICT),
+        column("inconclusive", &|row| {
             Some(row.tally.unjudged()).filter(|seeds| *seeds > 0).map(|seeds| seeds.to_string())
-        }),
+        })
+        .of(VERDICT),
         of_operations("ok", &|row| Some(row.tally.operations.ok.to_string())),
         of_operations("failed", &|row| Some(row.tally.operations.failed.to_string())),
         of_operations("unknown", &|row| Some(row.tally.operations.unknown.to_string())),
         of_operations("open", &|row| Some(row.tally.operations.open.to_string())),
-        of_operations("ok per second", &|row| Some(ok_per_second(row))),
-        column("p50", &|row| row.tally.runs.latency(0.5).map(rounded)),
-        column("p99", &|row| row.tally.runs.latency(0.99).map(rounded)),
+        of_operations("ok per second", &|row| Some(ok_per_second(row))).of("throughput"),
+        column("p50", &|row| row.tally.runs.latency(0.5).map(rounded)).of("latency"),
+        column("p99", &|row| row.tally.runs.latency(0.99).map(rounded)).of("latency"),
         column("p99 per seed", &|row| with_band(row.tally.runs.percentiles()[2], " ", latency)),
         column(&format!("available{}", within(rows)), &|row| {
             with_band(row.tally.runs.availability(), " ", share_text)
-        }),
-        column(SIDES[0], &|row| with_band(row.tally.runs.sides()[0], " ", share_text)),
-        column(SIDES[1], &|row| with_band(row.tally.runs.sides()[1], " ", share_text)),
-        column("stale reads", &|row| with_band(row.tally.runs.stale(), " ", share_text)),
+        })
+        .of("availability"),
+        column(SIDES[0], &|row| with_band(row.tally.runs.sides()[0], " ", share_text)).of("availability"),
+        column(SIDES[1], &|row| with_band(row.tally.runs.sides()[1], " ", share_text)).of("availability"),
+        column("stale reads", &|row| with_band(row.tally.runs.stale(), " ", share_text)).of("staleness"),
     ];
     let gauges: BTreeSet<&str> =
         rows.iter().flat_map(|row| row.tally.runs.gauges()).map(|(name, _)| name).collect();
     for name in gauges {
         let gauge = |row: &Row| row.tally.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
-        columns.push(column(&format!("{name} (mean)"), &|row| with_band(gauge(row)?[0], " ", mean)));
+        columns
+            .push(column(&format!("{name} (mean)"), &|row| with_band(gauge(row)?[0], " ", mean)).of("gauge"));
         columns.push(column(&format!("{name} (time above zero)"), &|row| {
             with_band(gauge(row)?[1], " ", latency)
         }));
@@ -108,9 +138,9 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let counted: BTreeSet<&str> =
         rows.iter().flat_map(|row| row.tally.counts.keys()).map(String::as_str).collect();
     for name in counted {
-        columns.push(column(name, &|row| row.tally.counts.get(name).map(u64::to_string)));
+        columns.push(column(name, &|row| row.tally.counts.get(name).map(u64::to_string)).of("counted"));
     }
-    columns.push(of_seeds("messages", |row| row.tally.sent));
+    columns.push(of_seeds("messages", |row| row.tally.sent).of("messages"));
     columns.push(of_seeds("dropped", |row| row.tally.dropped));
     columns
 }
@@ -147,14 +177,18 @@ fn print_received(rows: &[Row]) {
     say_columns(&keys, &columns);
 }
 
+/// Returns how many of the columns fit beside the keys, but at least one.
+fn fitting(keys: &[Column], columns: &[Column]) -> usize {
+    let width = |columns: &[Column]| columns.iter().map(|column| column.width() + 2).sum::<usize>();
+    let fits = |count: &usize| width(keys) + width(&columns[..*count]) <= WIDTH;
+    (1..=columns.len()).take_while(fits).last().unwrap_or(columns.len().min(1))
+}
+
 /// Prints columns side by side, after the keys. What exceeds the width follows below.
 fn say_columns(keys: &[Column], columns: &[Column]) {
-    let width = |columns: &[Column]| columns.iter().map(|column| column.width() + 2).sum::<usize>();
     let mut left = columns;
     loop {
-        let fits = |count: &usize| width(keys) + width(&left[..*count]) <= WIDTH;
-        let count = (1..=left.len()).take_while(fits).last().unwrap_or(left.len().min(1));
-        let (block, rest) = left.split_at(count);
+        let (block, rest) = left.split_at(fitting(keys, left));
         let lines = keys.first().map_or(0, |key| key.cells.len());
         for line in 0..=lines {
             let cell = |column: &Column| {
@@ -171,18 +205,4 @@ fn say_columns(keys: &[Column], columns: &[Column]) {
         say("");
         left = rest;
     }
-}
-
-/// Prints a list in lines that fit into the width.
-fn say_folded(items: impl Iterator<Item = String>) {
-    let mut line = String::new();
-    for item in items {
-        if !line.is_empty() && line.chars().count() + item.chars().count() + 7 > WIDTH {
-            say(&format!("    {line};"));
-            line.clear();
-        }
-        line += if line.is_empty() { "" } else { "; " };
-        line += &item;
-    }
-    say(&format!("    {line}"));
 }

@@ -1,12 +1,8 @@
 //! The results of a sweep, merged over its seeds. The order in which runs are added does not matter.
 
 use super::plan::Plan;
-use crate::models::Models;
 use crate::results::operations::Operations;
 use crate::results::received::Received;
-use crate::runner::{Finished, Runner};
-use crate::scenario::overrides::path_of;
-use crate::scenario::{KEYS, Scenario};
 use anyhow::{Result, bail};
 use netsplit::check::Way;
 use netsplit::check::shrink::Shrunk;
@@ -15,6 +11,10 @@ use netsplit::page;
 use netsplit::plot::sweep::{Key, Runs};
 use netsplit::property::When;
 use netsplit::simulation::Caveats;
+use netsplit_scenario::file::Content;
+use netsplit_scenario::file::overrides::path_of;
+use netsplit_scenario::models::Models;
+use netsplit_scenario::runner::{Finished, Runner};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -27,13 +27,14 @@ impl Plan {
         if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
             bail!("seed: use --seeds to choose the seeds of a sweep");
         }
+        let keys = Content::names();
         let mut combinations: Vec<Vec<(String, String)>> = vec![Vec::new()];
         for (index, Key { name, values }) in self.vary.iter().enumerate() {
-            let is_same = |earlier: &Key| path_of(&earlier.name, &KEYS) == path_of(name, &KEYS);
+            let is_same = |earlier: &Key| path_of(&earlier.name, &keys) == path_of(name, &keys);
             if self.vary[..index].iter().any(is_same) {
                 bail!("--vary {name}: the key is varied twice; give all of its values in one --vary");
             }
-            if set.clone().any(|key| path_of(key.trim(), &KEYS) == path_of(name, &KEYS)) {
+            if set.clone().any(|key| path_of(key.trim(), &keys) == path_of(name, &keys)) {
                 bail!("--vary {name}: --set gives the key a single value; leave one of them out");
             }
             for combination in std::mem::take(&mut combinations) {
@@ -44,21 +45,14 @@ impl Plan {
         let row = |values: Vec<(String, String)>| {
             let scenario = self.input.read(&values)?;
             scenario.check_plots(Some(&self.vary))?;
-            let runner = Runner::new(models.of(&scenario)?, &scenario)?;
+            let runner = Runner::new(models, scenario)?;
+            let scenario = &runner.scenario;
             let content = &scenario.content;
             let varied: Vec<String> = values.iter().map(|(_, value)| value.clone()).collect();
             let window = has_figures.then_some(content.availability_window);
             let runs = Runs::new(&varied, content.duration, window);
             let tally = Tally::new(&runner.checks(), scenario.fault_kinds(), runs);
-            Ok(Row {
-                values,
-                scenario,
-                runner,
-                tally,
-                failures: Vec::new(),
-                searched: None,
-                shown: Vec::new(),
-            })
+            Ok(Row { values, runner, tally, failures: Vec::new(), searched: None, shown: Vec::new() })
         };
         combinations.into_iter().map(row).collect()
     }
@@ -89,7 +83,6 @@ impl SweepResults<'_> {
 pub(crate) struct Row {
     /// Keys and values.
     pub(crate) values: Vec<(String, String)>,
-    pub(crate) scenario: Scenario,
     pub(crate) runner: Runner,
     pub(crate) tally: Tally,
     pub(crate) failures: Vec<FailingCheck>,

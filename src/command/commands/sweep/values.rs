@@ -8,7 +8,9 @@ use netsplit::time::format_span;
 use std::time::Duration;
 
 pub(crate) fn ok_per_second(row: &Row) -> String {
-    row.tally.operations.ok_per_second(row.scenario.content.duration.as_secs_f64() * row.tally.seeds as f64)
+    row.tally
+        .operations
+        .ok_per_second(row.runner.scenario.content.duration.as_secs_f64() * row.tally.seeds as f64)
 }
 
 /// What is printed for the clients on the two sides of a partition, while it lasts.
@@ -36,7 +38,7 @@ pub(crate) fn mean(billionths: u64) -> String {
 
 /// Returns ` within DEADLINE` if all rows have the same deadline.
 pub(crate) fn within(rows: &[Row]) -> String {
-    let deadline = |row: &Row| row.scenario.content.deadline;
+    let deadline = |row: &Row| row.runner.scenario.content.deadline;
     let deadline = deadline(&rows[0]).filter(|first| rows.iter().all(|row| deadline(row) == Some(*first)));
     deadline.map(|deadline| format!(" within {}", format_span(deadline))).unwrap_or_default()
 }

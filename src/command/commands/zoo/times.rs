@@ -1,12 +1,13 @@
-//! Measures the processor time that each way of searching needs to find the known bugs.
+//! Measures the CPU time that each search strategy needs to find the known bugs.
 
 use crate::Exit;
-use crate::models::{KnownBug, Models};
-use crate::runner::Runner;
 use crate::system::interrupt;
 use crate::system::terminal::say;
 use anyhow::Result;
 use netsplit::check::seeds::in_parallel;
+use netsplit_scenario::models::{KnownBug, Models};
+use netsplit_scenario::runner::Runner;
+use netsplit_scenario::seeds::SeedLoop;
 use std::fmt::Write;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -23,13 +24,12 @@ const STATES: usize = 10_000;
 const WALKS: u64 = 250;
 
 const HEAD: &str = "\
-| bug | exhaustive search | random walks | spread delays | seeds |
+| bug | exhaustive search | random walks | delay perturbation | seeds |
 |---|--:|--:|--:|--:|";
 
-/// Returns a row of the table: the processor seconds of each way, or nothing if it does not find the bug.
+/// Returns a row of the table: the CPU seconds of each way, or nothing if it does not find the bug.
 fn row(models: &Models, bug: &KnownBug, threads: usize) -> Result<String> {
-    let (scenario, model) = bug.scenario(models, &[])?;
-    let runner = Runner::new(model, &scenario)?;
+    let runner = Runner::new(models, bug.parse(&[])?)?;
     let searched = measured(|_| runner.experiment.opening(STATES, 1).is_some());
     let walked = median(threads, &|start| {
         let mut first = start;
@@ -50,7 +50,10 @@ fn row(models: &Models, bug: &KnownBug, threads: usize) -> Result<String> {
         })
     });
     let run = median(threads, &|start| {
-        measured(|is_over| (start..).take_while(|_| !is_over()).any(|seed| runner.fails(seed)))
+        measured(|is_over| {
+            let swept = SeedLoop::new(vec![(&runner, start..u64::MAX)], 1, &|| !is_over()).run();
+            swept.is_ok_and(|swept| swept.failing[0].is_some())
+        })
     });
     let mut row = format!("| {}", bug.name);
     for time in [searched, walked, spread, run] {
@@ -74,14 +77,14 @@ fn median(threads: usize, time: &(dyn Fn(u64) -> Option<Duration> + Sync)) -> Op
     times.get(times.len() / 2).copied().filter(|time| *time < Duration::MAX)
 }
 
-/// Returns the processor time until a search succeeds. It is told when to give up.
-fn measured(search: impl FnOnce(&dyn Fn() -> bool) -> bool) -> Option<Duration> {
+/// Returns the CPU time until a search succeeds. It is told when to give up.
+fn measured(search: impl FnOnce(&(dyn Fn() -> bool + Sync)) -> bool) -> Option<Duration> {
     let begin = Stopwatch::start();
     let is_found = search(&|| begin.elapsed() > MOST || interrupt::happened());
     is_found.then(|| begin.elapsed())
 }
 
-/// Measures the processor time of this thread, or the time that passes if the system does not tell.
+/// Measures the CPU time of this thread, or the time that passes if the system does not tell.
 struct Stopwatch {
     begin: Instant,
     used: Option<Duration>,
@@ -98,7 +101,7 @@ impl Stopwatch {
     }
 }
 
-/// Returns the processor time that this thread has used, on Linux.
+/// Returns the CPU time that this thread has used, on Linux.
 fn used() -> Option<Duration> {
     let status = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     Some(Duration::from_nanos(status.split_whitespace().next()?.parse().ok()?))

@@ -58,7 +58,7 @@ fn what_a_node_sees_of_the_real_system_is_read_only() {
         "cd {}; cat file; exec 2> /dev/null; echo mine > file || touch new || chmod 0 file || rm file || echo refused",
         folder.display()
     );
-    assert_eq!(run(shell(&script).see(&folder)).0, lines("real\nrefused"));
+    assert_eq!(run(shell(&script).mount_read_only(&folder)).0, lines("real\nrefused"));
     // This includes devices, and the settings of the kernel in `/proc`.
     let script =
         "while read _ _ _ _ at how _; do case $how in rw*) echo $at; esac; done < /proc/self/mountinfo";
@@ -142,7 +142,7 @@ fn a_file_under_a_mount_or_behind_a_symlink_is_the_nodes_own() {
     let outside = folder("mounted");
     std::fs::write(outside.join("old"), "real\n").expect("the file can be written");
     let name = outside.join("new").display().to_string();
-    let host = shell(&format!("cat {}/*", outside.display())).see(&outside).file(&name, "own\n");
+    let host = shell(&format!("cat {}/*", outside.display())).mount_read_only(&outside).file(&name, "own\n");
     assert_eq!(run(host).0, lines("own\nreal"));
     // `/dev/fd` is a symlink to `/proc/self/fd`, and `/proc/self/root` one to the root.
     assert_eq!(run(shell("true").file(format!("/dev/fd/../root{name}"), "own")).1, Some(0));

@@ -128,7 +128,7 @@ fn twice_names_the_first_call_that_differs() {
         std::fs::write(folder.join("pause"), format!("0.{run:03}")).expect("a file for the test");
         let mut sim = Simulation::<Packet>::new(seed);
         let script = format!("read pause < {}/pause; sleep $pause; echo done", folder.display());
-        sim.add("node", shell(&script).see(&folder));
+        sim.add("node", shell(&script).mount_read_only(&folder));
         sim
     });
     let message = panic_of(|| check.seeds(0..1).duration(seconds(2)).twice().run());

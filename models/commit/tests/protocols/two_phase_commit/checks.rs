@@ -5,8 +5,8 @@ use netsplit::explorer::{Explored, Messages};
 use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_commit::two_phase_commit::*;
+use netsplit_scenario::model::{Model, Setup};
 
 /// Messages are lost, duplicated and reordered all the time. There are partitions, crashes and pauses for four seconds.
 fn rough(seed: u64) -> Simulation<Message> {

@@ -6,11 +6,11 @@ use netsplit::clock::Offset;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::staleness::Staleness;
-use netsplit_command::model::{Model, Setup};
 use netsplit_models_common::key_value;
 use netsplit_models_storage::store::{
     Abd, AbdParameters, Dynamo, DynamoParameters, Numbers, Options, Requests, add_replicas,
 };
+use netsplit_scenario::model::{Model, Setup};
 
 /// Clients that operate on two keys, so that operations conflict.
 fn busy() -> (ClientOptions, KeyValueOptions) {

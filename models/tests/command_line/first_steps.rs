@@ -1,0 +1,100 @@
+//! What a newcomer types first, in an empty directory.
+
+use super::shipped::{empty_folder, netsplit};
+use std::fs;
+
+#[test]
+fn the_commands_that_netsplit_alone_prints_lead_to_a_figure() {
+    let directory = empty_folder("start");
+    let (status, start) = netsplit(&directory, "");
+    assert!(status == Some(0) && start.contains("netsplit template > my.toml"), "{start}");
+    fs::write(directory.join("my.toml"), netsplit(&directory, "template").1).expect("a file");
+    let commands = start.lines().filter_map(|line| line.strip_prefix("  netsplit ")?.split("  ").next());
+    for command in commands.filter(|command| *command != "lab" && !command.contains('>')) {
+        let (status, printed) = netsplit(&directory, command);
+        assert_eq!(status, Some(0), "{command}: {printed}");
+    }
+    assert!(directory.join("out/availability.svg").exists());
+}
+
+#[test]
+fn the_list_fits_on_two_screens_and_begins_with_the_four_subjects() {
+    let directory = empty_folder("overview");
+    let (_, listed) = netsplit(&directory, "list");
+    assert!(listed.lines().count() <= 48 && listed.lines().all(|line| line.len() <= 100), "{listed}");
+    let subjects = listed.lines().filter(|line| !line.starts_with(' ')).take(4);
+    let lessons: Vec<_> =
+        subjects.filter_map(|line| line.split("netsplit lab ").nth(1)?.strip_suffix("`)")).collect();
+    assert_eq!(lessons, ["queue", "two-phase-commit", "paxos", "cap"]);
+    for (name, detail) in [
+        ("paxos", "acceptors"),
+        ("multi_paxos", "@leader"),
+        ("paxos_duel", "netsplit lab paxos"),
+        ("zoo/lock_no_fencing", "scenario of lock"),
+        ("cap", "store_partition"),
+        ("programs", "never_prints"),
+        ("maelstrom", "time_limit"),
+        ("paxso", "did you mean \"paxos\"?"),
+    ] {
+        let (_, printed) = netsplit(&directory, &format!("list {name}"));
+        assert!(printed.contains(detail) && printed.lines().count() < 100, "{name}: {printed}");
+    }
+}
+
+#[test]
+fn the_first_command_of_the_readme_prints_one_table() {
+    let readme = include_str!("../../../README.md").lines();
+    let command =
+        readme.filter_map(|line| line.strip_prefix("cargo run --release -- ")).next().expect("a command");
+    let (status, printed) = netsplit(&empty_folder("readme"), &command.replace("0..20", "0..2"));
+    assert!(status == Some(0) && printed.lines().count() <= 30, "{printed}");
+    let heads: Vec<&str> = printed.lines().filter(|line| line.starts_with("  model ")).collect();
+    assert!(
+        matches!(heads[..], [head] if head.contains("on smaller side") && head.contains("stale reads")),
+        "{printed}"
+    );
+}
+
+#[test]
+fn the_guide_prints_pages_and_exports_them() {
+    let directory = empty_folder("guide");
+    assert!(netsplit(&directory, "guide").1.contains("| [programs] | "));
+    assert!(netsplit(&directory, "guide programs").1.contains("[nodes."));
+    let (status, printed) = netsplit(&directory, "guide progams");
+    assert!(status == Some(2) && printed.contains("did you mean \"programs\"?"), "{printed}");
+    assert_eq!(netsplit(&directory, "guide --export share").0, Some(0));
+    for (file, word) in [
+        ("doc/netsplit/limits.md", "# Limits"),
+        ("man/man1/netsplit-sweep.1", "vary"),
+        ("bash-completion/completions/netsplit", "--vary"),
+    ] {
+        assert!(fs::read_to_string(directory.join("share").join(file)).expect(file).contains(word), "{file}");
+    }
+}
+
+#[test]
+fn an_empty_figure_is_not_written() {
+    let directory = empty_folder("empty-figure");
+    for command in ["run", "sweep --seeds 0..2"] {
+        let plots = r#"--set plots=["availability","gauges-over-time"]"#;
+        let (status, printed) =
+            netsplit(&directory, &format!("{command} store_partition --set duration=45s {plots} --out out"));
+        assert!(
+            status == Some(0)
+                && printed.contains("gauges-over-time is not written: no node has a gauge; it needs"),
+            "{printed}"
+        );
+        assert!(
+            directory.join("out/availability.svg").exists()
+                && !directory.join("out/gauges-over-time.svg").exists()
+        );
+    }
+}
+
+#[test]
+fn a_version_has_one_engine() {
+    let heading = format!("\n## {}, engine {}\n", env!("CARGO_PKG_VERSION"), netsplit::ENGINE);
+    let changelog = include_str!("../../../CHANGELOG.md");
+    assert!(changelog.contains(&heading), "a new engine needs a new version, and the heading {heading}");
+    assert_eq!(changelog.matches(&format!("\n## {},", env!("CARGO_PKG_VERSION"))).count(), 1);
+}

@@ -1,0 +1,77 @@
+//! Arguments that several commands share.
+
+use crate::system::output::protect;
+use crate::system::terminal::{program, quoted};
+use anyhow::Result;
+use netsplit::shrink::Options as Search;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::overrides::Setting;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use std::thread;
+
+/// A scenario and changes to it.
+#[derive(Clone, clap::Args, Serialize, Deserialize)]
+pub(crate) struct ScenarioArguments {
+    /// The scenario: a file, or a name of `netsplit list`; `netsplit template` prints an example
+    pub(crate) scenario: PathBuf,
+    /// Set a parameter of the model (replicas=5) or a key of the scenario (network.delay=5ms)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub(crate) set: Vec<String>,
+}
+
+impl ScenarioArguments {
+    /// Reads the scenario with `--set` and the values of `--vary`.
+    pub(crate) fn read(&self, varied: &[(String, String)]) -> Result<Scenario> {
+        let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
+        let settings: Vec<Setting> = Setting::all(&self.set).into_iter().chain(varied).collect();
+        let scenario = Scenario::read(&self.scenario, &settings)?;
+        scenario.inputs.iter().for_each(|input| protect(input));
+        Ok(scenario)
+    }
+
+    /// Returns the command that runs `seed` again.
+    pub(crate) fn run_line(&self, seed: u64, varied: &[(String, String)]) -> String {
+        let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
+        run_line(&self.scenario, seed, &self.set.iter().cloned().chain(varied).collect::<Vec<_>>())
+    }
+}
+
+/// Returns the command that runs a seed of a scenario with these settings.
+pub(crate) fn run_line(scenario: &Path, seed: u64, settings: &[String]) -> String {
+    let settings: String = settings.iter().map(|setting| format!(" --set {}", quoted(setting))).collect();
+    format!("{} run {} --seed {seed}{settings}", program(), quoted(&scenario.display().to_string()))
+}
+
+/// How many threads a command uses.
+#[derive(clap::Args)]
+pub(crate) struct Jobs {
+    /// Number of threads [default: all cores]. The result does not depend on it
+    #[arg(long, value_name = "N", visible_alias = "threads", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+}
+
+impl Jobs {
+    pub(crate) fn threads(&self) -> usize {
+        let cores = || thread::available_parallelism().map_or(1, usize::from);
+        self.jobs.map_or_else(cores, usize::from)
+    }
+}
+
+/// How commands shrink failures.
+#[derive(clap::Args)]
+pub(crate) struct ShrinkOptions {
+    /// Do not shrink failures
+    #[arg(long)]
+    pub(crate) no_shrink: bool,
+    /// Maximum number of runs to shrink a failure
+    #[arg(long, value_name = "N", default_value_t = 5_000)]
+    shrink_runs: u64,
+}
+
+impl ShrinkOptions {
+    /// Returns the limits of the search, without runs for `--no-shrink`.
+    pub(crate) fn search(&self, jobs: &Jobs) -> Search {
+        Search { runs: if self.no_shrink { 0 } else { self.shrink_runs }, threads: jobs.threads() }
+    }
+}

@@ -1,0 +1,24 @@
+//! Lists the pages of the manual, for `manual.rs` to include.
+
+use std::path::PathBuf;
+use std::{env, fs, io};
+
+fn main() -> io::Result<()> {
+    let variable = |name: &str| PathBuf::from(env::var_os(name).expect("Cargo sets it"));
+    // A package has a copy. In a checkout without symbolic links, `docs` is a file.
+    let candidates = ["docs", "../../docs"].map(|path| variable("CARGO_MANIFEST_DIR").join(path));
+    let docs = candidates
+        .iter()
+        .find(|path| path.is_dir())
+        .ok_or(io::Error::other("the directory `docs` is missing"))?;
+    println!("cargo::rerun-if-changed={}", docs.display());
+    let mut entries = Vec::new();
+    for file in fs::read_dir(docs)? {
+        let file = file?;
+        if let Some(name) = file.file_name().to_str().and_then(|name| name.strip_suffix(".md")) {
+            entries.push(format!("({name:?}, include_str!({:?}))", file.path()));
+        }
+    }
+    entries.sort();
+    fs::write(variable("OUT_DIR").join("manual.rs"), format!("&[{}]", entries.join(",")))
+}

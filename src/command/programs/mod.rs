@@ -1,0 +1,174 @@
+//! The model `programs`: the unchanged programs that the sections `nodes` and `files` of a scenario describe.
+
+mod printed;
+
+use anyhow::{Context, Result};
+use netsplit::node::NodeId;
+use netsplit::page::Parameter;
+use netsplit::promise::Promise;
+use netsplit::property::Property;
+use netsplit::simulation::{Engine, Simulation};
+use netsplit::world::World;
+use netsplit_course::maelstrom::Maelstrom;
+use netsplit_host::{Host, KERNEL, Packet};
+use netsplit_scenario::failure::programs::Programs as Executables;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
+use netsplit_scenario::models::{AnyModel, MakeSimulation, Models};
+use printed::{never_prints, prints};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Returns these models with the two that every command line has, `programs` and `maelstrom`. Browsers cannot run those.
+pub(crate) fn with_programs(models: &Models) -> Models {
+    if cfg!(target_family = "wasm") {
+        return models.clone();
+    }
+    let both: [Arc<dyn AnyModel>; 2] = [Arc::new(Programs), Arc::new(Maelstrom)];
+    let missing = both.into_iter().filter(|model| models.find(model.name()).is_none());
+    missing.fold(models.clone().topic("Real programs"), Models::with_any)
+}
+
+struct Programs;
+
+impl AnyModel for Programs {
+    fn name(&self) -> &'static str {
+        PROGRAMS
+    }
+    fn about(&self) -> &'static str {
+        "unchanged programs, with these keys in [nodes.NAME]; see `netsplit guide programs`"
+    }
+    fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
+        // The lab sets parameters by name, which does not reach these keys.
+        let keys = NodeEntry::KEYS.iter().filter(|_| scenario.is_none());
+        Ok(keys
+            .map(|(name, help)| Parameter {
+                name: name.to_string(),
+                help: help.to_string(),
+                ..Parameter::default()
+            })
+            .collect())
+    }
+    fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
+        let scenario = scenario.context("only a scenario has nodes")?;
+        check(scenario).and_then(|()| simulation(scenario))
+    }
+    fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>> {
+        properties(scenario.map(Scenario::nodes).unwrap_or_default())
+    }
+    fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
+        let nodes = scenario.into_iter().flat_map(Scenario::nodes);
+        let types: BTreeSet<&str> =
+            nodes.filter_map(|(_, node)| Some(node.history.as_ref()?.get_ref().as_str())).collect();
+        types.into_iter().map(netsplit_host::consistent).collect()
+    }
+    fn runs_programs(&self) -> bool {
+        true
+    }
+    fn executables(&self, scenario: &Scenario) -> Option<Executables> {
+        let commands = scenario.content.nodes.values().map(|node| &node.command[..]);
+        Some(Executables::of(scenario, commands, KERNEL, |path| Host::program(path).executable()))
+    }
+}
+
+/// Refuses the keys that would have no effect.
+fn check(scenario: &Scenario) -> Result<()> {
+    if scenario.content.nodes.is_empty() {
+        return Err(scenario.setting_error(
+            &["model"],
+            "expected a section [nodes.NAME] for each program instead of `model`",
+        ));
+    }
+    if let Some(key) = scenario.content.parameters.keys().next() {
+        let problem =
+            format!("unknown key \"{key}\": programs have no parameters; their keys are in [nodes.NAME]");
+        scenario.refuse(&["parameters", key], &problem)?;
+    }
+    scenario.refuse(
+        &["requests"],
+        "[requests] does not apply to programs: only the clients of models replay recorded requests",
+    )
+}
+
+fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host {
+    let filled = |text: &String| text.replace("{name}", name).replace("{index}", &index.to_string());
+    let directory = &scenario.directory;
+    let (program, arguments) = node.command.split_first().expect("a node has a command");
+    let mut host =
+        Host::program(scenario.program(program)).in_directory(directory).args(arguments.iter().map(filled));
+    for (variable, value) in &node.environment {
+        host = host.env(variable, filled(value));
+    }
+    for file in &scenario.content.files {
+        host = host.file(&file.name, file.text.as_bytes());
+    }
+    host = node.files.iter().fold(host, |host, path| host.copy_in(path));
+    host = host.call_time(node.call_time);
+    node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path)))
+}
+
+fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
+    for (name, node) in &scenario.content.nodes {
+        let host = host(scenario, node, name.get_ref(), 0);
+        host.check().map_err(|error| scenario.error(name.span(), error))?;
+    }
+    let mut groups = Vec::new();
+    for (role, node) in scenario.nodes() {
+        let name = |index: usize| {
+            if node.count.is_none() { role.to_string() } else { format!("{role}-{index}") }
+        };
+        let hosts: Vec<Host> =
+            (0..node.count.unwrap_or(1)).map(|index| host(scenario, node, &name(index), index)).collect();
+        groups.push((role.to_string(), node.client, node.count.is_none(), hosts));
+    }
+    let setup = scenario.setup.clone();
+    Ok(Box::new(move |seed| {
+        let mut sim: Simulation<Packet> = setup.simulation(seed);
+        for (role, is_client, is_single, hosts) in &groups {
+            let mut each = hosts.iter().cloned();
+            let next = |_, _: &[NodeId]| each.next().expect("there is one for each node");
+            match (is_client, is_single) {
+                (false, true) => drop(sim.add(role, hosts[0].clone())),
+                (true, true) => drop(sim.add_client_running(role, hosts[0].clone())),
+                (false, false) => drop(sim.add_group(role, hosts.len(), next)),
+                (true, false) => drop(sim.add_clients(role, hosts.len(), next)),
+            }
+        }
+        Ok(Engine::from(sim))
+    }))
+}
+
+fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
+    let expected: Vec<(String, i32)> =
+        nodes.iter().filter_map(|(role, node)| Some((role.to_string(), node.exit_status?))).collect();
+    let mut properties = vec![Property::always("no program fails", move |world: &World| {
+        let is_expected = |node: NodeId, status: i32| {
+            status == 0
+                || expected
+                    .iter()
+                    .any(|(role, of)| *of == status && world.role(role).any(|other| other == node))
+        };
+        let failed = world.ids().find_map(|node| {
+            let host = world.get::<Host>(node)?;
+            let status = host.exit_status().filter(|status| !is_expected(node, *status))?;
+            let last = host.lines().last().map(|line| format!(": {}", line.text)).unwrap_or_default();
+            Some(format!("{} ended with status {status}{last}", world.name(node)))
+        });
+        failed.map_or(Ok(()), Err)
+    })];
+    for (role, node) in nodes {
+        let role = role.to_string();
+        properties.extend(node.never_prints.clone().map(|text| never_prints(role.clone(), text)));
+        properties.extend(node.prints.clone().map(|text| prints(role.clone(), text)));
+        if let Some(status) = node.exit_status {
+            let name = format!("{role} ends with status {status}");
+            let holds = move |world: &World| {
+                let mut hosts =
+                    world.role(&role).map(|node| world.get::<Host>(node).and_then(Host::exit_status));
+                hosts.all(|ended| ended == Some(status))
+            };
+            properties.push(Property::eventually_after_heal(&name, holds));
+        }
+    }
+    properties
+}

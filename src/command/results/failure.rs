@@ -1,0 +1,110 @@
+//! Failures in the terminal and on disk: reduces them with a progress bar, prints them, and saves them.
+
+use crate::system::interrupt;
+use crate::system::output::Directory;
+use crate::system::terminal::{program, progress_bar, quoted, report_lost, say, warn};
+use anyhow::Result;
+use netsplit::check::experiment::{Stop, Trial};
+use netsplit::check::scene::Scene;
+use netsplit::check::shrink::{Base, Options as Search, Progress, Shrunk, Size};
+use netsplit_scenario::failure::file::FailureFile;
+use netsplit_scenario::failure::{Counterexample, Reduction, Violation};
+use netsplit_scenario::runner::{Observe, Runner};
+use std::path::Path;
+
+/// Where failures are saved without `--out`.
+const DIRECTORY: &str = "netsplit-failures";
+
+/// Calls [`Reduction::reduce`] with a progress bar, until a signal stops it.
+pub(crate) fn reduce(
+    runner: &Runner,
+    violation: &Violation<'_>,
+    shrink: Search,
+    has_page: bool,
+) -> Result<Counterexample> {
+    let bar = progress_bar(None, "{msg}");
+    let progress = &|Progress { runs, items }| {
+        bar.set_message(format!("shrinking: {items} faults and messages after {runs} runs"));
+    };
+    let reduced = Reduction { shrink, has_page, progress, interrupted: &interrupt::happened, warn: &warn }
+        .reduce(runner, violation);
+    bar.finish_and_clear();
+    reduced
+}
+
+/// Adds a file to `directory`, or else saves it in the default directory. Returns its path, or `None` after reporting an error.
+pub(crate) fn save(file: &FailureFile, directory: Option<&mut Directory>) -> Option<String> {
+    let add = |directory: &mut Directory| {
+        let name = file.name(&|name| directory.read(name));
+        directory.add_failure(&name, &(serde_json::to_string_pretty(file)? + "\n"))
+    };
+    if let Some(directory) = directory {
+        return add(directory).map_err(|error| report_lost(&error)).ok();
+    }
+    let saved = Directory::for_failures(Path::new(DIRECTORY)).and_then(|mut directory| {
+        let path = add(&mut directory)?;
+        directory.finish().map(|_| path)
+    });
+    let problem = "could not save the failure; choose another directory with --out";
+    saved.map_err(|error| warn(&format!("{problem}: {error:#}"))).ok()
+}
+
+/// Returns the command that replays a failure file.
+pub(crate) fn replay_line(file: &str) -> String {
+    format!("{} replay {}", program(), quoted(file))
+}
+
+/// Returns `3 faults, 12 messages, 40 operations, 2 clients, 5 nodes`.
+pub(crate) fn describe_size(size: &Size) -> String {
+    let counts = [
+        (size.faults, "fault"),
+        (size.edits, "message"),
+        (size.operations, "operation"),
+        (size.clients, "client"),
+        (size.nodes, "node"),
+    ];
+    counts.map(|(count, noun)| format!("{count} {noun}{}", if count == 1 { "" } else { "s" })).join(", ")
+}
+
+/// Describes what led to a shrunk failure.
+pub(crate) fn scene(runner: &Runner, Shrunk { case, failure, .. }: &Shrunk) -> Option<Scene> {
+    let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
+    let finished = runner.run(&trial, &Observe::METRICS).ok()?;
+    Some(runner.scene(case, finished.violation_of(&failure.property)?))
+}
+
+/// Returns the violation of a shrunk failure, and the drawing of what led to it.
+pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
+    let scene = scene(runner, shrunk)?;
+    Some(format!("`{}` is violated: {}\n{scene}", shrunk.failure.property, shrunk.failure.how))
+}
+
+/// Prints a shrunk failure, what led to it, and its case, or else why it is not shrunk.
+pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample) {
+    found.not_shrunk.iter().for_each(|why| say(&format!("\n  not shrunk: {why}")));
+    let Some(shrunk) = &found.shrunk else { return };
+    let Shrunk { case, before, after, runs, is_minimal, .. } = shrunk;
+    if let Some(cause) = cause(runner, shrunk) {
+        say(&format!("\n{cause}"));
+    }
+    say(&format!("\n  shrunk   in {runs} runs, from {}", describe_size(before)));
+    say(&format!("           to {}", describe_size(after)));
+    if !is_minimal {
+        say("           stopped early; `netsplit shrink --shrink-runs N` continues");
+    }
+    if !matches!(case.base, Base::Constant(_)) {
+        say("           does not reproduce with a constant delay");
+    }
+    case.to_string().lines().for_each(|line| say(&format!("    {}", folded(line))));
+}
+
+/// The largest number of entries that are printed of a list.
+const MAX_ENTRIES: usize = 8;
+
+/// Shortens a list of operations. The failure file has all of them.
+pub(crate) fn folded(line: &str) -> String {
+    match line.match_indices(", ").nth(MAX_ENTRIES - 1) {
+        Some((end, _)) => format!("{}, and {} more", &line[..end], line[end..].matches(", ").count()),
+        None => line.to_string(),
+    }
+}

@@ -1,0 +1,9 @@
+//! The pages of `docs/`, which the command contains.
+
+/// The name and the Markdown of each page. `README` lists the others.
+pub(crate) const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/manual.rs"));
+
+/// Returns the Markdown of a page.
+pub(crate) fn page(name: &str) -> Option<&'static str> {
+    PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, text)| *text)
+}

@@ -1,0 +1,127 @@
+//! `--trace`: writes every event, as lines of JSON or for another tool.
+
+use crate::system::output::PartialFile;
+use anyhow::{Result, bail};
+use netsplit::page::{Format, Recording};
+use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
+use serde_json::json;
+use std::cell::RefCell;
+use std::io::{self, Write};
+use std::path::Path;
+use std::rc::Rc;
+
+/// Returns the tool that a file is for, by its extension. Other files get lines of JSON, unless the extension belongs to another
+/// format.
+pub(crate) fn format_of(path: &Path) -> Result<Option<Format>> {
+    if path.as_os_str() == "-" {
+        bail!("--trace -: expected a file; use /dev/stdout for stdout");
+    }
+    const EXPECTED: &str =
+        ".jsonl (lines of JSON), .mmd (Mermaid), .json (Perfetto), .pcapng (Wireshark) or .shiviz";
+    const OTHERS: [&str; 6] = ["csv", "html", "pcap", "pdf", "png", "svg"];
+    let extension = path.extension().unwrap_or_default();
+    if OTHERS.iter().any(|other| extension.eq_ignore_ascii_case(other)) {
+        bail!("--trace {}: cannot write this format; expected {EXPECTED}", path.display());
+    }
+    let is_known = |(known, _): &&(&str, Format)| extension.eq_ignore_ascii_case(known);
+    Ok(Format::ENDINGS.iter().find(is_known).map(|(_, format)| *format))
+}
+
+/// Writes a recorded run for another tool.
+pub(crate) fn export(path: &Path, recording: &Recording, format: Format) -> Result<()> {
+    let mut file = PartialFile::create(path)?;
+    let written = file.writer.write_all(&recording.export(format));
+    file.check(written)?;
+    file.finish()
+}
+
+/// An unfinished trace file, shared between the observer and the command.
+#[derive(Clone)]
+pub(crate) struct Trace(Rc<RefCell<Inner>>);
+
+struct Inner {
+    file: PartialFile,
+    /// The first write error. Nothing is written after it.
+    failed: Option<io::Error>,
+}
+
+impl Trace {
+    pub(crate) fn create(path: &Path) -> Result<Trace> {
+        Ok(Trace(Rc::new(RefCell::new(Inner { file: PartialFile::create(path)?, failed: None }))))
+    }
+
+    /// Moves the finished file to its path.
+    pub(crate) fn finish(&self) -> Result<()> {
+        let mut inner = self.0.borrow_mut();
+        let written = inner.failed.take().map_or(Ok(()), Err);
+        inner.file.check(written)?;
+        inner.file.finish()
+    }
+}
+
+impl Observer for Trace {
+    fn observe(&mut self, record: Record<'_>) {
+        let mut inner = self.0.borrow_mut();
+        if inner.failed.is_none()
+            && let Err(error) = writeln!(inner.file.writer, "{}", line(record))
+        {
+            inner.failed = Some(error);
+        }
+    }
+}
+
+/// A node's state is written after each of its events, up to this length.
+const LONGEST_STATE: usize = 4_096;
+
+fn line(record: Record<'_>) -> String {
+    // A long run has millions of events, and a map for each would take most of the time.
+    macro_rules! fields {
+        ($event:literal, $($name:literal: $value:expr),+) => {
+            format!(concat!("\"event\":\"", $event, "\"", $(",\"", $name, "\":{}"),+), $(json!($value)),+)
+        };
+    }
+    let fields = match record.what {
+        What::Added { node, name, client } => {
+            fields!("added", "node": node, "name": name, "client": client)
+        }
+        What::Started { node } => fields!("started", "node": node),
+        What::Sent { address, message } => {
+            fields!("sent", "message": address.to_string(), "kind": kind_of(message), "text": format!("{message:?}"))
+        }
+        What::Duplicated { address } => fields!("duplicated", "message": address.to_string()),
+        What::Dropped { address, copy, reason, .. } => {
+            let reason = format!("{reason:?}").to_lowercase();
+            fields!("dropped", "message": address.to_string(), "copy": copy, "reason": reason)
+        }
+        What::Delivered { address, copy, .. } => {
+            fields!("delivered", "message": address.to_string(), "copy": copy)
+        }
+        What::Fired { node, timer } => fields!("fired", "node": node, "timer": format!("{timer:?}")),
+        What::Syncing { node, writes } => fields!("syncing", "node": node, "writes": writes),
+        What::Synced { node } => fields!("synced", "node": node),
+        What::Fault { fault, lost_writes, lost_state } => {
+            fields!("fault", "fault": fault, "text": fault.to_string(), "lost_writes": lost_writes, "lost_state": lost_state)
+        }
+        What::Waits { node } => fields!("waits", "node": node),
+        What::Misled { node, by_timer } => fields!("misled", "node": node, "by_timer": by_timer),
+        What::Slowed { address } => fields!("slowed", "message": address.to_string()),
+        What::Set { node, timer, after } => {
+            fields!("set", "node": node, "timer": format!("{timer:?}"), "after": after.as_nanos() as u64)
+        }
+        What::State { node, state, status } => {
+            fields!("state", "node": node, "state": text_up_to(state, LONGEST_STATE), "status": status.map(|status| &status.text))
+        }
+        What::Drew { node, count } => fields!("drew", "node": node, "count": count),
+        What::Noted { node, text } => fields!("noted", "node": node, "text": text),
+        What::Gauge { node, name, value } => {
+            fields!("gauge", "node": node, "name": name, "value": value)
+        }
+        What::Invoked { client, operation, value } => {
+            fields!("invoked", "client": client, "operation": operation, "value": format!("{value:?}"))
+        }
+        What::Responded { client, operation, outcome, value } => {
+            fields!("responded", "client": client, "operation": operation, "outcome": outcome, "value": format!("{value:?}"))
+        }
+    };
+    format!("{{{fields},\"nanoseconds\":{}}}", record.time.as_nanoseconds())
+}

@@ -1,0 +1,142 @@
+//! The program in a student's directory: which one it is, and how it is compiled and started.
+
+use crate::executable::{check, is_command};
+use crate::language::{BUILT, Language};
+use anyhow::{Context, Result, bail};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// The name of a program that is started as it is.
+const PROGRAM: &str = "run";
+
+/// Returns the languages of which `directory` has a program.
+fn sources(directory: &Path) -> Vec<Language> {
+    Language::ALL.into_iter().filter(|language| directory.join(language.file()).exists()).collect()
+}
+
+pub fn has_program(directory: &Path) -> bool {
+    !sources(directory).is_empty() || directory.join(PROGRAM).is_file()
+}
+
+/// Returns the most that the nodes of the program in `directory` can read. Below `bin`, that is the whole installation.
+pub fn visible(directory: &Path) -> Option<PathBuf> {
+    let directory = directory.canonicalize().ok()?;
+    let is_installed = ["bin", "sbin", "shims"].iter().any(|name| directory.ends_with(name));
+    Some(directory.parent().filter(|_| is_installed).unwrap_or(&directory).to_path_buf())
+}
+
+/// Checks that this machine can compile and run the program in `directory`.
+pub fn check_tools(directory: &Path) -> Result<()> {
+    let [language] = sources(directory)[..] else { return Ok(()) };
+    let mut tools = language.compiler().into_iter().chain([language.command()]).map(|words| words[0]);
+    match tools.find(|tool| !tool.contains('/') && !is_command(tool)) {
+        Some(tool) => bail!(
+            "{}: needs the command `{tool}`, which is not in the directories of PATH; install {}",
+            directory.join(language.file()).display(),
+            language.needs()
+        ),
+        None => Ok(()),
+    }
+}
+
+/// Compiles the program in `directory`, if it is in a language of the starter code, and returns the command that runs a node.
+pub fn prepare(directory: &Path) -> Result<Vec<String>> {
+    let shown = directory.display();
+    check_tools(directory)?;
+    // Nodes start in a directory of their own.
+    let directory = &directory.canonicalize().with_context(|| format!("{shown}"))?;
+    match sources(directory)[..] {
+        [language] => compile(directory, language),
+        [one, other, ..] => {
+            bail!("{shown}: expected one program, but there are {} and {}", one.file(), other.file())
+        }
+        [] if directory.join(PROGRAM).exists() => {
+            let program = directory.join(PROGRAM);
+            check_inside(&program, directory)?;
+            check(&program, &program.display().to_string())?;
+            Ok(vec![program.display().to_string()])
+        }
+        [] => bail!(
+            "{shown}: there is no program; expected {}, or an executable file `{PROGRAM}`",
+            Language::ALL.map(Language::file).join(", ")
+        ),
+    }
+}
+
+fn compile(directory: &Path, language: Language) -> Result<Vec<String>> {
+    let (file, built) = (directory.join(language.file()), directory.join(BUILT));
+    let filled = |words: &[&str]| -> Vec<String> {
+        let fill = |word: &&str| {
+            word.replace("{file}", &file.display().to_string())
+                .replace("{built}", &built.display().to_string())
+        };
+        words.iter().map(fill).collect()
+    };
+    let command = filled(language.command());
+    check_inside(&file, directory)?;
+    let Some(compiler) = language.compiler() else { return Ok(command) };
+    check_no_link(&built)?;
+    let written = fs::create_dir_all(&built).and_then(|()| fs::write(built.join(".gitignore"), "*\n"));
+    written.with_context(|| format!("{}: cannot write the compiled program", built.display()))?;
+    let words = filled(compiler);
+    let output = Command::new(&words[0])
+        .args(&words[1..])
+        .current_dir(directory)
+        .env("CGO_ENABLED", "0")
+        .stdin(Stdio::null())
+        .output()
+        .with_context(|| format!("cannot start {}", words[0]))?;
+    if !output.status.success() {
+        let messages = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
+        bail!("{}: does not compile\n{}", file.display(), messages.concat().trim_end());
+    }
+    if language == Language::Rust {
+        // `include_str!` reads any file. Each one has a line of its own here, which ends in a colon.
+        let read =
+            fs::read_to_string(built.join("node.d")).context("cannot tell which files rustc has read")?;
+        for name in
+            read.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.strip_suffix(':'))
+        {
+            check_inside(&directory.join(name.replace("\\ ", " ")), directory)?;
+        }
+    }
+    Ok(command)
+}
+
+/// Checks that a command does not run a program that `grade` has compiled before its source changed.
+pub(crate) fn check_compiled(command: &[String]) -> Result<()> {
+    let paths = command.iter().map(Path::new);
+    let Some(built) = paths.flat_map(Path::ancestors).find(|path| path.ends_with(BUILT)) else {
+        return Ok(());
+    };
+    let changed = |file: &Path| file.metadata().and_then(|file| file.modified()).ok();
+    let files = fs::read_dir(built).into_iter().flatten().flatten().map(|file| file.path());
+    let compiled = files.filter(|file| !file.ends_with(".gitignore")).filter_map(|file| changed(&file)).max();
+    let directory = built.parent().unwrap_or(built);
+    let mut files = sources(directory).into_iter().map(|language| directory.join(language.file()));
+    match files.find(|file| changed(file) > compiled) {
+        Some(file) => bail!(
+            "{} has changed since it was compiled; run `netsplit grade {}` first",
+            file.display(),
+            directory.display()
+        ),
+        None => Ok(()),
+    }
+}
+
+/// Checks that a file of the program is in its directory: elsewhere are hidden tests and the programs of others.
+fn check_inside(file: &Path, directory: &Path) -> Result<()> {
+    if !file.canonicalize().is_ok_and(|real| real.starts_with(directory)) {
+        bail!("{}: a program may use only files in its directory, {}", file.display(), directory.display());
+    }
+    Ok(())
+}
+
+/// Checks that there is no link at or below `path`, through which a compiler would replace another file.
+fn check_no_link(path: &Path) -> Result<()> {
+    if path.is_symlink() {
+        bail!("{}: the compiled program is not written to a link; remove it", path.display());
+    }
+    fs::read_dir(path).into_iter().flatten().try_for_each(|entry| check_no_link(&entry?.path()))
+}

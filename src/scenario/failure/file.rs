@@ -1,0 +1,314 @@
+//! Failure files: a violated run with everything that it depends on.
+//!
+//! A file contains the scenario after `--set`, the matrix of round-trip times, the seed, and the faults as they were
+//! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
+//! it contains only hashes.
+
+use super::programs::Programs;
+use crate::file::{Matrix, Scenario, read_text};
+use crate::models::Models;
+use crate::page::{of_case, whole};
+use crate::runner::{Finished, Observe, Runner, check_plan, reason};
+use anyhow::{Context, Result, anyhow, bail};
+use netsplit::check::experiment::{Faults, Trial};
+use netsplit::check::shrink::{Case, Failure, Shrunk};
+use netsplit::fault::FaultPlan;
+use netsplit::judge::Checked;
+use netsplit::page::Run;
+use netsplit::time::Time;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::path::Path;
+
+const VERSION: u64 = 2;
+const FORMAT: &str = "netsplit failure";
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FailureFile {
+    format: String,
+    version: u64,
+    engine: u32,
+    /// The name of the scenario.
+    scenario: String,
+    /// The text of the scenario.
+    text: String,
+    matrix: Option<Matrix>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    programs: Option<Programs>,
+    pub seed: u64,
+    pub plan: FaultPlan,
+    pub digest: String,
+    /// Empty if exhaustive search found the failure; then only `shrunk` describes a run.
+    pub violations: Vec<SavedViolation>,
+    pub shrunk: Option<SavedCase>,
+}
+
+/// A shrunk failure. Its case lists messages as edits, so it survives changes that shift random numbers.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedCase {
+    /// The lines of the case.
+    case: Vec<String>,
+    pub digest: String,
+    violation: SavedViolation,
+}
+
+impl SavedCase {
+    /// Runs a case that violates `check`.
+    fn run(runner: &Runner, case: &Case, check: &str) -> Result<(Finished, SavedCase)> {
+        let finished = runner.run(&Trial::case(case), &Observe::STORY)?;
+        let violated = finished.violation_of(check);
+        let violated =
+            violated.with_context(|| format!("\"{check}\" is not violated when the case runs again"))?;
+        let lines = case.to_string().lines().map(str::to_string).collect();
+        let (digest, violation) = (finished.digest.clone(), SavedViolation::of(violated));
+        Ok((finished, SavedCase { case: lines, digest, violation }))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedViolation {
+    pub check: String,
+    pub when: String,
+    pub reason: String,
+    /// The time at which the violation was detected.
+    pub at: String,
+}
+
+impl SavedViolation {
+    fn of(check: &Checked) -> SavedViolation {
+        SavedViolation {
+            check: check.name.clone(),
+            when: check.when.to_string(),
+            reason: reason(check),
+            at: check.breach.as_ref().map(|breach| breach.at.to_string()).unwrap_or_default(),
+        }
+    }
+}
+
+impl FailureFile {
+    /// Describes a run that was observed with its digest.
+    pub(super) fn new(runner: &Runner, seed: u64, finished: &Finished) -> FailureFile {
+        let scenario = &runner.scenario;
+        FailureFile {
+            format: FORMAT.to_string(),
+            version: VERSION,
+            engine: netsplit::ENGINE,
+            scenario: scenario.name.clone(),
+            text: scenario.text.text.clone(),
+            matrix: scenario.matrix.clone(),
+            programs: runner.model.executables(scenario),
+            seed,
+            plan: finished.plan.clone(),
+            digest: finished.digest.clone(),
+            violations: finished
+                .checks
+                .iter()
+                .filter(|check| !check.holds())
+                .map(SavedViolation::of)
+                .collect(),
+            shrunk: None,
+        }
+    }
+
+    /// Adds the result of shrinking, if there is one.
+    pub(super) fn with_shrunk(
+        self,
+        runner: &Runner,
+        shrunk: Option<&Shrunk>,
+        warn: &dyn Fn(&str),
+    ) -> FailureFile {
+        let Some(Shrunk { case, failure, .. }) = shrunk else { return self };
+        match SavedCase::run(runner, case, &failure.property) {
+            Ok((_, shrunk)) => FailureFile { shrunk: Some(shrunk), ..self },
+            Err(error) => {
+                warn(&format!("the failure file has no shrunk case: {error:#}"));
+                self
+            }
+        }
+    }
+
+    /// Describes a case that violates `check`, without the run of a seed.
+    pub(super) fn of_case(runner: &Runner, case: &Case, check: &str) -> Result<FailureFile> {
+        let (mut finished, shrunk) = SavedCase::run(runner, case, check)?;
+        finished.checks.clear();
+        Ok(FailureFile { shrunk: Some(shrunk), ..FailureFile::new(runner, case.seed, &finished) })
+    }
+
+    /// Returns the name to save it under. `read` returns the text of the file that has a name already.
+    pub fn name(&self, read: &dyn Fn(&str) -> Option<String>) -> String {
+        // The digest distinguishes runs of one seed with different settings.
+        let digest = self.digest.get(..8).unwrap_or_default();
+        // The name and the digest may come from somebody else's file.
+        let stem =
+            format!("{}-seed-{}-{digest}", self.scenario, self.seed).replace(std::path::is_separator, "_");
+        let later = (2..).map(|number| format!("{stem}-{number}.json"));
+        let mut names = std::iter::once(format!("{stem}.json")).chain(later);
+        names.find(|name| read(name).is_none_or(|text| self.is_same_run(&text))).unwrap_or_default()
+    }
+
+    /// Returns whether `text` is the file of the same run, shrunk or not. Other files are not replaced.
+    fn is_same_run(&self, text: &str) -> bool {
+        let run = |file: &FailureFile| json!(FailureFile { shrunk: None, ..file.clone() });
+        FailureFile::parse("", text).is_ok_and(|saved| run(&saved) == run(self))
+    }
+
+    /// Parses the text of the file called `name`.
+    fn parse(name: &str, text: &str) -> Result<FailureFile> {
+        const EXPECTED: &str = "expected a failure file, as saved by `netsplit run` or `netsplit sweep`";
+        let place = |line: usize| format!("{name}:{line}");
+        let json: serde_json::Value = serde_json::from_str(text).map_err(|error| {
+            let problem = if error.is_eof() { "the file is truncated" } else { "the file is not valid JSON" };
+            anyhow!("{}: {problem}; {EXPECTED}", place(error.line().max(1)))
+        })?;
+        if json.get("format").and_then(|format| format.as_str()) != Some(FORMAT) {
+            bail!("{}: {EXPECTED}", place(1));
+        }
+        match json.get("version").and_then(serde_json::Value::as_u64) {
+            Some(VERSION) => {}
+            Some(other) => bail!("{}: unsupported version {other}; expected version {VERSION}", place(1)),
+            None => bail!("{}: missing key \"version\"; {EXPECTED}", place(1)),
+        }
+        serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)))
+    }
+}
+
+/// A failure file with its parsed scenario, ready to run.
+pub struct Saved {
+    pub name: String,
+    pub file: FailureFile,
+    pub runner: Runner,
+    /// The shrunk case.
+    pub case: Option<Case>,
+}
+
+impl Saved {
+    pub fn read(models: &Models, path: &Path) -> Result<Saved> {
+        Saved::parse(models, path.display().to_string(), &read_text(path, "the failure file")?)
+    }
+
+    /// Parses the text of the file called `name`.
+    fn parse(models: &Models, name: String, text: &str) -> Result<Saved> {
+        let file = FailureFile::parse(&name, text)?;
+        let inner = || format!("{name}, in its scenario");
+        let matrix = |named: &str| {
+            let saved = file.matrix.clone();
+            saved.with_context(|| format!("the failure file does not contain {named}"))
+        };
+        let text = file.text.clone();
+        let scenario = Scenario::parse("text".to_string(), file.scenario.clone(), text, &[], matrix);
+        let mut scenario = scenario.with_context(inner)?;
+        // Where the directory does not exist, paths are relative to the current one.
+        let directory = file.programs.as_ref().map(|programs| Path::new(&programs.directory));
+        scenario.directory =
+            directory.filter(|directory| directory.is_dir()).map(Path::to_path_buf).unwrap_or_default();
+        let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
+        let case = lines.map(|lines| lines.parse::<Case>()).transpose();
+        let case = case.with_context(|| format!("{name}, in its shrunk case"))?;
+        let runner = Runner::new(models, scenario).with_context(inner)?;
+        runner.model.check_saved(&runner.scenario)?;
+        check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;
+        Ok(Saved { name, file, runner, case })
+    }
+
+    /// Returns the shrunk case, or else the whole run as a case.
+    pub fn case(&self) -> Case {
+        self.case.clone().unwrap_or_else(|| Case::new(self.file.seed, &self.file.plan, &[]))
+    }
+
+    /// Runs the shrunk case, or else the whole run.
+    ///
+    /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where their
+    /// messages are now.
+    pub fn run(&mut self, warn: &dyn Fn(&str)) -> Result<Finished> {
+        if self.file.engine != netsplit::ENGINE {
+            let (name, saved, now) = (&self.name, self.file.engine, netsplit::ENGINE);
+            warn(&format!("{name} was saved by engine {saved}, this is engine {now}; runs may differ"));
+        }
+        let run = |case: Option<&Case>| {
+            let faults = case.map_or(Faults::Plan(&self.file.plan), Faults::Case);
+            let observe = Observe { heard: case.is_some(), ..Observe::STORY };
+            let finished = self.runner.run(&Trial { faults, ..Trial::of(self.file.seed) }, &observe);
+            finished.with_context(|| format!("{}, in its scenario", self.name))
+        };
+        let mut finished = run(self.case.as_ref())?;
+        let Some(case) = &self.case else { return Ok(finished.with_inert_faults()) };
+        let moved = finished.heard.follow(case, &finished.stale);
+        if let Some(moved) = moved.filter(|_| self.violated(&finished).is_none()) {
+            let again = run(Some(&moved))?;
+            if self.violated(&again).is_some() {
+                (finished, self.case) = (again, Some(moved));
+            }
+        }
+        Ok(finished)
+    }
+
+    /// Returns the runs for its page: the shrunk run, if there is one, and the whole run, if a seed led to the failure.
+    pub fn runs(&self, shrunk: Option<(&Case, &Failure)>, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {
+        let Saved { file, runner, .. } = self;
+        let shrunk = shrunk.map(|(case, failure)| of_case(runner, case, failure));
+        let mut runs: Vec<_> = shrunk.transpose()?.into_iter().collect();
+        if !file.violations.is_empty() || runs.is_empty() {
+            let trial = Trial { faults: Faults::Plan(&file.plan), ..Trial::of(file.seed) };
+            runs.push(whole(runner, &runner.run(&trial, &Observe::PAGE)?, file.seed, String::new(), warn)?);
+        }
+        Ok(runs)
+    }
+
+    /// Returns the check of the saved failure, if `finished` violates it too.
+    pub fn violated<'f>(&self, finished: &'f Finished) -> Option<&'f Checked> {
+        match &self.file.shrunk {
+            Some(shrunk) => finished.violation_of(&shrunk.violation.check),
+            None => {
+                let was_violated =
+                    |check: &&Checked| self.file.violations.iter().any(|old| old.check == check.name);
+                finished.violated().filter(was_violated)
+            }
+        }
+    }
+
+    /// Says how the saved programs and violations compare with those of `finished`, and returns whether all violations are
+    /// reproduced.
+    pub fn compare(&self, finished: &Finished, say: &dyn Fn(&str)) -> bool {
+        if let Some(now) = self.runner.model.executables(&self.runner.scenario) {
+            let differences = self.file.programs.clone().unwrap_or_default().differences(&now);
+            differences.iter().for_each(|difference| say(&format!("  differs  {difference}")));
+        }
+        for edit in &finished.stale {
+            say(&format!("  stale    {edit}: the message does not exist any more, or is lost anyway"));
+        }
+        let shrunk = self.file.shrunk.as_ref().map(|shrunk| &shrunk.violation);
+        let mut all = true;
+        for saved in shrunk.into_iter().chain(self.file.violations.iter().filter(|_| shrunk.is_none())) {
+            let SavedViolation { check, when, reason: was, at } = saved;
+            let now = finished.violation_of(check);
+            // A shrunk case may fail at another time.
+            let is_same = now.is_some_and(|now| shrunk.is_some() || SavedViolation::of(now).at == *at);
+            all &= is_same;
+            let (word, now) = match (now, finished.violated()) {
+                (Some(now), _) if reason(now) != *was => ("differs", format!("; now {}", reason(now))),
+                (Some(now), _) => ("differs", format!("; now at {}", SavedViolation::of(now).at)),
+                (None, Some(other)) => ("differs", format!("; now {}: {}", other.name, reason(other))),
+                (None, None) => match finished.checks.iter().find(|now| now.name == *check) {
+                    Some(now) if !now.is_judged() => {
+                        ("gone", format!("; now inconclusive: {}", finished.reason(now)))
+                    }
+                    _ => ("gone", "; now it holds".to_string()),
+                },
+            };
+            let (word, now) = if is_same { ("same", String::new()) } else { (word, now) };
+            say(&format!("  {word:<8} violated  {when}: {check} ({was}){now}"));
+        }
+        all
+    }
+}
+
+/// Checks the text of a failure file, and handles the events at the start of its run.
+pub fn check(models: &Models, text: &str) -> Result<()> {
+    let saved = Saved::parse(models, "failure.json".to_string(), text)?;
+    let faults = saved.case.as_ref().map_or(Faults::Plan(&saved.file.plan), Faults::Case);
+    let trial = Trial { faults, limit: Time::ZERO, ..Trial::of(saved.file.seed) };
+    saved.runner.run(&trial, &Observe::METRICS).map(drop)
+}

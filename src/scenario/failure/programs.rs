@@ -1,0 +1,69 @@
+//! What a run of programs depends on besides its scenario: the simulated kernel and the executables.
+
+use crate::file::Scenario;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+
+/// The part of a failure file that describes its programs. The default stands for a file that has no such part.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Programs {
+    /// The version of the simulated kernel.
+    kernel: u32,
+    /// The directory of the scenario, as it was named on the command line.
+    pub(super) directory: String,
+    /// The hash of each executable, by its name in the scenario.
+    executables: BTreeMap<String, String>,
+}
+
+impl Default for Programs {
+    fn default() -> Programs {
+        Programs { kernel: 1, directory: String::new(), executables: BTreeMap::new() }
+    }
+}
+
+impl Programs {
+    /// Describes the programs that these commands of a scenario start, as they are now. `find` returns the executable at a path,
+    /// and its interpreter if it is a script.
+    pub fn of<'c>(
+        scenario: &Scenario,
+        commands: impl Iterator<Item = &'c [String]>,
+        kernel: u32,
+        find: impl Fn(String) -> io::Result<(PathBuf, Option<PathBuf>)>,
+    ) -> Programs {
+        let mut files = BTreeMap::new();
+        for name in commands.filter_map(<[String]>::first) {
+            let Ok((file, interpreter)) = find(scenario.program(name)) else { continue };
+            files.insert(name.to_string(), file);
+            files.extend(interpreter.map(|file| (format!("the interpreter of {name}"), file)));
+        }
+        let hash = |(name, file)| {
+            let content = std::fs::read(file).ok()?;
+            Some((name, format!("{:032x}", netsplit::fingerprint::fingerprint(&content))))
+        };
+        Programs {
+            kernel,
+            directory: scenario.directory.display().to_string(),
+            executables: files.into_iter().filter_map(hash).collect(),
+        }
+    }
+
+    /// Describes how `now` differs from these saved programs, one line for each difference.
+    pub(super) fn differences(&self, now: &Programs) -> Vec<String> {
+        let mut lines = Vec::new();
+        if now.kernel != self.kernel {
+            let (now, was) = (now.kernel, self.kernel);
+            lines.push(format!("kernel {now}, was {was}: another version of the simulated kernel gives other runs and digests"));
+        }
+        for (name, was) in &self.executables {
+            match now.executables.get(name) {
+                Some(hash) if hash == was => {}
+                Some(hash) => lines.push(format!("{name} is another executable: hash {hash}, was {was}")),
+                None => lines.push(format!("{name} cannot be read, and had the hash {was}")),
+            }
+        }
+        lines
+    }
+}

@@ -1,0 +1,185 @@
+//! The top level of a scenario file, its small sections, and the list of all sections.
+
+use super::entries::{ClockEntry, DiskEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry};
+use super::figures::FiguresEntry;
+use super::grade::GradeEntry;
+use super::keys::{Key, section, some_span};
+use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
+use super::requests::RequestsEntry;
+use super::tasks::TaskEntry;
+use netsplit::distribution::Distribution;
+use netsplit::network::{Link, Probability};
+use netsplit::time::{seconds, span};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use toml::Spanned;
+
+/// The header of each section, and its keys.
+pub const SECTIONS: [(&str, &[Key]); 18] = [
+    ("", Content::KEYS),
+    ("[network]", NETWORK),
+    ("[[links]]", LinksEntry::KEYS),
+    ("[topology]", TopologyEntry::KEYS),
+    ("[requests]", RequestsEntry::KEYS),
+    ("[storage]", StorageEntry::KEYS),
+    ("[[faults]]", FaultEntry::KEYS),
+    ("[faults.slow]", SlowEntry::KEYS),
+    ("[faults.clock]", ClockEntry::KEYS),
+    ("[faults.disk]", DiskEntry::KEYS),
+    ("[nemesis]", NemesisEntry::KEYS),
+    ("[nodes.NAME]", NodeEntry::KEYS),
+    ("[[files]]", FileEntry::KEYS),
+    ("[figures]", FiguresEntry::KEYS),
+    ("[point]", PointEntry::KEYS),
+    ("[[moments]]", MomentEntry::KEYS),
+    ("[[tasks]]", TaskEntry::KEYS),
+    ("[grade]", GradeEntry::KEYS),
+];
+
+/// The fields of [`Link`].
+const NETWORK: &[Key] = &[
+    ("delay", "The distribution of a message's delay. Default: uniform from 1 to 10 ms."),
+    ("loss_probability", "The probability that a message is lost. Default: 0."),
+    ("duplication_probability", "The probability that a message arrives twice. Default: 0."),
+];
+
+section! {
+    /// The top level of a scenario file.
+    pub struct Content {
+        /// The name of a model from `netsplit list`. Required unless the scenario has `nodes`.
+        #[serde(default = "no_model")]
+        pub model: Spanned<String>,
+        /// The length of the run in simulated time, such as `"60s"`. Required.
+        #[serde(with = "span")]
+        pub duration: Duration,
+        /// The title of figures and pages.
+        #[serde(default)]
+        pub description: String,
+        /// The seed of `netsplit run`. Default: 1.
+        #[serde(default = "one")]
+        pub seed: u64,
+        /// The names of the checks to evaluate. Default: all checks of the model.
+        pub checks: Option<Vec<Spanned<String>>>,
+        /// The figures that `--out` writes. Default: none for a run, all suitable ones for a sweep.
+        #[serde(default)]
+        pub plots: Vec<Spanned<String>>,
+        /// The width of a window in figures over time. Default: `"1s"`.
+        #[serde(default = "one_second", with = "span")]
+        pub availability_window: Duration,
+        /// Slower operations count as unavailable. Default: `"10s"`.
+        #[serde(default = "ten_seconds", deserialize_with = "some_span")]
+        pub deadline: Option<Duration>,
+        /// `true` ignores `faults` and `nemesis`.
+        #[serde(default)]
+        pub(super) no_faults: bool,
+        /// The parameters of the model, as `netsplit list MODEL` shows them.
+        #[serde(default)]
+        pub parameters: toml::Table,
+        /// For each role, the distribution of the time for which a message occupies a node. Default: no time.
+        #[serde(default)]
+        pub(super) processing: BTreeMap<Spanned<String>, Distribution>,
+        /// All links without an entry in `links` or a region.
+        #[serde(default)]
+        pub(super) network: Link,
+        /// The links from the nodes of one role to those of another.
+        #[serde(default)]
+        pub(super) links: Vec<LinksEntry>,
+        /// Regions, and the delays between them.
+        pub(super) topology: Option<TopologyEntry>,
+        /// Recorded times at which clients send requests.
+        pub requests: Option<RequestsEntry>,
+        /// The disks of all nodes.
+        #[serde(default)]
+        pub(super) storage: StorageEntry,
+        /// Faults at fixed times.
+        #[serde(default)]
+        pub faults: Vec<Spanned<FaultEntry>>,
+        /// Random faults, generated for each seed.
+        pub nemesis: Option<Spanned<NemesisEntry>>,
+        /// Unchanged programs, in the place of a model.
+        #[serde(default)]
+        pub nodes: BTreeMap<Spanned<String>, NodeEntry>,
+        /// Inlined files for the programs.
+        #[serde(default)]
+        pub files: Vec<FileEntry>,
+        /// The operations and limits that the figures of a single run show.
+        #[serde(default)]
+        pub(super) figures: FiguresEntry,
+        /// The headline and the first view of the trace viewer.
+        pub point: Option<PointEntry>,
+        /// Questions to a class, at which the trace viewer stops.
+        #[serde(default)]
+        pub moments: Vec<Spanned<MomentEntry>>,
+        /// Tasks for readers who can change the run.
+        #[serde(default)]
+        pub tasks: Vec<TaskEntry>,
+        /// The points that `netsplit grade` gives for the scenario.
+        pub grade: Option<GradeEntry>,
+    }
+}
+
+impl Content {
+    /// Returns the top-level keys. `--set` takes any other key for a parameter of the model.
+    pub fn names() -> Vec<&'static str> {
+        Content::KEYS.iter().map(|(name, _)| *name).collect()
+    }
+}
+
+/// The empty span tells that the file names no model.
+fn no_model() -> Spanned<String> {
+    Spanned::new(0..0, PROGRAMS.to_string())
+}
+
+fn one() -> u64 {
+    1
+}
+
+fn one_second() -> Duration {
+    seconds(1)
+}
+
+/// A person who waits for longer gives up.
+fn ten_seconds() -> Option<Duration> {
+    Some(seconds(10))
+}
+
+section! {
+    pub(super) struct TopologyEntry {
+        /// A CSV file of round-trip times in milliseconds, relative to the scenario. Required.
+        pub(super) round_trip_times: Spanned<String>,
+        /// A distribution of delays that is added to messages that leave a region.
+        pub(super) jitter: Option<Distribution>,
+        /// The same for single regions: `{ Oregon = "1ms" }`.
+        #[serde(default)]
+        pub(super) jitter_by_region: BTreeMap<Spanned<String>, Distribution>,
+        /// The regions that the nodes of each role get in turn: `{ replica = ["Oregon", "Ireland"] }`.
+        #[serde(default)]
+        pub(super) place: BTreeMap<Spanned<String>, Vec<Spanned<String>>>,
+    }
+}
+
+section! {
+    pub(super) struct LinksEntry {
+        /// The role of the senders. Required.
+        pub(super) from: Spanned<String>,
+        /// The role of the receivers. Required.
+        pub(super) to: Spanned<String>,
+        /// The distribution of a message's delay. Required.
+        pub(super) delay: Distribution,
+        /// The probability that a message is lost. Default: as in `network`.
+        pub(super) loss_probability: Option<Probability>,
+        /// The probability that a message arrives twice. Default: as in `network`.
+        pub(super) duplication_probability: Option<Probability>,
+    }
+}
+
+section! {
+    #[derive(Default)]
+    #[serde(default)]
+    pub(super) struct StorageEntry {
+        /// The distribution of the duration of a sync. Default: `"1ms"`.
+        pub(super) sync_latency: Option<Distribution>,
+        /// `true` lets syncs return at once and make nothing durable.
+        pub(super) ignore_syncs: bool,
+    }
+}

@@ -1,0 +1,334 @@
+//! The sections `faults` and `nemesis` of a scenario file.
+
+use super::keys::section;
+use netsplit::clock::Offset;
+use netsplit::fault::{DiskFault, Fault, FaultKind};
+use netsplit::nemesis::{self, Kind, Nemesis};
+use netsplit::node::NodeId;
+use netsplit::page::Moment;
+use netsplit::time::{Time, span};
+use serde::de::{self, Deserialize, Deserializer, IntoDeserializer};
+use std::time::Duration;
+use toml::Spanned;
+
+section! {
+    /// An entry of `[[faults]]`. Exactly one kind of fault or repair must be given.
+    pub struct FaultEntry {
+        /// The time of the fault. Required, with exactly one kind of fault or repair.
+        pub at: Spanned<String>,
+        /// The duration until it is repaired. Default: it lasts until another entry repairs it.
+        pub r#for: Option<Spanned<String>>,
+        /// Nodes that lose power and their unsynced writes: a name, a role, a `@target`, or a list of them.
+        crash: Option<Names>,
+        /// Nodes whose process ends. Their writes survive.
+        kill: Option<Names>,
+        /// Nodes that start again.
+        restart: Option<Names>,
+        /// Nodes that freeze. Messages to them wait.
+        pause: Option<Names>,
+        /// Paused nodes that go on.
+        resume: Option<Names>,
+        /// Nodes that are cut off from all others.
+        isolate: Option<Names>,
+        /// Two sides that cannot reach each other: `[["replica-0"], "rest"]`.
+        #[serde(default, deserialize_with = "two_sides")]
+        partition: Option<[Names; 2]>,
+        /// A jump or drift of clocks.
+        clock: Option<ClockEntry>,
+        /// Nodes whose clocks become correct again.
+        set_clock: Option<Names>,
+        /// Slow links.
+        slow: Option<SlowEntry>,
+        /// Slow, failing or full disks.
+        pub disk: Option<DiskEntry>,
+        /// `true` affects only the links from the first side to the second.
+        #[serde(default)]
+        pub one_way: bool,
+        /// `true` allows a partition with nodes on neither side. They still reach both.
+        #[serde(default)]
+        pub partial: bool,
+        /// `true` repairs all links.
+        #[serde(default)]
+        heal: bool,
+        /// `"allowed"` accepts that the fault has no effect, which otherwise fails the run.
+        pub inert: Option<Inert>,
+    }
+}
+
+/// The action of an entry of `[[faults]]`.
+#[derive(Clone, Copy)]
+pub enum Action<'e> {
+    /// A fault or a repair of each node.
+    Nodes(&'e Names, fn(NodeId) -> Fault),
+    Isolate(&'e Names),
+    Partition(&'e [Names; 2]),
+    Clock(&'e ClockEntry),
+    Slow(&'e SlowEntry),
+    Disk(&'e DiskEntry),
+    Heal,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Inert {
+    Allowed,
+}
+
+section! {
+    pub struct ClockEntry {
+        /// The nodes. Required.
+        pub node: Names,
+        /// The offset that is added to their clocks, such as `"-2s"`.
+        pub jump: Option<Offset>,
+        /// Their drift in parts per million.
+        pub drift: Option<Spanned<i32>>,
+    }
+}
+
+section! {
+    /// Slow links between a node and all others, or between two sides.
+    pub struct SlowEntry {
+        /// The nodes whose links to all others are slow.
+        pub node: Option<Names>,
+        /// Or two sides, as in a partition.
+        #[serde(default, deserialize_with = "two_sides")]
+        pub between: Option<[Names; 2]>,
+        /// The delay that is added. Required.
+        pub by: Spanned<String>,
+    }
+}
+
+section! {
+    /// Faults of the disks of some nodes.
+    pub struct DiskEntry {
+        /// The nodes. Required.
+        pub node: Names,
+        /// The time that is added to each sync.
+        pub slow: Option<Spanned<String>>,
+        /// `true` makes the writes of programs fail with `EIO`.
+        #[serde(default)]
+        write_errors: bool,
+        /// `true` makes the syncs of programs fail with `EIO`.
+        #[serde(default)]
+        sync_errors: bool,
+        /// `true` makes the writes of programs fail with `ENOSPC`.
+        #[serde(default)]
+        full: bool,
+    }
+}
+
+impl DiskEntry {
+    /// Returns the faults other than `slow`.
+    pub fn errors(&self) -> impl Iterator<Item = DiskFault> {
+        let all = [
+            (self.write_errors, DiskFault::WriteErrors),
+            (self.sync_errors, DiskFault::SyncErrors),
+            (self.full, DiskFault::Full),
+        ];
+        all.into_iter().filter_map(|(is_set, fault)| is_set.then_some(fault))
+    }
+}
+
+/// Names of nodes, roles or `@targets`.
+pub type Names = Spanned<NameList>;
+
+#[derive(serde::Deserialize)]
+#[serde(untagged, expecting = "expected the name of a node or a role, or a list of names")]
+pub enum NameList {
+    One(String),
+    Many(Vec<String>),
+}
+
+impl NameList {
+    pub fn as_slice(&self) -> &[String] {
+        match self {
+            NameList::One(name) => std::slice::from_ref(name),
+            NameList::Many(names) => names,
+        }
+    }
+}
+
+/// Deserializes two sides. Serde's arrays would silently ignore a third one.
+fn two_sides<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<[Names; 2]>, D::Error> {
+    let sides = Vec::<Names>::deserialize(deserializer)?;
+    let two = <[Names; 2]>::try_from(sides);
+    two.map(Some).map_err(|sides| {
+        de::Error::custom(format!(
+            "expected two sides, not {}; write further partitions as separate faults",
+            sides.len()
+        ))
+    })
+}
+
+impl FaultEntry {
+    pub fn may_be_inert(&self) -> bool {
+        self.inert == Some(Inert::Allowed)
+    }
+
+    /// Returns all that the entry does. A valid entry has one action.
+    pub fn actions(&self) -> Vec<Action<'_>> {
+        fn nodes(names: &Option<Names>, make: fn(NodeId) -> Fault) -> Option<Action<'_>> {
+            names.as_ref().map(|names| Action::Nodes(names, make))
+        }
+        let all = [
+            nodes(&self.crash, Fault::Crash),
+            nodes(&self.kill, Fault::Kill),
+            nodes(&self.pause, Fault::Pause),
+            nodes(&self.restart, Fault::Restart),
+            nodes(&self.resume, Fault::Resume),
+            nodes(&self.set_clock, Fault::SetClock),
+            self.isolate.as_ref().map(Action::Isolate),
+            self.partition.as_ref().map(Action::Partition),
+            self.clock.as_ref().map(Action::Clock),
+            self.slow.as_ref().map(Action::Slow),
+            self.disk.as_ref().map(Action::Disk),
+            self.heal.then_some(Action::Heal),
+        ];
+        all.into_iter().flatten().collect()
+    }
+
+    /// Returns the kind of the fault, or `None` for a repair.
+    pub fn kind(&self) -> Option<FaultKind> {
+        match self.actions().first()? {
+            Action::Nodes(_, make) => make(NodeId::new(0)).kind(),
+            Action::Isolate(_) | Action::Partition(_) => Some(FaultKind::Partition),
+            Action::Clock(_) => Some(FaultKind::Clock),
+            Action::Slow(_) => Some(FaultKind::SlowLinks),
+            Action::Disk(_) => Some(FaultKind::Disk),
+            Action::Heal => None,
+        }
+    }
+
+    /// Returns the nodes that the entry names, unless it names two sides.
+    fn names(&self) -> Option<&Names> {
+        match *self.actions().first()? {
+            Action::Nodes(names, _) | Action::Isolate(names) => Some(names),
+            Action::Clock(ClockEntry { node, .. }) | Action::Disk(DiskEntry { node, .. }) => Some(node),
+            Action::Slow(SlowEntry { node, .. }) => node.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns the one target, role or node that the fault hits or cuts off: `leader` for `@leader`.
+    pub fn victim(&self) -> Option<&str> {
+        let names = self.names().or(self.partition.as_ref().map(|[side, _]| side));
+        let [name] = names.filter(|_| self.kind().is_some())?.get_ref().as_slice() else { return None };
+        (name != "rest").then(|| name.trim_start_matches('@'))
+    }
+
+    /// Returns a description such as `crash coordinator at 8s`.
+    pub fn label(&self) -> String {
+        let kind = self.kind().map(|kind| kind.to_string()).unwrap_or_default();
+        let names = self.names().into_iter().flat_map(|names| names.get_ref().as_slice());
+        let names: String = names.map(|name| format!(" {name}")).collect();
+        format!("{kind}{names} at {}", self.at.get_ref())
+    }
+}
+
+section! {
+    /// The section `nemesis`: faults that are drawn for each seed.
+    pub struct NemesisEntry {
+        /// The kinds of fault, such as `["partitions", "crashes@leader"]`. `netsplit template` lists all. Required.
+        pub kinds: Vec<Spanned<DrawnKind>>,
+        /// The time by which all faults are repaired. Required.
+        pub until: Spanned<String>,
+        /// The min and max duration of a fault. Default: from 1 ms to a seventh of `until`.
+        #[serde(default, deserialize_with = "two_spans")]
+        pub lasting: Option<[Spanned<String>; 2]>,
+        /// The mean time between two faults of a kind.
+        pub every: Option<Spanned<String>>,
+        /// The bound of `clock_drifts`, in parts per million. Default: 40 %.
+        pub max_drift: Option<Spanned<u32>>,
+    }
+}
+
+/// Deserializes the ends of a range.
+fn two_spans<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<[Spanned<String>; 2]>, D::Error> {
+    let spans = Vec::<Spanned<String>>::deserialize(deserializer)?;
+    let expected = "expected the min and max duration, such as [\"1ms\", \"50ms\"]";
+    spans.try_into().map(Some).map_err(|_| de::Error::custom(expected))
+}
+
+section! {
+    /// The section `point`.
+    pub struct PointEntry {
+        /// The headline. Required.
+        pub text: String,
+        /// The start of the first view. Default: the start of the run.
+        pub from: Option<Spanned<String>>,
+        /// The end of the first view. Default: the end of the run.
+        pub to: Option<Spanned<String>>,
+        /// The names or roles of the nodes to show. Default: all that fit.
+        #[serde(default)]
+        pub nodes: Vec<Spanned<String>>,
+        /// The kinds of message to emphasize.
+        #[serde(default)]
+        pub messages: Vec<Spanned<String>>,
+        /// Operations that take longer are marked.
+        pub slow: Option<Spanned<String>>,
+        /// The gauge to show first.
+        pub gauge: Option<Spanned<String>>,
+    }
+}
+
+section! {
+    /// An entry of `[[moments]]`.
+    pub struct MomentEntry {
+        /// The time at which the viewer stops. Required.
+        #[serde(with = "span")]
+        pub at: Duration,
+        /// The question. Required.
+        question: String,
+        /// The answer, shown after a click. Required.
+        answer: String,
+    }
+}
+
+impl MomentEntry {
+    pub fn moment(&self) -> Moment {
+        Moment { at: Time::ZERO + self.at, question: self.question.clone(), answer: self.answer.clone() }
+    }
+}
+
+/// A kind with an optional target: `crashes` or `crashes@leader`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct DrawnKind {
+    untargeted: Nemesis,
+    pub target: Option<String>,
+}
+
+impl<'de> Deserialize<'de> for DrawnKind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let (kind, target) = match text.split_once('@') {
+            Some((kind, target)) => (kind, Some(target.to_string())),
+            None => (text.as_str(), None),
+        };
+        let of_disks =
+            [nemesis::slow_disks(), nemesis::write_errors(), nemesis::sync_errors(), nemesis::full_disks()];
+        if let Some(untargeted) = of_disks.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
+            return Ok(DrawnKind { untargeted: untargeted.clone(), target });
+        }
+        let kind = Kind::deserialize(kind.into_deserializer()).map_err(|error: de::value::Error| {
+            // The error ends with a list of the known kinds.
+            let others: String =
+                of_disks.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
+            de::Error::custom(format!("{error}{others}"))
+        })?;
+        if target.is_some() && !kind.hits_one_node() {
+            return Err(de::Error::custom(format!(
+                "\"{text}\": {kind} do not hit one node, so they have no target"
+            )));
+        }
+        Ok(DrawnKind { untargeted: Nemesis::of(kind), target })
+    }
+}
+
+impl DrawnKind {
+    pub fn nemesis(&self) -> Nemesis {
+        match &self.target {
+            Some(target) => self.untargeted.clone().at(target),
+            None => self.untargeted.clone(),
+        }
+    }
+}

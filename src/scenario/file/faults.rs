@@ -1,0 +1,414 @@
+//! Turns the sections `faults` and `nemesis` of a scenario into faults of its nodes.
+
+use super::entries::{Action, ClockEntry, DiskEntry, FaultEntry, Names, NemesisEntry, SlowEntry};
+use super::{Scenario, roles_of};
+use crate::did_you_mean::unknown;
+use anyhow::Result;
+use netsplit::check::faults::{Aimed, FaultSchedule};
+use netsplit::fault::{DiskFault, Fault, FaultKind, FaultPlan, PlannedFault};
+use netsplit::impact::Impact;
+use netsplit::links::Links;
+use netsplit::metrics::{Band, Metrics};
+use netsplit::nemesis::Nemesis;
+use netsplit::node::NodeId;
+use netsplit::simulation::Target;
+use netsplit::time::{Duration, Time, format_span, parse_span};
+use netsplit::world::World;
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
+use toml::Spanned;
+
+/// The targets of a model, by name.
+type Targets = [(&'static str, Target)];
+
+/// Finds the named nodes, or returns `None` if a target does not exist at the moment.
+type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
+
+/// Makes the faults of an entry, given the state of the world at that time.
+type MakeFaults = Arc<dyn Fn(&World) -> Vec<Fault> + Send + Sync>;
+
+/// An entry of `[[faults]]` with its nodes and times.
+pub struct FileFault {
+    pub label: String,
+    /// `None` for a repair.
+    pub kind: Option<FaultKind>,
+    pub may_be_inert: bool,
+    at: Time,
+    until: Option<Time>,
+    /// Empty if the entry is aimed at a target.
+    faults: Vec<Fault>,
+    /// Makes the faults when they happen, if the entry is aimed at a target.
+    aimed: Option<MakeFaults>,
+}
+
+impl FileFault {
+    /// Returns whether the entry has no faults, because no node fits it.
+    pub fn is_empty(&self) -> bool {
+        self.aimed.is_none() && self.faults.is_empty()
+    }
+
+    /// Adds the faults and their repairs to `schedule`.
+    pub fn add_to(&self, schedule: &mut FaultSchedule) {
+        let &FileFault { at, until, .. } = self;
+        self.faults.iter().for_each(|fault| schedule.plan.add(at, fault.clone()));
+        if let Some(until) = until {
+            self.faults.iter().filter_map(Fault::repair).for_each(|repair| schedule.plan.add(until, repair));
+        }
+        schedule.aimed.extend(self.aimed.clone().map(|find| Aimed { at, until, find }));
+    }
+
+    /// Returns the faults of the entry in a run. `plan` has all faults of the run.
+    fn in_run<'f>(&'f self, plan: &'f FaultPlan) -> impl Iterator<Item = &'f Fault> {
+        let is_it = |planned: &&PlannedFault| planned.at == self.at && planned.fault.kind() == self.kind;
+        let aimed = plan.iter().filter(|_| self.aimed.is_some()).filter(is_it).map(|planned| &planned.fault);
+        self.faults.iter().chain(aimed)
+    }
+
+    /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
+    pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
+        self.in_run(plan).fold((false, false), |(happened, touched), fault| {
+            (happened || impact.took_place(self.at, fault), touched || impact.touched(self.at, fault))
+        })
+    }
+}
+
+/// Returns the end of each of the [bands](Metrics::bands) of a run, or `None` if it lasts to the end.
+///
+/// The metrics take a repair for that of the oldest fault on the same links, but the file says which one it repairs.
+pub fn ends(entries: &[FileFault], plan: &FaultPlan, metrics: &Metrics) -> Vec<Option<Time>> {
+    let bands = metrics.bands();
+    let mut ends: Vec<Option<Time>> = bands.iter().map(|band| band.to).collect();
+    for (index, band) in bands.iter().enumerate() {
+        let is_it = |entry: &&FileFault| {
+            entry.at == band.from && entry.in_run(plan).any(|fault| metrics.named(fault) == band.label)
+        };
+        let Some(entry) = entries.iter().find(is_it) else { continue };
+        let was_in_force = |other: &Band| ends[index].is_none_or(|end| other.from < end);
+        let other = (index..bands.len()).find(|other| {
+            let is_equal = bands[*other].label == band.label && was_in_force(&bands[*other]);
+            is_equal && ends[*other] == entry.until
+        });
+        ends.swap(index, other.unwrap_or(index));
+    }
+    ends
+}
+
+impl Scenario {
+    /// Returns the entries of `[[faults]]`.
+    pub fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
+        self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets)).collect()
+    }
+
+    fn file_fault(&self, entry: &Spanned<FaultEntry>, world: &World, targets: &Targets) -> Result<FileFault> {
+        let fault = entry.get_ref();
+        let at = Time::ZERO + self.span(&fault.at)?;
+        let end = Time::ZERO + self.content.duration;
+        if at > end {
+            let problem = format!("the fault is after the end of the run, at {end}");
+            return Err(self.error(fault.at.span(), problem));
+        }
+        let mut until = None;
+        if let Some(span) = &fault.r#for {
+            until = Some(at + self.span(span)?);
+            if until > Some(end) {
+                let problem = format!("the repair is after the end of the run, at {end}");
+                return Err(self.error(span.span(), problem));
+            }
+        }
+        let kind = fault.kind();
+        for (word, is_there) in [("for", until.is_some()), ("inert", fault.inert.is_some())] {
+            if is_there && kind.is_none() {
+                let problem =
+                    format!("`{word}` needs a crash, kill, pause, isolate, partition, clock, slow or disk");
+                return Err(self.error(entry.span(), problem));
+            }
+        }
+        let (make, is_aimed) = self.make_faults(entry, world, targets)?;
+        let (label, may_be_inert) = (fault.label(), fault.may_be_inert() || kind.is_none());
+        let mut faults = FileFault { label, kind, may_be_inert, at, until, faults: Vec::new(), aimed: None };
+        if is_aimed {
+            // Skips faults that make no sense with the current target, such as separating the leader from itself.
+            let makes_sense = |fault: &Fault| fault.flaw().is_none();
+            faults.aimed = Some(Arc::new(move |world| make(world).into_iter().filter(makes_sense).collect()));
+            return Ok(faults);
+        }
+        faults.faults = make(world);
+        if let ([Action::Partition(_)], [Fault::Partition(links)]) =
+            (&fault.actions()[..], &faults.faults[..])
+            && !fault.partial
+            && !fault.one_way
+            && let Some(node) =
+                world.ids().find(|node| !links.from.contains(node) && !links.to.contains(node))
+        {
+            let problem = format!(
+                "{} is on neither side of the partition and would connect both; add it to a side, write \"rest\" for a \
+                 side, or set partial = true",
+                world.name(node)
+            );
+            return Err(self.error(entry.span(), problem));
+        }
+        match faults.faults.iter().find_map(|fault| Some((fault, fault.flaw()?))) {
+            Some((fault, flaw)) => {
+                let names: Vec<&str> = world.ids().map(|id| world.name(id)).collect();
+                let problem = format!("{fault}: {flaw}; n0, n1, ... are {}", names.join(", "));
+                Err(self.error(entry.span(), problem))
+            }
+            None => Ok(faults),
+        }
+    }
+
+    /// Returns what makes the faults of an entry, and whether it is aimed at a target.
+    fn make_faults(
+        &self,
+        entry: &Spanned<FaultEntry>,
+        world: &World,
+        targets: &Targets,
+    ) -> Result<(MakeFaults, bool)> {
+        let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
+        let [action] = actions[..] else {
+            let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, restart, \
+                            resume, set_clock and heal = true";
+            return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
+        };
+        if one_way
+            && !matches!(action, Action::Partition(_) | Action::Slow(SlowEntry { between: Some(_), .. }))
+        {
+            let problem = "`one_way` needs a partition, or slow with `between`";
+            return Err(self.error(entry.span(), problem));
+        }
+        let mut is_aimed = false;
+        let mut find = |names: &Names| {
+            is_aimed |= names.get_ref().as_slice().iter().any(|name| name.starts_with('@'));
+            self.find_nodes(names, world, targets)
+        };
+        let make = match action {
+            Action::Nodes(names, make) => each(find(names)?, move |node| vec![make(node)]),
+            Action::Isolate(names) => links_between(Some(find(names)?), None, false, Fault::Partition),
+            Action::Partition([from, to]) => {
+                let sides = [from, to].map(|side| (!is_rest(side)).then(|| find(side)).transpose());
+                let [from, to] = sides;
+                links_between(from?, to?, one_way, Fault::Partition)
+            }
+            Action::Clock(clock) => each(find(&clock.node)?, self.clock_faults(clock)?),
+            Action::Slow(SlowEntry { node, between: sides, by }) => {
+                let span = self.span(by)?;
+                let make = move |links| Fault::SlowLinks { links, by: span };
+                match (node, sides) {
+                    (Some(names), None) => links_between(Some(find(names)?), None, false, make),
+                    (None, Some([from, to])) => {
+                        let [from, to] =
+                            [from, to].map(|side| (!is_rest(side)).then(|| find(side)).transpose());
+                        links_between(from?, to?, one_way, make)
+                    }
+                    _ => return Err(self.error(by.span(), "slow: expected either `node` or `between`")),
+                }
+            }
+            Action::Disk(disk) => {
+                let faults = self.disk_faults(disk)?;
+                each(find(&disk.node)?, move |node| {
+                    faults.iter().map(|&fault| Fault::Disk { node, fault }).collect()
+                })
+            }
+            Action::Heal => Arc::new(|_: &World| vec![Fault::Heal]),
+        };
+        Ok((make, is_aimed))
+    }
+
+    /// Returns what makes the clock faults of a node.
+    fn clock_faults(
+        &self,
+        entry: &ClockEntry,
+    ) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
+        let ClockEntry { node, jump, drift } = entry;
+        if jump.is_none() && drift.is_none() {
+            return Err(self.error(node.span(), "clock: expected a `jump`, a `drift`, or both"));
+        }
+        let drifts = |node, parts_per_million| Fault::DriftClock { node, parts_per_million };
+        if let Some(drift) = drift
+            && let Some(flaw) = drifts(NodeId::new(0), *drift.get_ref()).flaw()
+        {
+            return Err(self.error(drift.span(), flaw));
+        }
+        let (jump, drift) = (*jump, drift.as_ref().map(|drift| *drift.get_ref()));
+        Ok(move |node| {
+            let jump = jump.map(|by| Fault::JumpClock { node, by });
+            jump.into_iter().chain(drift.map(|drift| drifts(node, drift))).collect()
+        })
+    }
+
+    /// Refuses the disk faults that only programs can notice.
+    pub(crate) fn refuse_disk_errors(&self) -> Result<()> {
+        let mut disks = self.content.faults.iter().filter_map(|entry| entry.get_ref().disk.as_ref());
+        let problem = "disk: only programs get errors from their disks; for a model, expected `slow`";
+        disks
+            .find(|disk| disk.errors().next().is_some())
+            .map_or(Ok(()), |disk| Err(self.error(disk.node.span(), problem)))
+    }
+
+    fn disk_faults(&self, entry: &DiskEntry) -> Result<Vec<DiskFault>> {
+        let slow = entry.slow.as_ref().map(|by| self.span(by)).transpose()?;
+        let faults: Vec<DiskFault> = slow.map(DiskFault::Slow).into_iter().chain(entry.errors()).collect();
+        let problem = if faults.is_empty() {
+            "disk: expected `slow`, or one of `write_errors`, `sync_errors` and `full` set to true"
+        } else if slow.is_some_and(|by| by.is_zero()) {
+            "disk: expected `slow` to be above 0s"
+        } else {
+            return Ok(faults);
+        };
+        Err(self.error(entry.node.span(), problem))
+    }
+
+    /// Resolves names of nodes, roles and `@targets`.
+    fn find_nodes(&self, names: &Names, world: &World, targets: &Targets) -> Result<FindNodes> {
+        let mut fixed = Vec::new();
+        let mut aimed: Vec<Target> = Vec::new();
+        if names.get_ref().as_slice().is_empty() {
+            return Err(self.error(names.span(), "expected at least one node"));
+        }
+        for name in names.get_ref().as_slice() {
+            if let Some(target) = name.strip_prefix('@') {
+                aimed.push(self.find_target(target, names.span(), targets)?);
+                continue;
+            }
+            let (name, most) = match name.split_once(':') {
+                Some((role, part)) => (role, self.part(names, part, world.role(role).count())?),
+                None => (name.as_str(), usize::MAX),
+            };
+            let of_role: Vec<NodeId> = world.role(name).take(most).collect();
+            match world.find(name) {
+                _ if !of_role.is_empty() => fixed.extend(of_role),
+                Some(node) => fixed.push(node),
+                None => {
+                    let nodes = world.ids().map(|id| world.name(id));
+                    let known: BTreeSet<&str> = roles_of(world).into_iter().chain(nodes).collect();
+                    let targets = targets.iter().map(|(name, _)| format!("@{name}"));
+                    let known: Vec<String> = known.into_iter().map(str::to_string).chain(targets).collect();
+                    return Err(self.error(names.span(), unknown("node", name, &known)));
+                }
+            }
+        }
+        Ok(Box::new(move |world| {
+            let targets: Option<Vec<NodeId>> = aimed.iter().map(|find| find(world)).collect();
+            Some([&fixed[..], &targets?].concat())
+        }))
+    }
+
+    /// Returns how many of `count` nodes `2` or `40%` are.
+    fn part(&self, names: &Names, part: &str, count: usize) -> Result<usize> {
+        let parsed = match part.strip_suffix('%') {
+            Some(share) => {
+                share.parse().ok().filter(|share| *share <= 100).map(|share: usize| count * share / 100)
+            }
+            None => part.parse().ok().filter(|number| *number <= count),
+        };
+        let problem = || {
+            format!("expected a number up to {count} or a fraction such as 40% after the colon, not {part:?}")
+        };
+        parsed.filter(|number| *number > 0).ok_or_else(|| self.error(names.span(), problem()))
+    }
+
+    /// Returns the kinds of fault that must have an effect under some seed of a sweep: `crash` for faults of the file,
+    /// `crashes` or `crashes@leader` for the nemesis.
+    pub fn fault_kinds(&self) -> BTreeSet<String> {
+        let faults = self.content.faults.iter().map(Spanned::get_ref);
+        let written = faults.filter(|fault| !fault.may_be_inert()).filter_map(FaultEntry::kind);
+        let written = written.map(|kind| kind.to_string());
+        let nemesis = self.content.nemesis.as_ref().map(Spanned::get_ref);
+        let drawn = nemesis.into_iter().flat_map(|nemesis| nemesis.kinds.iter());
+        written.chain(drawn.flat_map(|kind| kind.get_ref().nemesis().kinds())).collect()
+    }
+
+    /// Returns the nemesis of the section `nemesis`.
+    pub fn nemesis(&self, targets: &Targets) -> Result<Option<Nemesis>> {
+        let Some(entry) = &self.content.nemesis else { return Ok(None) };
+        let NemesisEntry { kinds, until, lasting, every, max_drift } = entry.get_ref();
+        let (end, duration) = (self.span(until)?, self.content.duration);
+        if end.is_zero() || end > duration {
+            let problem =
+                format!("the nemesis must end after 0s and by the end of the run, {}", format_span(duration));
+            return Err(self.error(until.span(), problem));
+        }
+        let mut nemesis: Option<Nemesis> = None;
+        for (index, kind) in kinds.iter().enumerate() {
+            if kinds[..index].iter().any(|earlier| earlier.get_ref() == kind.get_ref()) {
+                return Err(self.error(kind.span(), "this kind is listed twice"));
+            }
+            if let Some(target) = &kind.get_ref().target {
+                self.find_target(target, kind.span(), targets)?;
+            }
+            let drawn = kind.get_ref().nemesis().until(end);
+            nemesis = Some(match nemesis {
+                Some(others) => others.and(drawn),
+                None => drawn,
+            });
+        }
+        let Some(mut nemesis) = nemesis else {
+            return Err(self.error(entry.span(), "kinds: expected at least one, such as \"partitions\""));
+        };
+        if let Some([shortest, longest]) = lasting {
+            let spans = self.span(shortest)?..=self.span(longest)?;
+            if spans.start().is_zero() || spans.is_empty() {
+                let problem = "lasting: expected durations above 0s, the shorter one first";
+                return Err(self.error(shortest.span(), problem));
+            }
+            nemesis = nemesis.lasting(spans);
+        }
+        if let Some(every) = every {
+            let span = self.span(every)?;
+            if span.is_zero() {
+                return Err(self.error(every.span(), "every: expected a duration above 0s"));
+            }
+            nemesis = nemesis.every(span);
+        }
+        if let Some(drift) = max_drift {
+            if !(1..1_000_000).contains(drift.get_ref()) {
+                return Err(self.error(drift.span(), "max_drift: expected 1 to 999999 parts per million"));
+            }
+            nemesis = nemesis.max_drift(*drift.get_ref());
+        }
+        Ok(Some(nemesis))
+    }
+
+    fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Target> {
+        let found = targets.iter().find(|(known, _)| *known == name);
+        found.map(|(_, find)| *find).ok_or_else(|| {
+            let known: Vec<String> = targets.iter().map(|(name, _)| format!("@{name}")).collect();
+            self.error(span, unknown("target", &format!("@{name}"), &known))
+        })
+    }
+
+    pub fn span(&self, text: &Spanned<String>) -> Result<Duration> {
+        parse_span(text.get_ref()).map_err(|error| self.error(text.span(), error))
+    }
+}
+
+/// Makes faults of each node.
+fn each(nodes: FindNodes, make: impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static) -> MakeFaults {
+    Arc::new(move |world| nodes(world).into_iter().flatten().flat_map(&make).collect())
+}
+
+/// Returns whether a side is `"rest"`: all nodes that are not on the other side.
+fn is_rest(names: &Names) -> bool {
+    names.get_ref().as_slice() == ["rest"]
+}
+
+/// Makes a fault of the links between two sides. `None` is the rest.
+fn links_between(
+    from: Option<FindNodes>,
+    to: Option<FindNodes>,
+    one_way: bool,
+    make: impl Fn(Links) -> Fault + Send + Sync + 'static,
+) -> MakeFaults {
+    let fault = move |world: &World| {
+        let rest = |others: &[NodeId]| world.ids().filter(|node| !others.contains(node)).collect();
+        let (from, to) = match (&from, &to) {
+            (Some(from), Some(to)) => (from(world)?, to(world)?),
+            (Some(from), None) => from(world).map(|from| (from.clone(), rest(&from)))?,
+            (None, Some(to)) => to(world).map(|to| (rest(&to), to))?,
+            (None, None) => return None,
+        };
+        Some(make(Links { from, to, one_way }))
+    };
+    Arc::new(move |world| fault(world).into_iter().collect())
+}

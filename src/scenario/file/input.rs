@@ -1,0 +1,86 @@
+//! Reads the text files that commands are given.
+
+use super::shipped;
+use anyhow::{Context, Result, anyhow, bail};
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+/// The largest file, in MB: a history of a million operations has about 200 MB.
+const LARGEST: u64 = 1_000;
+
+/// The largest scenario, in MB. Parsing one takes about 0.3 s for each MB.
+pub const LARGEST_SCENARIO: u64 = 16;
+
+/// The texts of pipes. A pipe can be read only once, and a sweep reads its scenario for each setting.
+static PIPES: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+
+/// Reads a text file or a pipe. `what` describes its content in errors.
+pub fn read_text(path: &Path, what: &str) -> Result<String> {
+    read_text_up_to(LARGEST, path, what)
+}
+
+/// Reads a text file or a pipe of at most this many MB.
+pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String> {
+    if let Some(text) = shipped::text(path).filter(|_| !path.exists()) {
+        return Ok(text.to_string());
+    }
+    let shown = path.display();
+    let cannot = || format!("{shown}: cannot read {what}");
+    if path.is_dir() {
+        bail!("{}: this is a directory", cannot());
+    }
+    let is_file = path.is_file();
+    let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(text) = pipes.get(path).filter(|_| !is_file) {
+        return Ok(text.clone());
+    }
+    let mut file = File::open(path).with_context(cannot)?;
+    let largest = megabytes * 1_000_000;
+    let too_large = || anyhow!("{}: it is larger than {megabytes} MB", cannot());
+    if is_file && file.metadata().with_context(cannot)?.len() > largest {
+        return Err(too_large());
+    }
+    let mut bytes = Vec::new();
+    // The first part shows whether this is text: /dev/zero and archives end here.
+    file.by_ref().take(4096).read_to_end(&mut bytes).with_context(cannot)?;
+    let is_utf16 = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
+    if bytes.contains(&0) && !is_utf16 {
+        bail!("{}: it is not a text", cannot());
+    }
+    file.take(largest).read_to_end(&mut bytes).with_context(cannot)?;
+    if bytes.len() as u64 > largest {
+        return Err(too_large());
+    }
+    let text = if is_utf16 { from_utf16(&bytes).with_context(cannot)? } else { from_utf8(bytes, path)? };
+    if !is_file {
+        pipes.insert(path.to_path_buf(), text.clone());
+    }
+    Ok(text)
+}
+
+/// Leaves out a byte-order mark.
+fn from_utf8(bytes: Vec<u8>, path: &Path) -> Result<String> {
+    let text = String::from_utf8(bytes).map_err(|error| {
+        let (valid, rest) = error.as_bytes().split_at(error.utf8_error().valid_up_to());
+        let line = valid.split(|b| *b == b'\n').count();
+        // From 0xa0 on, Windows-1252 has the characters of Unicode.
+        let character = Some(rest[0]).filter(|byte| *byte >= 0xa0).map(char::from);
+        let meant = character.map_or(String::new(), |c| format!(" (`{c}` in Windows-1252)"));
+        anyhow!("{}:{line}: not valid UTF-8{meant}; save the file as UTF-8", path.display())
+    })?;
+    Ok(text.strip_prefix('\u{feff}').map(str::to_string).unwrap_or(text))
+}
+
+/// Parses UTF-16 that begins with a byte-order mark, as spreadsheets save "Unicode text".
+fn from_utf16(bytes: &[u8]) -> std::io::Result<String> {
+    let unit = if bytes[0] == 0xff { u16::from_le_bytes } else { u16::from_be_bytes };
+    let (units, rest) = bytes[2..].as_chunks();
+    let text = String::from_utf16(&units.iter().map(|bytes| unit(*bytes)).collect::<Vec<_>>());
+    let is_whole = rest.is_empty();
+    text.ok()
+        .filter(|_| is_whole)
+        .ok_or_else(|| std::io::Error::new(ErrorKind::InvalidData, "not valid UTF-16"))
+}

@@ -1,0 +1,41 @@
+//! The keys of scenario files with their descriptions, for `netsplit list` and the reference in the manual.
+
+use netsplit::time::span;
+use serde::Deserializer;
+use std::time::Duration;
+
+/// The name of a key, and its description.
+pub type Key = (&'static str, &'static str);
+
+/// Declares a table of a scenario file. Each field is a key, and needs a doc comment for users.
+macro_rules! section {
+    (
+        $(#[$attribute:meta])*
+        $visibility:vis struct $name:ident {
+            $($(#[doc = $help:literal])+ $(#[serde $serde:tt])? $access:vis $key:ident: $type:ty,)+
+        }
+    ) => {
+        #[derive(serde::Deserialize)]
+        #[serde(deny_unknown_fields)]
+        $(#[$attribute])*
+        $visibility struct $name {
+            $($(#[doc = $help])+ $(#[serde $serde])? $access $key: $type,)+
+        }
+
+        impl $name {
+            pub const KEYS: &[super::keys::Key] =
+                &[$((super::keys::name(stringify!($key)), concat!($($help),+).trim_ascii()),)+];
+        }
+    };
+}
+pub(super) use section;
+
+/// Returns the key of a field: `for` is `r#for` in Rust.
+pub(super) const fn name(field: &'static str) -> &'static str {
+    if let [b'r', b'#', ..] = field.as_bytes() { field.split_at(2).1 } else { field }
+}
+
+/// Deserializes the duration of an optional key.
+pub(super) fn some_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+    span::deserialize(deserializer).map(Some)
+}

@@ -1,0 +1,365 @@
+//! Scenario files: a model, its environment and its faults, as TOML.
+
+mod content;
+mod entries;
+mod errors;
+pub mod faults;
+mod figures;
+pub mod grade;
+mod input;
+mod keys;
+pub mod nodes;
+pub mod overrides;
+mod requests;
+pub mod shipped;
+pub mod tasks;
+
+pub use content::{Content, SECTIONS};
+pub use input::read_text;
+
+use crate::did_you_mean::unknown;
+use crate::model::Setup;
+use crate::parameters::Field;
+use anyhow::{Context, Result, anyhow, bail};
+use content::{LinksEntry, StorageEntry};
+use errors::{in_plain_words, lookalike};
+use input::{LARGEST_SCENARIO, read_text_up_to};
+use netsplit::network::{Link, Probability};
+use netsplit::topology::Topology;
+use netsplit::world::World;
+use overrides::{Setting, Text};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+use unicode_normalization::UnicodeNormalization;
+
+/// A scenario to start from, which `netsplit template` prints.
+pub const TEMPLATE: &str = include_str!("template.toml");
+
+/// A parsed scenario file.
+pub struct Scenario {
+    pub file: String,
+    /// What its paths are relative to.
+    pub directory: PathBuf,
+    pub name: String,
+    pub content: Content,
+    pub setup: Setup,
+    pub matrix: Option<Matrix>,
+    /// The times of the section `requests` before the end of the run, in order.
+    pub requests: Vec<Duration>,
+    /// The number of recorded requests after that.
+    pub late_requests: usize,
+    /// The files that it was read from. Empty if it was given as text, as in a failure file.
+    pub inputs: Vec<PathBuf>,
+    /// For the line numbers of errors.
+    pub text: Text,
+}
+
+/// The file of `topology.round_trip_times`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Matrix {
+    pub file: String,
+    pub text: String,
+}
+
+impl Scenario {
+    /// Reads a scenario file and applies `settings`.
+    pub fn read(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+        let path = &shipped::resolve(path)?;
+        let file = shipped::shown(path);
+        let name = path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
+        let text = read_text_up_to(LARGEST_SCENARIO, path, "the scenario")?;
+        if text.trim_start().starts_with('{') {
+            match text.contains("\"netsplit failure\"") {
+                true => bail!("{file}: this is a saved failure; run it with `netsplit replay`"),
+                false => bail!("{file}:1: expected a scenario in TOML, not JSON"),
+            }
+        }
+        let directory = path.parent().unwrap_or(Path::new(""));
+        let inputs = RefCell::new(vec![path.clone()]);
+        let read = |named: &str, what: &str| {
+            let path = shipped::table(directory, named);
+            let text = read_text(&path, what)?;
+            inputs.borrow_mut().push(path.clone());
+            Ok(Matrix { file: path.display().to_string(), text })
+        };
+        let matrix = |named: &str| read(named, "the round-trip times");
+        let requests = |named: &str| read(named, "the times of the requests");
+        let scenario =
+            Scenario::parse_with_requests(file, name, text, settings, matrix, requests, directory)?;
+        Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
+    }
+
+    /// Parses a scenario. Errors name `file`, and `matrix` reads the file of `topology.round_trip_times`.
+    pub fn parse(
+        file: String,
+        name: String,
+        text: String,
+        settings: &[Setting],
+        matrix: impl FnOnce(&str) -> Result<Matrix>,
+    ) -> Result<Scenario> {
+        let requests = |named: &str| {
+            bail!("cannot read {named} here; requests.times can also contain the lines of the file")
+        };
+        Scenario::parse_with_requests(file, name, text, settings, matrix, requests, Path::new(""))
+    }
+
+    /// Like [`Scenario::parse`], where `requests` reads the file of `requests.times`. Its times become a part of the text, so
+    /// that failure files and tests contain them.
+    fn parse_with_requests(
+        file: String,
+        name: String,
+        text: String,
+        settings: &[Setting],
+        matrix: impl FnOnce(&str) -> Result<Matrix>,
+        requests: impl FnOnce(&str) -> Result<Matrix>,
+        directory: &Path,
+    ) -> Result<Scenario> {
+        if text.trim().is_empty() {
+            bail!("{file}:1: the scenario is empty; `netsplit template` prints an example");
+        }
+        let mut text = Text::new(text);
+        // Settings can only be applied to valid TOML.
+        parse::<toml::Table>(&text, &file)?;
+        for setting in settings {
+            text.set(setting, &Content::names())?;
+        }
+        let mut content: Content = parse(&text, &file)?;
+        if content.nodes.is_empty() && content.model.span().is_empty() {
+            bail!("{file}:1: missing key \"model\"");
+        }
+        let attached = nodes::attached(&content.nodes, &content.files, directory);
+        if !attached.is_empty() {
+            text.text.push_str(&attached);
+            content = parse(&text, &file)?;
+        }
+        let (mut times, mut late_requests) = (Vec::new(), 0);
+        if let Some(entry) = &content.requests {
+            let (place, named) = (text.place(&file, entry.times.span().start), entry.times.get_ref());
+            let Matrix { file, text: table } = match entry.has_lines() {
+                true => Matrix { file: format!("{place}: requests.times"), text: named.clone() },
+                false => requests(named).with_context(|| place)?,
+            };
+            (times, late_requests) = entry.read(&file, &table, content.duration)?;
+            if !entry.has_lines() {
+                text.replace_string(entry.times.span(), &entry.lines(&times));
+                content = parse(&text, &file)?;
+            }
+        }
+        if content.no_faults {
+            (content.faults, content.nemesis) = (Vec::new(), None);
+        }
+        let (setup, requests) = (Setup::default(), times);
+        let mut scenario = Scenario {
+            file,
+            directory: directory.to_path_buf(),
+            name,
+            content,
+            setup,
+            matrix: None,
+            requests,
+            late_requests,
+            inputs: Vec::new(),
+            text,
+        };
+        scenario.check_nodes()?;
+        if let Some(entry) = &scenario.content.topology {
+            let at = entry.round_trip_times.span().start;
+            let read = matrix(entry.round_trip_times.get_ref());
+            scenario.matrix = Some(read.with_context(|| scenario.text.place(&scenario.file, at))?);
+        }
+        scenario.setup = scenario.read_setup()?;
+        scenario.check_limits()?;
+        let Content { availability_window, deadline, .. } = scenario.content;
+        for (name, span) in [("availability_window", Some(availability_window)), ("deadline", deadline)] {
+            if span.is_some_and(|span| span.is_zero()) {
+                let problem = format!("{name} is 0: expected a duration such as \"1s\"");
+                return Err(scenario.setting_error(&[name], &problem));
+            }
+        }
+        Ok(scenario)
+    }
+
+    /// Reads the section `parameters` into `fields`.
+    pub fn read_parameters(&self, mut fields: Vec<Field<'_>>) -> Result<()> {
+        let text = &self.text.text;
+        let document = DeTable::parse(text).map_err(|error| anyhow!("{}", error.message()))?;
+        let Some(DeValue::Table(table)) = document.get_ref().get("parameters").map(Spanned::get_ref) else {
+            return Ok(());
+        };
+        for (key, value) in table {
+            let name = Some(&**key.get_ref());
+            let Some(field) = fields.iter_mut().find(|field| Some(field.name) == name || field.alias == name)
+            else {
+                let mut known: Vec<&str> = fields.iter().map(|field| field.name).collect();
+                if self.text.is_set(key.span().start) {
+                    known.extend(Content::names());
+                }
+                return Err(self.error(key.span(), unknown("key", key.get_ref(), &known)));
+            };
+            if field.alias == name && table.contains_key(field.name) {
+                return Err(self
+                    .error(key.span(), format!("{key} is an earlier name of {}; set only one", field.name)));
+            }
+            field.value.read(value.clone().into()).map_err(|error| {
+                let at = error.span().unwrap_or(value.span());
+                self.error(at, format!("{}: {}", field.name, in_plain_words(error.message())))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Returns an error with the file and the line of `span`.
+    pub fn error(&self, span: Range<usize>, problem: impl fmt::Display) -> anyhow::Error {
+        anyhow!("{}: {problem}", self.text.place(&self.file, span.start))
+    }
+
+    /// Returns an error with the line of the key at `path`, or of the innermost table of it that exists.
+    pub fn setting_error(&self, path: &[&str], problem: &str) -> anyhow::Error {
+        let place = (1..=path.len()).rev().find_map(|depth| self.text.find(&path[..depth]));
+        self.error(place.unwrap_or(0..0), problem)
+    }
+
+    /// Refuses a key that has no effect on the model. Failure files may have it: earlier versions saved them so.
+    pub fn refuse(&self, path: &[&str], problem: &str) -> Result<()> {
+        match self.inputs.is_empty() || self.text.find(path).is_none() {
+            true => Ok(()),
+            false => Err(self.setting_error(path, problem)),
+        }
+    }
+
+    /// Returns whether the network loses messages without a fault.
+    pub fn loses_messages(&self) -> bool {
+        self.content.network.loss_probability != Probability::ZERO
+    }
+
+    fn read_setup(&self) -> Result<Setup> {
+        let StorageEntry { sync_latency, ignore_syncs } = &self.content.storage;
+        let mut setup = Setup {
+            link: self.content.network.clone(),
+            sync_latency: sync_latency.clone().unwrap_or(Setup::default().sync_latency),
+            ignore_syncs: *ignore_syncs,
+            ..Setup::default()
+        };
+        for (role, time) in &self.content.processing {
+            setup.processing.insert(role.get_ref().clone(), time.clone());
+        }
+        for LinksEntry { from, to, delay, loss_probability, duplication_probability } in &self.content.links {
+            let link = Link {
+                delay: delay.clone(),
+                loss_probability: loss_probability.unwrap_or(setup.link.loss_probability),
+                duplication_probability: duplication_probability
+                    .unwrap_or(setup.link.duplication_probability),
+            };
+            let roles = (from.get_ref().clone(), to.get_ref().clone());
+            if setup.links.insert(roles, link).is_some() {
+                return Err(self.error(from.span(), "the links between these roles are set twice"));
+            }
+        }
+        let (Some(entry), Some(matrix)) = (&self.content.topology, &self.matrix) else { return Ok(setup) };
+        let mut topology = Topology::from_csv(&composed(&matrix.text))
+            .map_err(|error| anyhow!("{}:{}: {}", matrix.file, error.line, error.problem))?;
+        let mut regions = entry.jitter_by_region.keys().chain(entry.place.values().flatten());
+        if let Some(region) = regions.find(|region| topology.find(&composed(region.get_ref())).is_none()) {
+            return Err(self.error(region.span(), unknown("region", region.get_ref(), topology.regions())));
+        }
+        let placed: BTreeSet<Cow<'_, str>> =
+            entry.place.values().flatten().map(|region| composed(region.get_ref())).collect();
+        let is_needed = |(a, b): &(&str, &str)| placed.contains(*a) && placed.contains(*b);
+        if let Some((a, b)) = topology.unknown_pairs().find(is_needed) {
+            let problem = format!("no round-trip time between {a} and {b} in {}", matrix.file);
+            return Err(self.error(entry.round_trip_times.span(), problem));
+        }
+        if let Some(jitter) = &entry.jitter {
+            for region in topology.regions().to_vec() {
+                topology.set_jitter(&region, jitter.clone());
+            }
+        }
+        for (region, jitter) in &entry.jitter_by_region {
+            topology.set_jitter(&composed(region.get_ref()), jitter.clone());
+        }
+        for (role, regions) in &entry.place {
+            if regions.is_empty() {
+                return Err(self.error(role.span(), "expected at least one region"));
+            }
+            let regions = regions.iter().map(|region| composed(region.get_ref()).into_owned()).collect();
+            setup.placement.insert(role.get_ref().clone(), regions);
+        }
+        setup.topology = Some(topology);
+        Ok(setup)
+    }
+
+    /// Checks that the roles of the sections `topology`, `processing` and `links` have nodes.
+    pub fn check_roles(&self, world: &World) -> Result<()> {
+        let Content { topology, processing, links, requests, .. } = &self.content;
+        let placed = topology.iter().flat_map(|topology| topology.place.keys());
+        let linked = links.iter().flat_map(|links| [&links.from, &links.to]);
+        let replaying = requests.iter().filter_map(|requests| requests.clients.as_ref());
+        let mut roles = placed.chain(processing.keys()).chain(linked).chain(replaying);
+        match roles.find(|role| world.role(role.get_ref()).next().is_none()) {
+            Some(role) => Err(self.error(role.span(), unknown("role", role.get_ref(), &roles_of(world)))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Returns the roles of all nodes: `replica` for `replica-0`.
+pub fn roles_of(world: &World) -> Vec<&str> {
+    let role = |id| {
+        let name = world.name(id);
+        let role = name.rsplit_once('-').map(|(role, _)| role);
+        role.filter(|role| world.role(role).next().is_some()).unwrap_or(name)
+    };
+    let mut roles: Vec<&str> = world.ids().map(role).collect();
+    roles.dedup();
+    roles
+}
+
+/// Returns a text with composed characters, so that names with accents are equal if they look so.
+fn composed(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() { Cow::from(text) } else { text.nfc().collect() }
+}
+
+fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
+    toml::from_str(&text.text).map_err(|error| {
+        let at = error.span().map_or(0, |span| span.start);
+        let problem = lookalike(text.text.get(at..).unwrap_or_default())
+            .unwrap_or_else(|| in_plain_words(error.message()));
+        anyhow!("{}: {problem}", text.place(file, at))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_template_is_valid_with_all_its_optional_keys_and_shows_each_section_of_models() {
+        let optional = |line: &str| {
+            let is_optional = line.strip_prefix('#').filter(|line| !line.starts_with(' '));
+            is_optional.unwrap_or(line).to_string() + "\n"
+        };
+        let text: String = TEMPLATE.lines().map(optional).collect();
+        let text = text.replace("\"requests.csv\"", "\"time\\n0s\\n1s\\n\"");
+        let matrix =
+            |file: &str| Ok(Matrix { file: file.to_string(), text: "region,A,B\nA,0,1\nB,1,0".to_string() });
+        let parsed = Scenario::parse("template.toml".to_string(), String::new(), text.clone(), &[], matrix);
+        parsed.map(|_| ()).expect("a valid scenario");
+        let table: toml::Table = text.parse().expect("valid TOML");
+        // The first two take the place of a model, and the last one is for tests of programs.
+        let others = ["nodes", "files", "grade"];
+        assert!(
+            Content::names().iter().filter(|key| !others.contains(key)).all(|key| table.contains_key(*key)),
+            "{table:?}"
+        );
+    }
+}

@@ -1,0 +1,143 @@
+//! The sections `nodes` and `files`: unchanged programs instead of a model.
+
+use super::Scenario;
+use super::keys::section;
+use crate::did_you_mean::unknown;
+use anyhow::{Result, anyhow};
+use netsplit::checker::files::SPECIFICATIONS;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+use toml::Spanned;
+
+/// The name of the model of scenarios that have nodes instead.
+pub const PROGRAMS: &str = "programs";
+
+section! {
+    /// A node that runs a program, or several such nodes.
+    #[derive(Clone, Debug)]
+    pub struct NodeEntry {
+        /// The program and its arguments. `{name}` and `{index}` are those of the node. Required.
+        pub command: Vec<String>,
+        /// The number of such nodes, named `NAME-0`, `NAME-1` and so on. Default: one, named `NAME`.
+        pub count: Option<usize>,
+        /// `true` spares the node from the nemesis.
+        #[serde(default)]
+        pub client: bool,
+        /// Environment variables: `{ PORT = "80" }`.
+        #[serde(default)]
+        pub environment: BTreeMap<String, String>,
+        /// Files and directories beside the scenario to copy in, in addition to those that the command names.
+        #[serde(default)]
+        pub files: Vec<String>,
+        /// Files and directories of the real system that the program can read, at the same path.
+        #[serde(default, alias = "sees")]
+        pub read_only_mounts: Vec<String>,
+        /// The time that passes after each simulated syscall, up to `"1s"`.
+        #[serde(default, with = "netsplit::time::span")]
+        pub call_time: Duration,
+        /// A check: each node prints a line with this text after the last fault has begun.
+        pub prints: Option<String>,
+        /// A check: no node prints a line with this text.
+        pub never_prints: Option<String>,
+        /// A check: each node ends with this status.
+        pub exit_status: Option<i32>,
+        /// A check: the history that these clients print is consistent for this data type, such as `"register"`.
+        pub history: Option<Spanned<String>>,
+    }
+}
+
+section! {
+    /// A file that all nodes find in the directory in which they start.
+    #[derive(Clone, Debug)]
+    pub struct FileEntry {
+        /// The path of the file in the working directory of every node. Required.
+        pub name: String,
+        /// Its content. Required.
+        pub text: String,
+    }
+}
+
+/// The max number of nodes that run programs. Each one takes a thread and a few processes.
+const MAX_NODES: usize = 1_000;
+
+/// The largest file that becomes a part of the scenario.
+const LARGEST: u64 = 200_000;
+
+/// Returns the sections that add the text files which commands name, so that a saved failure contains them.
+pub(super) fn attached(
+    nodes: &BTreeMap<Spanned<String>, NodeEntry>,
+    files: &[FileEntry],
+    directory: &Path,
+) -> String {
+    let mut names: Vec<&String> =
+        nodes.values().flat_map(|node| node.command.iter().chain(&node.files)).collect();
+    names.sort();
+    names.dedup();
+    names.retain(|name| !Path::new(name).is_absolute() && !files.iter().any(|file| file.name == **name));
+    let text = |name: &str| {
+        let path = directory.join(name);
+        let is_small = fs::metadata(&path).is_ok_and(|file| file.is_file() && file.len() <= LARGEST);
+        fs::read_to_string(path).ok().filter(|_| is_small)
+    };
+    // The escapes of JSON are valid in TOML, which also needs one for DEL.
+    let section = |name: &String| {
+        let text = serde_json::Value::from(text(name)?).to_string().replace('\x7f', "\\u007f");
+        Some(format!("\n[[files]]\nname = {}\ntext = {text}\n", serde_json::Value::from(name.as_str())))
+    };
+    names.into_iter().filter_map(section).collect()
+}
+
+impl Scenario {
+    /// Returns the path of a program. One beside the scenario is written as in a shell: `./node`.
+    pub fn program(&self, name: &str) -> String {
+        if name.contains('/') { self.directory.join(name).display().to_string() } else { name.to_string() }
+    }
+
+    /// Returns the nodes that run programs, in the order of the file.
+    pub fn nodes(&self) -> Vec<(&str, &NodeEntry)> {
+        let mut nodes: Vec<_> = self.content.nodes.iter().collect();
+        nodes.sort_by_key(|(name, _)| name.span().start);
+        nodes.into_iter().map(|(name, node)| (name.get_ref().as_str(), node)).collect()
+    }
+
+    /// Checks that the scenario has either a model or nodes.
+    pub(super) fn check_nodes(&self) -> Result<()> {
+        let Some((name, _)) = self.content.nodes.iter().next() else { return Ok(()) };
+        if !self.content.model.span().is_empty() {
+            return Err(
+                self.error(name.span(), "a scenario has either a model or nodes that run programs, not both")
+            );
+        }
+        let mut total: usize = 0;
+        for (name, node) in &self.content.nodes {
+            if node.command.is_empty() {
+                return Err(
+                    self.error(name.span(), "expected a program, such as command = [\"redis-server\"]")
+                );
+            }
+            if let Some(history) = &node.history
+                && !SPECIFICATIONS.contains(&history.get_ref().as_str())
+            {
+                return Err(
+                    self.error(history.span(), unknown("data type", history.get_ref(), SPECIFICATIONS))
+                );
+            }
+            if node.call_time > Duration::from_secs(1) {
+                return Err(self.error(name.span(), "expected a call_time of at most 1s"));
+            }
+            if node.count == Some(0) {
+                return Err(self.error(name.span(), anyhow!("expected at least one node")));
+            }
+            total = total.saturating_add(node.count.unwrap_or(1));
+            if total > MAX_NODES {
+                let problem = format!(
+                    "too many nodes: the limit is {MAX_NODES} nodes that run programs, of all roles together"
+                );
+                return Err(self.setting_error(&["nodes", name.get_ref(), "count"], &problem));
+            }
+        }
+        Ok(())
+    }
+}

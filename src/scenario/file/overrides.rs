@@ -1,0 +1,377 @@
+//! `--set KEY=VALUE` and `--vary KEY=A,B,C`: changes to the text of a scenario before it is parsed.
+//!
+//! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
+
+use anyhow::{Result, anyhow, bail};
+use std::ops::Range;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+/// `KEY=VALUE` and the flag that sets it.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    flag: &'static str,
+    text: String,
+}
+
+impl Setting {
+    pub fn new(flag: &'static str, text: &str) -> Setting {
+        Setting { flag, text: text.to_string() }
+    }
+
+    /// Returns the settings of `--set`.
+    pub fn all(settings: &[String]) -> Vec<Setting> {
+        settings.iter().map(|text| Setting::new("--set", text)).collect()
+    }
+}
+
+/// The text of a scenario after settings, with the origin of each line.
+pub struct Text {
+    pub text: String,
+    origins: Vec<Origin>,
+}
+
+#[derive(Clone, Debug)]
+enum Origin {
+    Line(usize),
+    Flag(String),
+}
+
+impl Text {
+    /// Returns whether settings have changed the file.
+    pub fn is_changed(&self) -> bool {
+        let is_in_place =
+            |(place, origin): (usize, &Origin)| matches!(origin, Origin::Line(line) if *line == place + 1);
+        !self.origins.iter().enumerate().all(is_in_place)
+    }
+
+    pub fn new(text: String) -> Text {
+        // One more than there are lines, for errors at the end of the file.
+        let origins = (1..=text.lines().count() + 1).map(Origin::Line).collect();
+        Text { text, origins }
+    }
+
+    fn origin(&self, offset: usize) -> Option<&Origin> {
+        self.origins.get(count_lines(&self.text[..offset.min(self.text.len())])).or(self.origins.last())
+    }
+
+    /// Returns whether a flag has set the text at `offset`.
+    pub fn is_set(&self, offset: usize) -> bool {
+        matches!(self.origin(offset), Some(Origin::Flag(_)))
+    }
+
+    /// Returns `file:line` of the byte at `offset`, or the flag that has set it.
+    pub fn place(&self, file: &str, offset: usize) -> String {
+        match self.origin(offset) {
+            Some(Origin::Flag(flag)) => flag.clone(),
+            Some(Origin::Line(line)) => format!("{file}:{line}"),
+            None => file.to_string(),
+        }
+    }
+
+    /// Returns the range of the value of the key at `path`.
+    pub fn find(&self, path: &[&str]) -> Option<Range<usize>> {
+        find(DeTable::parse(&self.text).ok()?.get_ref(), path).map(|value| value.span())
+    }
+
+    /// Applies a setting. `keys` are the top-level keys of a scenario.
+    pub fn set(&mut self, setting: &Setting, keys: &[&str]) -> Result<()> {
+        let flag = format!("{} {}", setting.flag, setting.text);
+        let Some((key, value)) = setting.text.split_once('=') else {
+            bail!("{flag}: expected KEY=VALUE, such as replicas=5 or network.loss_probability=0.01");
+        };
+        let path = path_of(key, keys);
+        let typed = value.trim();
+        let is_text = path == ["description"] && !typed.starts_with(['"', '\'']);
+        let value = if is_text { quoted(typed) } else { literal(typed) };
+        if typed.starts_with('{') && typed.ends_with('}') && value != typed && !is_text {
+            bail!("{flag}: text in braces needs quotes, such as {{ exponential = \"5ms\" }}");
+        }
+        const SECTIONS: [&str; 8] =
+            ["parameters", "network", "topology", "requests", "storage", "processing", "nemesis", "grade"];
+        match path[..] {
+            ["faults" | "links", ..] if path.len() < 3 || self.find(&path[..2]).is_none() => {
+                bail!(
+                    "{flag}: only keys of {} that are in the file can be set, such as faults.0.for; no_faults=true \
+                     disables all faults",
+                    path[0]
+                )
+            }
+            [list] if self.find(&path).is_some_and(|range| self.is_header(range.start)) => {
+                bail!("{flag}: {list} has sections; set a key of one of them, such as {list}.0.at")
+            }
+            [section] if SECTIONS.contains(&section) && !value.starts_with('{') => {
+                bail!(
+                    "{flag}: {section} is a section; set one of its keys, such as network.delay=5ms, or \
+                     parameters.{section}, if the model has a parameter of this name"
+                )
+            }
+            _ => {}
+        }
+        let well_formed = |part: &&str| {
+            !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-')
+        };
+        if !path.iter().all(well_formed) {
+            bail!("{flag}: expected a key such as replicas or network.delay before the =");
+        }
+        let document = DeTable::parse(&self.text).map_err(|error| anyhow!("{}", error.message()))?;
+        let mut replaced = Vec::new();
+        match find(document.get_ref(), &path) {
+            Some(old) if is_spread(old, &self.text) => add_entries(old, &self.text, &mut replaced),
+            Some(old) => {
+                let range = old.span();
+                self.splice(range, &value, &flag);
+                return Ok(());
+            }
+            None => {}
+        }
+        self.remove_lines(replaced);
+        self.insert(&path, &value, &flag);
+        Ok(())
+    }
+
+    /// Returns whether a header such as `[[moments]]` begins at `offset`.
+    fn is_header(&self, offset: usize) -> bool {
+        self.line_start(offset) == offset && self.text[offset..].starts_with("[[")
+    }
+
+    /// Replaces a string by another one, without new lines.
+    pub fn replace_string(&mut self, range: Range<usize>, string: &str) {
+        // The escapes of JSON are valid in TOML.
+        self.text.replace_range(range, &serde_json::Value::from(string).to_string());
+    }
+
+    /// Replaces a range of the text, or inserts whole lines. All affected lines then originate from `flag`.
+    fn splice(&mut self, range: Range<usize>, text: &str, flag: &str) {
+        let first = count_lines(&self.text[..range.start]);
+        let partial = usize::from(!text.ends_with('\n'));
+        let (removed, added) =
+            (count_lines(&self.text[range.clone()]) + partial, count_lines(text) + partial);
+        self.text.replace_range(range, text);
+        self.origins.splice(first..first + removed, vec![Origin::Flag(flag.to_string()); added]);
+    }
+
+    /// Removes the lines of these ranges, none of which overlap.
+    fn remove_lines(&mut self, mut ranges: Vec<Range<usize>>) {
+        ranges.sort_by_key(|range| std::cmp::Reverse(range.start));
+        for range in ranges {
+            let lines = self.line_start(range.start)..self.line_end(range.end);
+            let first = count_lines(&self.text[..lines.start]);
+            self.origins.drain(first..first + count_lines(&self.text[lines.clone()]));
+            self.text.replace_range(lines, "");
+        }
+    }
+
+    /// Adds a missing key to the innermost table around it that exists, in the style of that table.
+    fn insert(&mut self, path: &[&str], value: &str, flag: &str) {
+        if !self.text.ends_with('\n') {
+            self.text.push('\n');
+        }
+        let (mut depth, mut range) = (0, 0..0);
+        while let Some(inner) = self.find(&path[..=depth])
+            && depth + 1 < path.len()
+        {
+            (depth, range) = (depth + 1, inner);
+            if self.text[range.start..].starts_with('{') {
+                break;
+            }
+        }
+        let (table, key) = (path[..depth].join("."), path[depth..].join("."));
+        let (begin, line_start) = (&self.text[range.start..], self.line_start(range.start));
+        let (at, text) = if depth == 0 {
+            (0, format!("{key} = {value}\n"))
+        } else if let Some(inside) = begin.strip_prefix('{') {
+            let end = if inside.trim_start().starts_with('}') { " " } else { "," };
+            (range.start + 1, format!(" {key} = {value}{end}"))
+        } else if begin.starts_with('[') {
+            (self.line_end(range.end), format!("{key} = {value}\n"))
+        } else if self.text[line_start..].trim_start().starts_with('[') {
+            // The file has only sections inside this table.
+            (self.text.len(), format!("[{table}]\n{key} = {value}\n"))
+        } else {
+            (line_start, format!("{}.{key} = {value}\n", &self.text[line_start..range.end]))
+        };
+        self.splice(at..at, &text, flag);
+    }
+
+    fn line_start(&self, offset: usize) -> usize {
+        self.text[..offset].rfind('\n').map_or(0, |end| end + 1)
+    }
+
+    /// Returns the beginning of the next line.
+    fn line_end(&self, offset: usize) -> usize {
+        self.text[offset..].find('\n').map_or(self.text.len(), |end| offset + end + 1)
+    }
+}
+
+fn count_lines(text: &str) -> usize {
+    text.matches('\n').count()
+}
+
+/// Returns whether a value is a table that is written as sections or with dotted keys, and not in braces.
+fn is_spread(value: &Spanned<DeValue<'_>>, text: &str) -> bool {
+    matches!(value.get_ref(), DeValue::Table(_)) && !text[value.span().start..].starts_with('{')
+}
+
+/// Adds the ranges of all headers and entries of a table that [is spread](is_spread).
+fn add_entries(table: &Spanned<DeValue<'_>>, text: &str, ranges: &mut Vec<Range<usize>>) {
+    let DeValue::Table(entries) = table.get_ref() else { return };
+    ranges.extend(Some(table.span()).filter(|range| text[range.start..].starts_with('[')));
+    for (key, value) in entries {
+        match is_spread(value, text) {
+            true => add_entries(value, text, ranges),
+            false => ranges.push(key.span().start..value.span().end),
+        }
+    }
+}
+
+/// Returns the path of a key. A key that does not start with one of `keys` is a parameter of the model.
+pub fn path_of<'a>(key: &'a str, keys: &[&str]) -> Vec<&'a str> {
+    let mut path: Vec<&str> = key.trim().split('.').collect();
+    // Alone, these are parameters of models: `nodes=5`.
+    let is_parameter = path.len() == 1 && ["nodes", "files"].contains(&path[0]);
+    if is_parameter || !keys.contains(&path[0]) {
+        path.insert(0, "parameters");
+    }
+    path
+}
+
+/// Returns `value` if it is a value of TOML, or else as a string.
+fn literal(value: &str) -> String {
+    let document = format!("x = {value}");
+    let table = DeTable::parse(&document);
+    let parsed = table.as_ref().ok().and_then(|table| find(table.get_ref(), &["x"]));
+    // It is not a value if a comment or another key follows. `1_000ms` begins like a number.
+    let is_whole = parsed.is_some_and(|parsed| parsed.span() == (4..document.len()));
+    match is_whole && toml::from_str::<toml::Table>(&document).is_ok() {
+        true => value.to_string(),
+        false => quoted(value),
+    }
+}
+
+fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+fn find<'t, 'i>(table: &'t DeTable<'i>, path: &[&str]) -> Option<&'t Spanned<DeValue<'i>>> {
+    let (first, rest) = path.split_first()?;
+    let value = table.iter().find(|(key, _)| key.get_ref() == first)?.1;
+    match (value.get_ref(), rest) {
+        (_, []) => Some(value),
+        (DeValue::Table(inner), _) => find(inner, rest),
+        // `faults.0.for` is a key of the first fault.
+        (DeValue::Array(entries), [index, rest @ ..]) => {
+            let entry = entries.get(index.parse::<usize>().ok()?)?;
+            match entry.get_ref() {
+                _ if rest.is_empty() => Some(entry),
+                DeValue::Table(inner) => find(inner, rest),
+                _ => None,
+            }
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FILE: &str = "model = \"m\"\nduration = \"60s\"\n[parameters]\nreplicas = 3\n[network]\ndelay = { uniform = [\n  \"1ms\",\n  \"2ms\" ] }\nloss_probability = 0.1\n";
+
+    fn after(settings: &[&str]) -> Text {
+        let mut text = Text::new(FILE.to_string());
+        for setting in settings {
+            let keys = ["duration", "model", "network", "storage"];
+            text.set(&Setting::new("--set", setting), &keys).expect(setting);
+        }
+        text
+    }
+
+    fn place_of(text: &Text, needle: &str) -> String {
+        text.place("f.toml", text.text.find(needle).expect(needle))
+    }
+
+    #[test]
+    fn a_value_is_replaced_where_it_stands_and_other_lines_keep_their_numbers() {
+        assert!(!after(&[]).is_changed());
+        let text = after(&["replicas=5", "duration=5s", "network.delay=7ms"]);
+        assert!(text.is_changed());
+        assert!(text.text.contains("replicas = 5\n"));
+        assert!(text.text.contains("duration = \"5s\"\n"));
+        assert!(text.text.contains("delay = \"7ms\"\n"));
+        assert_eq!(place_of(&text, "replicas"), "--set replicas=5");
+        assert_eq!(place_of(&text, "loss_probability"), "f.toml:9");
+        assert_eq!(place_of(&text, "model"), "f.toml:1");
+    }
+
+    #[test]
+    fn a_missing_key_is_added_in_the_style_of_its_table() {
+        let text = after(&["clients=2", "client.timeout=1s", "storage.sync_latency=0ms", "model=other"]);
+        assert!(text.text.contains("[parameters]\nclient.timeout = \"1s\"\nclients = 2\n"), "{}", text.text);
+        assert!(text.text.starts_with("storage.sync_latency = \"0ms\"\nmodel = \"other\"\n"));
+        assert_eq!(place_of(&text, "clients"), "--set clients=2");
+        assert_eq!(place_of(&text, "loss_probability"), "f.toml:9");
+        assert_eq!(place_of(&text, "sync_latency"), "--set storage.sync_latency=0ms");
+        let text = after(&["client={}", "client.a=1", "client.b.c=2", "client.b.d=3", "storage.a=4"]);
+        assert!(text.text.contains("client = { b.d = 3, b.c = 2, a = 1 }\n"), "{}", text.text);
+    }
+
+    #[test]
+    fn a_fault_in_the_file_can_get_another_key() {
+        let mut text = Text::new("[[faults]]\nat = \"1s\"\n\n[[faults]]\nat = \"2s\"\n".to_string());
+        let mut set = |setting| text.set(&Setting::new("--vary", setting), &["faults"]);
+        set("faults.1.for=3s").expect("the second fault");
+        assert!(set("faults.2.for=3s").is_err());
+        let expected = "[[faults]]\nat = \"1s\"\n\n[[faults]]\nfor = \"3s\"\nat = \"2s\"\n";
+        assert_eq!(text.text, expected);
+    }
+
+    #[test]
+    fn a_table_replaces_a_section_and_all_sections_inside() {
+        let file = "model = \"m\"\n[parameters.load]\nkeys = 3 # many\n[parameters.load.reads]\nshare = [\n1]\n\
+                    [parameters]\nclients = 1\nother.share = 2";
+        let mut text = Text::new(file.to_string());
+        let mut set = |setting| {
+            text.set(&Setting::new("--set", setting), &["model"]).expect("a setting");
+            (text.text.clone(), place_of(&text, "clients"))
+        };
+        let (with_load, place) = set("load={ keys = 5 }");
+        let expected = "model = \"m\"\n[parameters]\nload = { keys = 5 }\nclients = 1\nother.share = 2\n";
+        assert_eq!((&*with_load, &*place), (expected, "f.toml:8"));
+        let (with_both, _) = set("other={}");
+        let expected = "model = \"m\"\n[parameters]\nother = {}\nload = { keys = 5 }\nclients = 1\n";
+        assert_eq!(with_both, expected);
+    }
+
+    #[test]
+    fn values_of_several_lines_can_be_set_and_replaced() {
+        let strings = ["a\n\n\n\nb", "\"\"\"\n\n\n\nx\"\"\"", "'''\n'", "é\r\n", ""];
+        let values = [&strings[..], &["[1,\n 2,\n]", "{ a = 1 }", "5 # five", "5\nx = 1"]].concat();
+        for key in ["duration", "replicas", "client", "network.delay", "storage.a.b"] {
+            for (first, second) in values.iter().flat_map(|one| values.iter().map(move |two| (one, two))) {
+                let text = after(&[&format!("{key}={first}"), &format!("{key}={second}"), "model=n"]);
+                let parsed: toml::Table = text.text.parse().expect(&text.text);
+                assert_eq!(parsed["model"].as_str(), Some("n"));
+                assert_eq!(place_of(&text, "loss_probability"), "f.toml:9", "{}", text.text);
+            }
+        }
+    }
+
+    #[test]
+    fn text_needs_no_quotes() {
+        for (value, expected) in
+            [("1_000ms", "\"1_000ms\""), ("1_000", "1_000"), ("5%", "\"5%\""), ("-1", "-1")]
+        {
+            assert_eq!(literal(value), expected);
+        }
+    }
+
+    #[test]
+    fn a_setting_that_is_no_setting_is_refused() {
+        let mut text = Text::new(FILE.to_string());
+        for setting in ["replicas", "=5", "a..b=1", "a b=1", "a={b=5ms}"] {
+            assert!(text.set(&Setting::new("--set", setting), &[]).is_err(), "{setting}");
+        }
+        assert!(text.set(&Setting::new("--set", "a=\"{b}\""), &[]).is_ok());
+    }
+}

@@ -1,0 +1,75 @@
+//! Scenarios inside the command, for people who have no checkout: `netsplit run store_partition`.
+//!
+//! A path without a file names one of them. Files on disk come first, also those in `models/scenarios`.
+
+use crate::did_you_mean::unknown;
+use anyhow::{Result, bail};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// The default directory of scenarios. Paths below it name the scenarios inside the command, too.
+pub const DIRECTORY: &str = "models/scenarios";
+
+static SCENARIOS: OnceLock<Vec<(String, &str)>> = OnceLock::new();
+
+/// Makes these scenarios known to all commands.
+pub fn provide(scenarios: Vec<(String, &'static str)>) {
+    SCENARIOS.get_or_init(|| scenarios);
+}
+
+fn all() -> &'static [(String, &'static str)] {
+    SCENARIOS.get().map_or(&[], Vec::as_slice)
+}
+
+/// Returns the file that `path` names. For `NAME`, this is also `NAME.toml`, here or in `models/scenarios`.
+pub fn resolve(path: &Path) -> Result<PathBuf> {
+    // A directory of results can have the name of its scenario.
+    if path.exists() && !path.is_dir() {
+        return Ok(path.to_path_buf());
+    }
+    let inside = Path::new(DIRECTORY).join(path.strip_prefix(DIRECTORY).unwrap_or(path));
+    let with_ending = |path: &Path| path.extension().is_none().then(|| path.with_extension("toml"));
+    let [here, there] = [with_ending(path), with_ending(&inside)];
+    let is_known = |path: &PathBuf| path.is_file() || text(path).is_some();
+    match [Some(inside), here, there].into_iter().flatten().find(is_known) {
+        Some(file) => Ok(file),
+        // The error of reading it names the path.
+        None if path.exists() || path.extension().is_some() => Ok(path.to_path_buf()),
+        None => {
+            let known: Vec<&str> = all().iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
+            bail!("{}; `netsplit list` shows all", unknown("scenario", &path.display().to_string(), &known))
+        }
+    }
+}
+
+/// Returns how errors name a scenario: by its path, or by its name if it is inside the command.
+pub fn shown(path: &Path) -> String {
+    let inside = path.strip_prefix(DIRECTORY).ok().filter(|_| !path.exists());
+    inside.map_or(path.to_path_buf(), |name| name.with_extension("")).display().to_string()
+}
+
+/// Returns the path of a table that a scenario in `directory` names: beside it, or else inside the command. Scenarios inside the command
+/// are beside all files of the current directory.
+pub fn table(directory: &Path, named: &str) -> PathBuf {
+    let (own, inside) = (directory.join(named), Path::new(DIRECTORY).join(named));
+    match own.exists() {
+        true => own,
+        false if text(&inside).is_some() => inside,
+        false if directory.starts_with(DIRECTORY) => PathBuf::from(named),
+        false => own,
+    }
+}
+
+/// Returns the text of a file inside the command.
+pub fn text(path: &Path) -> Option<&'static str> {
+    let name = path.strip_prefix(DIRECTORY).ok()?.to_str()?;
+    all().iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+}
+
+/// Returns the names of the scenarios inside the command in alphabetical order, without those of known bugs.
+pub fn names() -> Vec<PathBuf> {
+    let names = all().iter().filter_map(|(file, _)| file.strip_suffix(".toml"));
+    let mut names: Vec<PathBuf> = names.filter(|name| !name.contains('/')).map(PathBuf::from).collect();
+    names.sort();
+    names
+}

@@ -1,0 +1,28 @@
+//! The layer between the simulator and its command: models with parameters, scenario files, and failure files.
+//!
+//! Implement [`Model`](model::Model) and add it to [`Models`] to run it from scenario files.
+//!
+//! The hidden modules serve the other crates of netsplit, and can change in any version.
+
+pub mod model;
+pub mod parameters;
+
+#[doc(hidden)]
+pub mod did_you_mean;
+#[doc(hidden)]
+pub mod failure;
+#[doc(hidden)]
+pub mod file;
+#[doc(hidden)]
+pub mod models;
+#[doc(hidden)]
+pub mod page;
+#[doc(hidden)]
+pub mod runner;
+#[doc(hidden)]
+pub mod seeds;
+#[doc(hidden)]
+pub mod shell;
+
+pub use models::{KnownBug, Models};
+pub use page::rust_test::expect;

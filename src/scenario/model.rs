@@ -1,0 +1,145 @@
+//! The interface between models and scenarios.
+//!
+#![cfg_attr(any(doc, doctest), doc = include_str!("docs/model.md"))]
+
+use crate::parameters::Parameters;
+use netsplit::distribution::{Distribution, constant};
+use netsplit::explorer::Exploration;
+use netsplit::network::{Link, Network};
+use netsplit::process::Value;
+use netsplit::promise::Promise;
+use netsplit::property::Property;
+use netsplit::simulation::{Simulation, Target};
+use netsplit::time::milliseconds;
+use netsplit::topology::Topology;
+use netsplit::world::World;
+use std::collections::BTreeMap;
+
+/// A model: a protocol with parameters, set up as a simulation.
+pub trait Model: Clone + Send + Sync + 'static {
+    /// The messages that its nodes exchange.
+    type Message: Value;
+
+    /// The parameters, declared with [`parameters!`](crate::parameters!).
+    type Parameters: Parameters;
+
+    /// The name in scenarios, such as `multi-paxos`.
+    const NAME: &'static str;
+
+    /// A description in one line.
+    const ABOUT: &'static str;
+
+    /// Returns the simulation for `parameters`. It must be based on `setup.simulation(seed)`, which has the network of
+    /// the scenario.
+    ///
+    /// # Errors
+    /// If a parameter is out of range. The message starts with the name of the parameter and says what was expected.
+    fn simulation(
+        &self,
+        parameters: &Self::Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Self::Message>, String>;
+
+    /// Returns the properties that must hold under all faults.
+    fn properties(&self) -> Vec<Property<'static>>;
+
+    /// Returns what is counted in the state at the end of a run, such as lost messages.
+    fn counts(&self) -> Vec<Count> {
+        Vec::new()
+    }
+
+    /// Returns the gauges that show what a run costs although it breaks no promise: those that count what goes wrong, such as
+    /// lost messages, and the lengths of queues. The page of a run says so if they rise, or do not stop growing.
+    fn prices(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    /// Returns the consistency guarantees for the history of its clients.
+    fn promises(&self) -> Vec<Promise<'static>> {
+        Vec::new()
+    }
+
+    /// Declares symmetric nodes for exhaustive search, with [`symmetric`](Exploration::symmetric) and
+    /// [`renaming`](Exploration::renaming).
+    fn symmetries<'a>(&self, search: Exploration<'a>) -> Exploration<'a> {
+        search
+    }
+
+    /// Returns the targets of faults by name. The target `leader` is `@leader` in scenarios.
+    fn targets(&self) -> Vec<(&'static str, Target)> {
+        Vec::new()
+    }
+}
+
+/// A number that is counted in the state at the end of a run.
+#[derive(Clone, Copy, Debug)]
+pub struct Count {
+    /// What is counted, such as `lost`.
+    pub name: &'static str,
+    /// Returns the number, or `None` if the parameters or the final state do not determine it.
+    pub of: fn(&World) -> Option<u64>,
+}
+
+/// The environment of a model: network, regions, storage and processing times.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// The links that have no entry in `links` and no region.
+    pub link: Link,
+    /// The links from the nodes of one role to those of another, by these roles.
+    pub links: BTreeMap<(String, String), Link>,
+    /// The regions and the delays between them.
+    pub topology: Option<Topology>,
+    /// The regions of each role. They are assigned to its nodes in turn.
+    pub placement: BTreeMap<String, Vec<String>>,
+    /// The duration of a sync.
+    pub sync_latency: Distribution,
+    /// Whether syncs make nothing durable; see `Simulation::ignore_syncs`.
+    pub ignore_syncs: bool,
+    /// How long a message occupies a node, by role. The default is no time.
+    pub processing: BTreeMap<String, Distribution>,
+}
+
+impl Default for Setup {
+    fn default() -> Self {
+        Setup {
+            link: Link::default(),
+            links: BTreeMap::new(),
+            topology: None,
+            placement: BTreeMap::new(),
+            sync_latency: constant(milliseconds(1)),
+            ignore_syncs: false,
+            processing: BTreeMap::new(),
+        }
+    }
+}
+
+impl Setup {
+    /// Returns an empty simulation with this environment.
+    ///
+    /// # Panics
+    /// Panics if a role is placed in a region that `topology` does not have.
+    #[track_caller]
+    pub fn simulation<M: Value>(&self, seed: u64) -> Simulation<M> {
+        let mut sim = Simulation::new(seed);
+        sim.set_sync_latency(self.sync_latency.clone());
+        if self.ignore_syncs {
+            sim.ignore_syncs();
+        }
+        for (role, time) in &self.processing {
+            sim.set_processing_time_of_role(role, time.clone());
+        }
+        let network: &mut Network = sim.network_mut();
+        *network.default_link_mut() = self.link.clone();
+        if let Some(topology) = &self.topology {
+            network.set_topology(topology.clone());
+        }
+        for ((from, to), link) in &self.links {
+            network.link_roles(from, to, link.clone());
+        }
+        for (role, regions) in &self.placement {
+            network.place_role(role, regions);
+        }
+        sim
+    }
+}

@@ -1,0 +1,264 @@
+//! The registry of models, with their types erased.
+
+use crate::did_you_mean::unknown;
+use crate::failure::programs::Programs;
+use crate::file::Scenario;
+use crate::file::overrides::Setting;
+use crate::model::{Count, Model};
+use crate::parameters::{Field, Parameters};
+use anyhow::{Result, anyhow};
+use netsplit::explorer::Exploration;
+use netsplit::page::Parameter;
+use netsplit::promise::Promise;
+use netsplit::property::Property;
+use netsplit::simulation::{Engine, Target};
+use std::sync::Arc;
+
+/// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
+#[derive(Clone, Default)]
+pub struct Models {
+    all: Vec<Arc<dyn AnyModel>>,
+    /// The topics, each with the number of models before it.
+    topics: Vec<(&'static str, usize)>,
+    zoo: &'static [KnownBug],
+    scenarios: Vec<(&'static str, &'static str)>,
+    lessons: &'static [(&'static str, &'static str)],
+}
+
+/// A known bug: a broken variant of a model, for `netsplit zoo` and for students.
+#[derive(Clone, Copy, Debug)]
+pub struct KnownBug {
+    /// The name of the bug and of its scenario.
+    pub name: &'static str,
+    /// The text of the scenario: the broken model, its usual nemesis, and the check that is violated.
+    pub scenario: &'static str,
+    /// The setting that makes the model correct, such as `mistake=none`.
+    pub correct: &'static str,
+    /// The bounds of exhaustive search, as flags of `netsplit explore`: `--timers 2 --crashes 1`.
+    pub search: &'static str,
+    /// The paper or the incident that describes the bug.
+    pub source: &'static str,
+    /// The smallest known cause: faults, and messages that are lost, late or duplicated.
+    pub cause: &'static [&'static str],
+    /// A question about the bug for students.
+    pub question: &'static str,
+}
+
+impl KnownBug {
+    /// Parses its scenario with the settings of `--set`.
+    #[doc(hidden)]
+    pub fn parse(&self, settings: &[String]) -> Result<Scenario> {
+        let no_matrix = |named: &str| Err(anyhow!("the scenario of a known bug cannot use the file {named}"));
+        let (file, name) = (format!("{}.toml", self.name), self.name.to_string());
+        Scenario::parse(file, name, self.scenario.to_string(), &Setting::all(settings), no_matrix)
+    }
+}
+
+/// Makes the simulation of a scenario for a seed. Fails if a parameter is out of range.
+pub type MakeSimulation = Box<dyn Fn(u64) -> Result<Engine, String> + Sync>;
+
+/// A [`Model`] without its type parameters, or real programs in the place of one.
+pub trait AnyModel: Send + Sync {
+    fn name(&self) -> &'static str;
+    fn about(&self) -> &'static str;
+    /// Describes the parameters with their values in a scenario, or else with their defaults.
+    fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
+    /// Reads the parameters of a scenario. Without one, all parameters have their defaults.
+    fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation>;
+    fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>>;
+    fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>>;
+    /// Returns the path of its type for generated Rust code, or `None` if it has no type.
+    fn path(&self) -> Option<String> {
+        None
+    }
+    fn targets(&self) -> Vec<(&'static str, Target)> {
+        Vec::new()
+    }
+    fn counts(&self) -> Vec<Count> {
+        Vec::new()
+    }
+    fn prices(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+    fn symmetries<'a>(&self, search: Exploration<'a>) -> Exploration<'a> {
+        search
+    }
+    /// Returns whether the nodes are real programs, which cannot be copied.
+    fn runs_programs(&self) -> bool {
+        false
+    }
+    /// Describes the executables that the nodes run, for failure files.
+    fn executables(&self, _: &Scenario) -> Option<Programs> {
+        None
+    }
+    /// Returns why violations of a check are not shrunk, if they are not.
+    fn why_not_shrink(&self, _check: &str) -> Option<&'static str> {
+        None
+    }
+    /// Checks that the scenario of a failure file can still be replayed.
+    fn check_saved(&self, _: &Scenario) -> Result<()> {
+        Ok(())
+    }
+}
+
+impl Models {
+    /// Adds a model.
+    ///
+    /// # Panics
+    /// Panics if there is another model with the same name.
+    #[must_use]
+    #[track_caller]
+    pub fn with<M: Model>(self, model: M) -> Self {
+        self.with_any(Arc::new(model))
+    }
+
+    /// Begins a topic, for `netsplit list`: the models that are added after this belong to it.
+    #[must_use]
+    pub fn topic(mut self, name: &'static str) -> Self {
+        self.topics.push((name, self.all.len()));
+        self
+    }
+
+    /// Sets the known bugs of these models.
+    #[must_use]
+    pub fn with_zoo(mut self, zoo: &'static [KnownBug]) -> Self {
+        self.zoo = zoo;
+        self
+    }
+
+    /// Adds scenarios that the command contains: the name of each file with its text, as [`scenarios!`](crate::scenarios!) lists
+    /// them. Tables of round-trip times are among them.
+    #[must_use]
+    pub fn with_scenarios(mut self, files: &[(&'static str, &'static str)]) -> Self {
+        self.scenarios.extend(files);
+        self
+    }
+
+    /// Sets the lessons that `netsplit lab` shows: the path of each file with its text. `NAME.md` is a lesson in Markdown,
+    /// `README.md` is the front page, and the others are what they link to, such as figures in SVG.
+    #[must_use]
+    pub fn with_lessons(mut self, files: &'static [(&'static str, &'static str)]) -> Self {
+        self.lessons = files;
+        self
+    }
+
+    /// Returns the files of the lessons.
+    #[doc(hidden)]
+    pub fn lessons(&self) -> &'static [(&'static str, &'static str)] {
+        self.lessons
+    }
+
+    /// Adds the models of another crate, with their topics and scenarios.
+    ///
+    /// # Panics
+    /// Panics if there is another model with the same name.
+    #[must_use]
+    #[track_caller]
+    pub fn with_all(mut self, others: Models) -> Self {
+        let before = self.all.len();
+        self.topics.extend(others.topics.iter().map(|(name, first)| (*name, before + first)));
+        self.scenarios.extend(others.scenarios);
+        others.all.into_iter().fold(self, Models::with_any)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    #[track_caller]
+    pub fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
+        let name = model.name();
+        assert!(self.find(name).is_none(), "two models have the name `{name}`");
+        self.all.push(model);
+        self
+    }
+
+    /// Returns the scenarios with their tables, and those of the known bugs, as `zoo/NAME.toml`.
+    pub fn scenarios(&self) -> Vec<(String, &'static str)> {
+        let scenarios = self.scenarios.iter().map(|(file, text)| (file.to_string(), *text));
+        let bugs = self.zoo.iter().map(|bug| (format!("zoo/{}.toml", bug.name), bug.scenario));
+        scenarios.chain(bugs).collect()
+    }
+
+    #[doc(hidden)]
+    pub fn zoo(&self) -> &'static [KnownBug] {
+        self.zoo
+    }
+
+    /// Returns the topic of a model, with its place among the topics.
+    #[doc(hidden)]
+    pub fn topic_of(&self, name: &str) -> Option<(usize, &'static str)> {
+        let place = self.iter().position(|model| model.name() == name)?;
+        let (index, (topic, _)) = self.topics.iter().enumerate().rfind(|(_, (_, first))| *first <= place)?;
+        Some((index, *topic))
+    }
+
+    #[doc(hidden)]
+    pub fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
+        self.all.iter().find(|model| model.name() == name)
+    }
+
+    /// Returns the model of a scenario.
+    pub(crate) fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>> {
+        let name = &scenario.content.model;
+        self.find(name.get_ref()).cloned().ok_or_else(|| {
+            let known: Vec<&str> = self.iter().map(AnyModel::name).collect();
+            scenario.error(name.span(), unknown("model", name.get_ref(), &known))
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn iter(&self) -> impl Iterator<Item = &dyn AnyModel> {
+        self.all.iter().map(|model| &**model)
+    }
+}
+
+impl<M: Model> AnyModel for M {
+    fn name(&self) -> &'static str {
+        M::NAME
+    }
+    fn about(&self) -> &'static str {
+        M::ABOUT
+    }
+    fn path(&self) -> Option<String> {
+        let path = std::any::type_name::<M>();
+        // The families of `netsplit-models` are crates, and it exports their modules.
+        let family = path.strip_prefix("netsplit_models_").and_then(|rest| rest.split_once("::"));
+        Some(family.map_or(path.to_string(), |(_, module)| format!("netsplit_models::{module}")))
+    }
+    fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
+        let mut parameters = M::Parameters::default();
+        scenario.map_or(Ok(()), |scenario| scenario.read_parameters(parameters.fields()))?;
+        Ok(parameters.fields().into_iter().map(Field::describe).collect())
+    }
+    fn targets(&self) -> Vec<(&'static str, Target)> {
+        Model::targets(self)
+    }
+    fn properties(&self, _: Option<&Scenario>) -> Vec<Property<'static>> {
+        Model::properties(self)
+    }
+    fn counts(&self) -> Vec<Count> {
+        Model::counts(self)
+    }
+    fn prices(&self) -> Vec<&'static str> {
+        Model::prices(self)
+    }
+    fn promises(&self, _: Option<&Scenario>) -> Vec<Promise<'static>> {
+        Model::promises(self)
+    }
+    fn symmetries<'a>(&self, search: Exploration<'a>) -> Exploration<'a> {
+        Model::symmetries(self, search)
+    }
+    fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
+        let (model, mut parameters) = (self.clone(), M::Parameters::default());
+        scenario.map_or(Ok(()), |scenario| scenario.read_parameters(parameters.fields()))?;
+        let setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
+        Ok(Box::new(move |seed| model.simulation(&parameters, &setup, seed).map(Engine::from)))
+    }
+}
+
+/// Lists files of the directory `scenarios/` of a crate, for [`Models::with_scenarios`]: the name of each with its text.
+#[macro_export]
+macro_rules! scenarios {
+    ($($file:literal),* $(,)?) => {
+        &[$(($file, include_str!(concat!("../scenarios/", $file)))),*]
+    };
+}

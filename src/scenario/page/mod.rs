@@ -1,0 +1,91 @@
+//! The page of a run: `index.html` in the directory of `--out`.
+
+mod lesson;
+pub mod rust_test;
+
+pub use lesson::tasks;
+
+use crate::file::Scenario;
+use crate::runner::{Finished, Observe, Runner};
+use anyhow::Result;
+use lesson::{point, prices};
+use netsplit::check::experiment::{Stop, Trial};
+use netsplit::check::shrink::{Case, Failure};
+use netsplit::page::{Page, Recording, Run};
+use netsplit::plot::Figure;
+use netsplit::time::format_span;
+
+/// Returns a page with these runs. It opens with the first.
+pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {
+    Page { title: scenario.title().to_string(), about, runs, ..Page::default() }
+}
+
+/// Runs a shrunk case up to its violation.
+pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
+    let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
+    let finished = runner.run(&trial, &Observe::PAGE)?;
+    let test = rust_test::test(runner, case, failure).unwrap_or_default();
+    Ok(Run { test, ..run("Shrunk", case, &finished) })
+}
+
+/// Describes the whole run of a seed. The point of a scenario and the answers to its questions are true only of its own run.
+pub fn whole(
+    runner: &Runner,
+    finished: &Finished,
+    seed: u64,
+    command: String,
+    warn: &dyn Fn(&str),
+) -> Result<Run> {
+    let (scenario, content) = (&runner.scenario, &runner.scenario.content);
+    let is_own = seed == content.seed && !scenario.text.is_changed();
+    let (moments, late): (Vec<_>, Vec<_>) =
+        content.moments.iter().filter(|_| is_own).partition(|moment| moment.get_ref().at <= content.duration);
+    for moment in late {
+        let end = format_span(content.duration);
+        let problem = format!("the moment is after the end of the run, at {end}: the page leaves it out");
+        warn(&scenario.error(moment.span(), problem).to_string());
+    }
+    let point = if is_own && finished.all_hold() { point(scenario, finished) } else { Ok(None) };
+    let point = point.unwrap_or_else(|error| {
+        warn(&format!("the page leaves out the point: {error}"));
+        None
+    });
+    warn_if_cut("the page", &finished.recording, warn);
+    Ok(Run {
+        command,
+        figures: shown(scenario.figures(&finished.metrics)?),
+        point,
+        moments: moments.iter().map(|moment| moment.get_ref().moment()).collect(),
+        tasks: tasks(scenario, finished)?,
+        ..run("The whole run", &finished.case(seed), finished)
+    })
+}
+
+/// Warns that a run was too long to record. `what` shows the recording.
+pub fn warn_if_cut(what: &str, recording: &Recording, warn: &dyn Fn(&str)) {
+    if let Some(full) = recording.full_since() {
+        warn(&format!(
+            "the run is too long to record: {what} shows it up to {full}; a shorter duration gives all of it"
+        ));
+    }
+}
+
+/// Describes a run.
+pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
+    Run {
+        name: name.to_string(),
+        seed: case.seed,
+        case: case.to_string(),
+        digest: finished.digest.clone(),
+        checks: finished.checks.clone(),
+        prices: prices(finished),
+        recording: finished.recording.clone(),
+        ..Run::default()
+    }
+}
+
+/// Returns the names and the SVG of the figures that are not empty.
+pub fn shown(figures: Vec<Figure>) -> Vec<(String, String)> {
+    let figures = figures.into_iter().filter(|figure| figure.why_empty().is_none());
+    figures.map(|figure| (figure.name.to_string(), figure.svg)).collect()
+}

@@ -1,0 +1,180 @@
+//! The parameters of models, with their defaults and help.
+
+use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
+use netsplit::distribution::{Decimal, Distribution};
+use netsplit::page::Parameter;
+use netsplit::time::{format_span, span};
+use serde::{Serialize, de::DeserializeOwned};
+use std::marker::PhantomData;
+use std::time::Duration;
+use toml::de::{Error, ValueDeserializer};
+
+/// The parameters of a model, declared with [`parameters!`](crate::parameters!).
+pub trait Parameters: Clone + Default + Send + Sync + 'static {
+    /// Returns all parameters in the order of declaration.
+    fn fields(&mut self) -> Vec<Field<'_>>;
+}
+
+/// One parameter.
+pub struct Field<'p> {
+    pub(crate) name: &'static str,
+    /// An earlier name, which scenarios can still use.
+    pub(crate) alias: Option<&'static str>,
+    help: &'static str,
+    pub(crate) value: Box<dyn Value + 'p>,
+}
+
+/// The value of a parameter, with its type erased.
+pub(crate) trait Value {
+    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error>;
+    /// Returns the value in the syntax of a scenario.
+    fn show(&self) -> String;
+}
+
+struct Plain<'p, T>(&'p mut T);
+
+impl<T: Serialize + DeserializeOwned> Value for Plain<'_, T> {
+    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error> {
+        *self.0 = T::deserialize(value)?;
+        Ok(())
+    }
+    fn show(&self) -> String {
+        toml::Value::try_from(&*self.0).map(|value| value.to_string()).unwrap_or_default()
+    }
+}
+
+struct Span<'p>(&'p mut Duration);
+
+impl Value for Span<'_> {
+    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error> {
+        *self.0 = span::deserialize(value)?;
+        Ok(())
+    }
+    fn show(&self) -> String {
+        format!("\"{}\"", format_span(*self.0))
+    }
+}
+
+impl<'p> Field<'p> {
+    #[doc(hidden)]
+    pub fn new<T: Serialize + DeserializeOwned>(
+        name: &'static str,
+        help: &'static str,
+        value: &'p mut T,
+    ) -> Self {
+        Field { name, alias: None, help: help.trim(), value: Box::new(Plain(value)) }
+    }
+
+    #[doc(hidden)]
+    pub fn span(name: &'static str, help: &'static str, value: &'p mut Duration) -> Self {
+        Field { name, alias: None, help: help.trim(), value: Box::new(Span(value)) }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn alias(self, alias: &'static str) -> Self {
+        Field { alias: Some(alias), ..self }
+    }
+
+    /// Describes the parameter with its current value.
+    #[doc(hidden)]
+    pub fn describe(self) -> Parameter {
+        let (name, value, help) = (self.name.to_string(), self.value.show(), self.help.to_string());
+        Parameter { name, value, help, choices: self.choices() }
+    }
+
+    /// Returns the values that it can have, in the syntax of a scenario, if they have names. Changes its value.
+    fn choices(mut self) -> Vec<String> {
+        let mut read = |text: &str| ValueDeserializer::parse(text).and_then(|value| self.value.read(value));
+        if read("true").is_ok() {
+            return vec!["true".to_string(), "false".to_string()];
+        }
+        // Serde lists the variants of an enum in the error for an unknown one. Some of them need more than a name.
+        let error = read("\"?\"").err().map(|error| error.message().to_string()).unwrap_or_default();
+        let names = error.strip_prefix("unknown variant").unwrap_or_default().split('`').skip(3).step_by(2);
+        names.map(|name| format!("\"{name}\"")).filter(|name| read(name).is_ok()).collect()
+    }
+}
+
+/// `Of::<T>::field` is [`Field::new`], but compiled here for the usual types. Reading them would otherwise be compiled, with
+/// optimization, in each crate of models.
+#[doc(hidden)]
+pub struct Of<T>(PhantomData<T>);
+
+/// The fallback of [`Of`] for other types: name resolution prefers inherent functions to those of traits.
+#[doc(hidden)]
+pub trait OtherType<T: Serialize + DeserializeOwned> {
+    fn field<'p>(name: &'static str, help: &'static str, value: &'p mut T) -> Field<'p> {
+        Field::new(name, help, value)
+    }
+}
+
+impl<T: Serialize + DeserializeOwned> OtherType<T> for Of<T> {}
+
+macro_rules! usual_types {
+    ($($type:ty),+) => {$(
+        impl Of<$type> {
+            #[inline(never)]
+            pub fn field<'p>(name: &'static str, help: &'static str, value: &'p mut $type) -> Field<'p> {
+                Field::new(name, help, value)
+            }
+        }
+    )+};
+}
+
+usual_types!(bool, u32, u64, usize, Decimal, Distribution, Arrivals, ClientOptions, KeyValueOptions);
+
+/// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of the fields
+/// are shown by `netsplit list MODEL`.
+///
+/// ```
+/// use netsplit::prelude::*;
+/// use std::time::Duration;
+///
+/// netsplit_scenario::parameters! {
+///     /// The parameters of a lock.
+///     pub struct Parameters {
+///         /// number of workers that request the lock
+///         workers: usize = 2,
+///         /// duration of a lease
+///         lease: Duration = milliseconds(500),
+///     }
+/// }
+/// assert_eq!(Parameters::default().workers, 2);
+/// ```
+///
+/// In scenarios, a `Duration` has a unit (`"500ms"`). Other types must implement `Serialize` and `Deserialize`.
+#[macro_export]
+macro_rules! parameters {
+    (
+        $(#[$attribute:meta])*
+        $visibility:vis struct $name:ident {
+            $($(#[doc = $help:literal])+ $field:ident: $type:ident = $default:expr,)+
+        }
+    ) => {
+        $(#[$attribute])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        $visibility struct $name {
+            $($(#[doc = $help])+ pub $field: $type,)+
+        }
+
+        impl Default for $name {
+            fn default() -> Self {
+                $name { $($field: $default,)+ }
+            }
+        }
+
+        impl $crate::parameters::Parameters for $name {
+            fn fields(&mut self) -> Vec<$crate::parameters::Field<'_>> {
+                vec![$($crate::parameters!(
+                    @$type stringify!($field), concat!($($help),+), &mut self.$field
+                ),)+]
+            }
+        }
+    };
+    (@Duration $name:expr, $help:expr, $value:expr) => { $crate::parameters::Field::span($name, $help, $value) };
+    (@$type:ident $name:expr, $help:expr, $value:expr) => {{
+        use $crate::parameters::OtherType as _;
+        $crate::parameters::Of::<$type>::field($name, $help, $value)
+    }};
+}

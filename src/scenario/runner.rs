@@ -1,0 +1,410 @@
+//! Runs a scenario under any seed, for all commands.
+
+use crate::did_you_mean::unknown;
+use crate::file::faults::{FileFault, ends};
+use crate::file::{Scenario, roles_of};
+use crate::model::Count;
+use crate::models::{AnyModel, Models};
+use anyhow::{Result, anyhow, bail};
+use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
+use netsplit::check::faults::FaultSchedule;
+use netsplit::check::scene::Scene;
+use netsplit::check::shrink::{Case, Heard, Listener};
+use netsplit::fault::{Edit, FaultPlan};
+use netsplit::impact::Impact;
+use netsplit::judge::{Checked, first_violated};
+use netsplit::metrics::{Band, Metrics};
+use netsplit::nemesis::Origin;
+use netsplit::node::NodeId;
+use netsplit::page::Recording;
+use netsplit::promise::Promise;
+use netsplit::property::{Property, When};
+use netsplit::simulation::{Caveats, Engine, Observed};
+use netsplit::staleness::Staleness;
+use netsplit::time::Time;
+use netsplit::world::World;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A scenario with its model, ready to run.
+pub struct Runner {
+    pub model: Arc<dyn AnyModel>,
+    pub scenario: Arc<Scenario>,
+    pub experiment: Experiment<'static>,
+    /// The checks of the model that the scenario does not ask for. Pages say which of them a run violates.
+    others: Option<Box<Runner>>,
+    counts: Vec<Count>,
+    file_faults: Vec<FileFault>,
+}
+
+/// The observers of a run, in addition to its metrics.
+#[derive(Clone, Default)]
+pub struct Observe {
+    /// The digest and the story.
+    pub story: bool,
+    /// The messages and operations, for shrinking.
+    pub heard: bool,
+    /// The recording, for the page of the run.
+    pub recording: Option<fn() -> Recording>,
+}
+
+impl Observe {
+    pub const METRICS: Observe = Observe { story: false, heard: false, recording: None };
+    pub const STORY: Observe = Observe { story: true, heard: false, recording: None };
+    pub const PAGE: Observe = Observe { recording: Some(Recording::default), ..Observe::STORY };
+    /// For a page with many whole runs.
+    pub const OVERVIEW: Observe = Observe { recording: Some(Recording::without_states), ..Observe::STORY };
+}
+
+/// The results of a run.
+pub struct Finished {
+    /// Empty without [`Observe::story`], like the story.
+    pub digest: String,
+    pub metrics: Metrics,
+    /// The end of the scenario, or earlier if something panicked.
+    pub end: Time,
+    pub staleness: Staleness,
+    pub impact: Impact,
+    pub caveats: Caveats,
+    /// For each kind of fault, whether one occurred, and whether one had an effect.
+    pub kinds: BTreeMap<String, (bool, bool)>,
+    /// What the model counts at the end.
+    pub counts: Vec<(&'static str, u64)>,
+    /// The number of unsynced writes at the end.
+    pub unsynced: usize,
+    /// All faults: those of the file and those of the nemesis.
+    pub plan: FaultPlan,
+    pub checks: Vec<Checked>,
+    /// The checks of the model that the scenario does not ask for. Empty without [`Observe::recording`].
+    pub others: Vec<Checked>,
+    /// The gauges of [`Model::prices`](crate::model::Model::prices).
+    pub prices: Vec<&'static str>,
+    /// Why some checks are not judged.
+    pub unjudged: Option<String>,
+    /// The faults of the file without any effect, unless the file allows that.
+    inert: Vec<String>,
+    /// A diagram of the last messages before a violation.
+    pub story: String,
+    /// The edits without any effect.
+    pub stale: Vec<Edit>,
+    pub heard: Heard,
+    pub recording: Recording,
+}
+
+impl Runner {
+    /// Finds the model of a scenario, and checks the scenario against it.
+    pub fn new(models: &Models, scenario: impl Into<Arc<Scenario>>) -> Result<Runner> {
+        let scenario = scenario.into();
+        let model = models.of(&scenario)?;
+        Runner::of_model(&model, &scenario)
+    }
+
+    /// Checks a scenario against a model.
+    pub fn of_model(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>) -> Result<Runner> {
+        let (asked, others) = chosen(&**model, scenario)?;
+        let has_others = !others.0.is_empty() || !others.1.is_empty();
+        let others = has_others.then(|| Runner::with_checks(model, scenario, others)).transpose()?;
+        Ok(Runner { others: others.map(Box::new), ..Runner::with_checks(model, scenario, asked)? })
+    }
+
+    fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {
+        let make = model.simulation(Some(scenario))?;
+        let sim = make(scenario.content.seed).map_err(|problem| {
+            // The message starts with the name of the parameter: `replicas` or `client.timeout`.
+            let name = problem.split_whitespace().next().unwrap_or_default().trim_end_matches(':');
+            let path: Vec<&str> = ["parameters"].into_iter().chain(name.split('.')).collect();
+            scenario.setting_error(&path, &problem)
+        })?;
+        scenario.check_roles(sim.world())?;
+        let targets = model.targets();
+        let file_faults = scenario.file_faults(sim.world(), &targets)?;
+        if !model.runs_programs() {
+            scenario.refuse_disk_errors()?;
+        }
+        let mut faults = FaultSchedule { nemesis: scenario.nemesis(&targets)?, ..FaultSchedule::default() };
+        for fault in &file_faults {
+            fault.add_to(&mut faults);
+        }
+        faults.targets = targets.into_iter().map(|(name, find)| (name.to_string(), find)).collect();
+        let (properties, promises) = checks;
+        let end = End::At(Time::ZERO + scenario.content.duration);
+        let requests = scenario.content.requests.as_ref();
+        let clients =
+            requests.map(|entry| entry.clients(sim.world(), &roles_of(sim.world()))).unwrap_or_default();
+        let (replaying, times) = (clients.clone(), scenario.requests.clone());
+        let simulation = move |seed| {
+            let mut sim = make(seed).expect("the parameters are in range for every seed");
+            if !replaying.is_empty() {
+                sim.replay_requests(&replaying, &times);
+            }
+            sim
+        };
+        let experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
+        let runner = Runner {
+            model: model.clone(),
+            scenario: scenario.clone(),
+            experiment,
+            others: None,
+            counts: model.counts(),
+            file_faults,
+        };
+        if requests.is_some() && !runner.replays_requests(&clients, scenario.content.seed) {
+            let problem = format!("the clients of {} do not replay recorded requests", model.name());
+            return Err(scenario.setting_error(&["requests", "clients"], &problem));
+        }
+        Ok(runner)
+    }
+
+    /// Returns whether these clients send recorded requests and no others. For this, it records none.
+    fn replays_requests(&self, clients: &[NodeId], seed: u64) -> bool {
+        let mut metrics = None;
+        let mut record_none = |sim: &mut Engine| {
+            sim.replay_requests(clients, &[]);
+            metrics = Some(sim.observe(Metrics::default()));
+        };
+        let no_faults = FaultPlan::default();
+        let trial = Trial { faults: Faults::Plan(&no_faults), limit: IDLE, ..Trial::of(seed) };
+        let run = self.experiment.run(&trial, &mut record_none).ok().zip(metrics);
+        let sends = |(run, metrics): (Run, Observed<Metrics>)| {
+            let operations = run.sim.observer(metrics).operations();
+            operations.iter().any(|operation| clients.contains(&operation.client))
+        };
+        !clients.is_empty() && !run.is_some_and(sends)
+    }
+
+    /// Returns the names of the checks and when they must hold.
+    pub fn checks(&self) -> Vec<(String, &'static str)> {
+        names(&self.experiment.properties, &self.experiment.promises)
+    }
+
+    /// Runs a trial. Fails if its plan or its case does not fit the scenario.
+    pub fn run(&self, trial: &Trial<'_>, observe: &Observe) -> Result<Finished> {
+        self.run_with(trial, observe, &|_| {})
+    }
+
+    /// Like [`Runner::run`], where `more` attaches further observers.
+    pub fn run_with(
+        &self,
+        trial: &Trial<'_>,
+        observe: &Observe,
+        more: &dyn Fn(&mut Engine),
+    ) -> Result<Finished> {
+        let mut observers = None;
+        let mut attach = |sim: &mut Engine| {
+            let listener = observe.heard.then(|| sim.observe(Listener::default()));
+            if !observe.story && !observe.heard {
+                sim.detach_all();
+            }
+            let metrics = sim.observe(Metrics::default().with_deadline(self.scenario.content.deadline));
+            let (staleness, impact) = (sim.observe(Staleness::default()), sim.observe(Impact::default()));
+            let digest = observe.story.then(|| sim.observe_digest());
+            more(sim);
+            let recording = observe.recording.map(|recording| sim.observe(recording()));
+            observers = Some((listener, metrics, staleness, impact, digest, recording));
+        };
+        let run = self.experiment.run(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
+        let (stale, unjudged) = (run.stale(), run.unjudged());
+        let Run { sim, plan, drawn, checks, story } = run;
+        let (listener, metrics, staleness, impact, digest, recording) =
+            observers.expect("observers were attached");
+        let impact = sim.observer(impact).clone();
+        let (mut metrics, end) = (sim.observer(metrics).clone(), sim.now());
+        metrics.ended(end);
+        let recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
+        metrics.set_leaders(recording.leaders());
+        let others =
+            self.others.as_ref().filter(|_| observe.recording.is_some() && trial.stop == Stop::Never);
+        let others = others.map(|others| others.run(trial, &Observe::METRICS)).transpose()?;
+        let others = others.map(|others| others.checks).unwrap_or_default();
+        let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
+        Ok(Finished {
+            digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
+            metrics,
+            end,
+            staleness: sim.observer(staleness).clone(),
+            kinds: self.kinds(&drawn.origins, &plan, &impact),
+            counts: self
+                .counts
+                .iter()
+                .filter_map(|count| Some((count.name, (count.of)(sim.world())?)))
+                .collect(),
+            unsynced,
+            inert: self.inert(&plan, &impact),
+            impact,
+            caveats: sim.caveats().clone(),
+            plan,
+            checks,
+            others,
+            prices: self.model.prices(),
+            unjudged,
+            story,
+            stale,
+            heard: listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default(),
+            recording,
+        })
+    }
+
+    /// Describes the moment in which a case violates a check, and what led to it.
+    pub fn scene(&self, case: &Case, violated: &Checked) -> Scene {
+        self.experiment.scene(&Trial::case(case), violated)
+    }
+
+    /// Returns whether a check is violated in a trial.
+    pub(crate) fn breaks(&self, trial: &Trial<'_>) -> bool {
+        let trial = Trial { stop: Stop::AtFirst, ..*trial };
+        let run = self.experiment.run(&trial, &mut Engine::detach_all);
+        run.map_or(true, |run| !run.checks.iter().all(Checked::holds))
+    }
+
+    /// Returns [`Finished::kinds`].
+    fn kinds(&self, drawn: &[Origin], plan: &FaultPlan, impact: &Impact) -> BTreeMap<String, (bool, bool)> {
+        let mut kinds: BTreeMap<String, (bool, bool)> = BTreeMap::new();
+        let mut add = |name: String, (occurred, had_effect): (bool, bool)| {
+            let kind = kinds.entry(name).or_default();
+            *kind = (kind.0 | occurred, kind.1 | had_effect);
+        };
+        for origin in drawn {
+            add(origin.name.clone(), impact.of_drawn(origin));
+        }
+        for entry in &self.file_faults {
+            entry.kind.into_iter().for_each(|kind| add(kind.to_string(), entry.effect(plan, impact)));
+        }
+        kinds
+    }
+
+    /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.
+    pub fn spans_of_faults(&self, finished: &Finished) -> Vec<String> {
+        let metrics = &finished.metrics;
+        let ends = ends(&self.file_faults, &finished.plan, metrics);
+        let span = |(band, end): (&Band, Option<Time>)| {
+            let to = end.map_or("the end".to_string(), |end| end.to_string());
+            format!("{}, {} to {to}", band.label, band.from)
+        };
+        metrics.bands().iter().zip(ends).map(span).collect()
+    }
+
+    /// Returns [`Finished::inert`].
+    fn inert(&self, plan: &FaultPlan, impact: &Impact) -> Vec<String> {
+        let judged = self.file_faults.iter().filter(|entry| !entry.may_be_inert && !entry.is_empty());
+        let inert = judged.filter(|entry| !entry.effect(plan, impact).1);
+        inert.map(|entry| entry.label.clone()).collect()
+    }
+}
+
+impl Finished {
+    /// Adds a violated check if a fault of the file had no effect.
+    pub fn with_inert_faults(mut self) -> Finished {
+        // After a panic the run ends, and later faults cannot have an effect.
+        let panicked = self.checks.iter().any(|check| check.name == NO_PANIC);
+        if !self.inert.is_empty() && !panicked {
+            let how = format!("{} had no effect", self.inert.join("; "));
+            let at = self.plan.iter().map(|planned| planned.at).max().unwrap_or(Time::ZERO);
+            self.checks.push(Checked::violated("every fault has an effect", OF_FAULTS, how, at));
+        }
+        self
+    }
+
+    /// Returns the run of `seed` as a case.
+    pub fn case(&self, seed: u64) -> Case {
+        Case::new(seed, &self.plan, &[])
+    }
+
+    pub fn all_hold(&self) -> bool {
+        self.checks.iter().all(Checked::holds)
+    }
+
+    /// Returns why a check is violated or not judged, or an empty string if it holds.
+    pub fn reason(&self, check: &Checked) -> String {
+        match &self.unjudged {
+            Some(why) if !check.is_judged() => why.clone(),
+            _ => reason(check),
+        }
+    }
+
+    /// Returns the check with this name if it is violated.
+    pub fn violation_of(&self, name: &str) -> Option<&Checked> {
+        self.checks.iter().find(|check| !check.holds() && check.name == name)
+    }
+
+    /// Returns the violated check to shrink and report first.
+    pub fn violated(&self) -> Option<&Checked> {
+        first_violated(&self.checks).filter(|check| check.when != OF_FAULTS)
+    }
+}
+
+/// How long clients must be silent without recorded requests.
+const IDLE: Time = Time::from_nanoseconds(10_000_000_000);
+
+/// The `when` of the check that every fault of the file has an effect.
+const OF_FAULTS: &str = "faults";
+
+/// Returns why a check is violated, or an empty string if it holds.
+pub fn reason(check: &Checked) -> String {
+    let Some(breach) = &check.breach else { return String::new() };
+    match check.name.as_str() {
+        NO_PANIC => format!("{}, at {}", breach.how, breach.at),
+        _ => breach.how.clone(),
+    }
+}
+
+/// The verdict on a check that a run can neither confirm nor refute.
+pub const INCONCLUSIVE: &str = "inconclusive";
+
+pub fn verdict(check: &Checked) -> &'static str {
+    match check.holds() {
+        false => "violated",
+        true if !check.is_judged() => INCONCLUSIVE,
+        true if check.when == When::Reachable.word() && !check.reached => "not reached",
+        true => "holds",
+    }
+}
+
+/// Returns the names of checks and when they must hold.
+pub fn names(properties: &[Property<'_>], promises: &[Promise<'_>]) -> Vec<(String, &'static str)> {
+    let of_world = properties.iter().map(|property| (property.name.clone(), property.when.word()));
+    let of_history = promises.iter().map(|promise| (promise.name().to_string(), Promise::WHEN));
+    of_world.chain(of_history).collect()
+}
+
+/// Runs `work`, and turns a failure of the simulator into an error.
+pub fn or_aborted<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
+    netsplit::check::catch_abort(work).map_err(anyhow::Error::msg)?
+}
+
+/// Checks that the nodes of a saved plan exist.
+pub fn check_plan(plan: &FaultPlan, world: &World) -> Result<()> {
+    let count = world.ids().count();
+    for planned in plan.iter() {
+        if let Some(flaw) = planned.fault.flaw() {
+            bail!("in the plan, {planned}: {flaw}");
+        }
+        if let Some(node) = planned.fault.nodes().iter().find(|node| node.index() >= count) {
+            bail!("in the plan, {planned}: there is no {node} among {count} nodes");
+        }
+    }
+    Ok(())
+}
+
+/// Properties and promises.
+type Checks = (Vec<Property<'static>>, Vec<Promise<'static>>);
+
+/// Returns the checks of the scenario: those that it names, or all of the model. The second ones are the others of the model.
+fn chosen(model: &dyn AnyModel, scenario: &Scenario) -> Result<(Checks, Checks)> {
+    let (properties, mut promises) = (model.properties(Some(scenario)), model.promises(Some(scenario)));
+    let Some(asked) = &scenario.content.checks else {
+        return Ok(((properties, promises), Checks::default()));
+    };
+    // Available for every model, but only on request.
+    let extra = Promise::no_read_is_stale();
+    let extra_name = extra.name().to_string();
+    promises.push(extra);
+    let known: Vec<String> = names(&properties, &promises).into_iter().map(|(name, _)| name).collect();
+    if let Some(name) = asked.iter().find(|name| !known.contains(name.get_ref())) {
+        return Err(scenario.error(name.span(), unknown("check", name.get_ref(), &known)));
+    }
+    let is_asked = |name: &str| asked.iter().any(|asked| asked.get_ref() == name);
+    let (properties, other_properties) = properties.into_iter().partition(|it| is_asked(&it.name));
+    let (promises, mut others): (Vec<_>, Vec<_>) = promises.into_iter().partition(|it| is_asked(it.name()));
+    others.retain(|promise| promise.name() != extra_name);
+    Ok(((properties, promises), (other_properties, others)))
+}
