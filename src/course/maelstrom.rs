@@ -11,7 +11,7 @@ use netsplit::time::span;
 use netsplit_host::maelstrom::{Test, Window};
 use netsplit_host::{Host, KERNEL, Packet};
 use netsplit_scenario::did_you_mean::unknown;
-use netsplit_scenario::failure::programs::Programs;
+use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::{AnyModel, MakeSimulation};
 use netsplit_scenario::parameters::Field;
@@ -176,9 +176,9 @@ impl AnyModel for Maelstrom {
     fn runs_programs(&self) -> bool {
         true
     }
-    fn executables(&self, scenario: &Scenario) -> Option<Programs> {
+    fn executables(&self, scenario: &Scenario) -> Option<Executables> {
         let command = Parameters::read(Some(scenario)).unwrap_or_default().command;
-        Some(Programs::of(scenario, [&command[..]].into_iter(), KERNEL, |path| {
+        Some(Executables::of(scenario, [&command[..]].into_iter(), KERNEL, |path| {
             Host::program(path).executable()
         }))
     }

@@ -10,6 +10,8 @@ pub mod parameters;
 #[doc(hidden)]
 pub mod did_you_mean;
 #[doc(hidden)]
+pub mod executables;
+#[doc(hidden)]
 pub mod failure;
 #[doc(hidden)]
 pub mod file;

@@ -1,7 +1,7 @@
 //! The registry of models, with their types erased.
 
 use crate::did_you_mean::unknown;
-use crate::failure::programs::Programs;
+use crate::executables::Executables;
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
 use crate::model::{Count, Model};
@@ -88,7 +88,7 @@ pub trait AnyModel: Send + Sync {
         false
     }
     /// Describes the executables that the nodes run, for failure files.
-    fn executables(&self, _: &Scenario) -> Option<Programs> {
+    fn executables(&self, _: &Scenario) -> Option<Executables> {
         None
     }
     /// Returns why violations of a check are not shrunk, if they are not.

@@ -10,7 +10,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// For each task, a program that solves it, the name that it needs in its folder, and the argument that switches on its mistake.
+/// For each task, a program that solves it, the name that it needs in its directory, and the argument that switches on its mistake.
 const SOLUTIONS: [(&str, &str, &str, &str); 7] = [
     ("1-echo", "echo.py", "node.py", "late"),
     ("2-unique-ids", "unique_ids.sh", "run", "same"),
@@ -228,12 +228,12 @@ fn a_class_gets_the_same_points_whole_and_in_parts() {
     assert_eq!(table.status.code(), Some(1), "{table:?}");
     let expected = "  #1  Task 1: echo
 
-          #1  points
-at most    1       1
-ada        1       1
-bob        0       0
-cy         0       0  cy: there is no program; expected node.go, node.py, node.rs, Node.java, or an executable file `run`
-dee        0       0  dee/node.py: a program may use only files in its folder, dee
+      #1  points
+max    1       1
+ada    1       1
+bob    0       0
+cy     0       0  cy: there is no program; expected node.go, node.py, node.rs, Node.java, or an executable file `run`
+dee    0       0  dee/node.py: a program may use only files in its directory, dee
 ";
     assert_eq!(printed(&table), expected);
     let rows = |more: &[&str]| {
@@ -245,7 +245,7 @@ dee        0       0  dee/node.py: a program may use only files in its folder, d
     assert_eq!(whole[1], json!({"name": "bob", "points": 0, "of": 1, "tests": [test]}));
     // One of five parts is empty.
     assert_eq!((1..=5).flat_map(|part| rows(&["--part", &format!("{part}/5")])).collect::<Vec<_>>(), whole);
-    assert!(errors(&grade(&["--hint", "1"])).contains("--hint: expected the folder of one program"));
+    assert!(errors(&grade(&["--hint", "1"])).contains("--hint: expected the directory of one program"));
     assert!(errors(&netsplit(&folder, &["grade", "class"])).contains("name yours with --tests"));
     assert!(
         errors(&netsplit(&folder, &["grade", "class/ada", "--part", "1/2"])).contains("--part: expected")
@@ -273,7 +273,7 @@ fn a_program_can_neither_read_nor_change_hidden_tests() {
 
     let program = "fn main() { print!(\"{}\", include_str!(\"../hidden/echo.toml\")) }";
     fs::write(folder.join("includes/node.rs"), program).expect("a file");
-    assert!(errors(&grade("includes")).contains("echo.toml: a program may use only files in its folder"));
+    assert!(errors(&grade("includes")).contains("echo.toml: a program may use only files in its directory"));
 
     fs::write(folder.join("links/node.rs"), "fn main() {}").expect("a file");
     symlink(&test, folder.join("links/netsplit-build/.gitignore")).expect("a link");
@@ -344,7 +344,10 @@ fn a_flood_is_the_only_violation_and_is_not_shrunk() {
     let test = ["maelstrom", "test", "-w", "broadcast", "--time-limit", "2", "--max-message-rate", "100"];
     let said = printed(&netsplit(&folder("flood"), &[&test[..], &["--bin", &program, "again"]].concat()));
     assert!(said.contains("violated  no node floods the network: n"), "{said}");
-    assert!(said.matches("violated").count() == 1 && !said.contains("shrunk"), "{said}");
+    assert!(
+        said.matches("violated").count() == 1 && said.contains("not shrunk: each run with a flood"),
+        "{said}"
+    );
 }
 
 #[test]
@@ -389,7 +392,7 @@ fn a_folder_that_cannot_be_graded_is_explained() {
         let output = netsplit(&folder, &[&["grade"], arguments].concat());
         assert!(errors(&output).contains(expected), "{arguments:?}: {output:?}");
     };
-    fails(&["none"], "none: there is no such folder");
+    fails(&["none"], "none: there is no such directory");
     fails(&["work/tests"], "work/tests/tests: expected the public tests");
     fails(&["work", "--tests", "work/tests"], "the program could read the tests");
     fails(&["work", "--only", "7"], "1-echo.toml, 2-unique-ids.toml");

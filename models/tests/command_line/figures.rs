@@ -49,7 +49,7 @@ max_tokens = 0
 #[test]
 fn requests_are_counted_where_they_arrive() {
     let folder = folder("retries", RETRIES);
-    let text = netsplit(&folder, &["run", "it.toml"]);
+    let text = netsplit(&folder, &["run", "it.toml", "--verbose"]);
     assert!(text.contains("messages per finished operation"), "{text}");
     for (service, requests) in [("service-0", "3,"), ("service-1", "9,"), ("service-2", "27")] {
         assert!(words(&text, service).windows(2).any(|pair| pair == ["Request", requests]), "{text}");
@@ -61,7 +61,7 @@ fn requests_are_counted_where_they_arrive() {
 
     let text = netsplit(
         &folder,
-        &["sweep", "it.toml", "--seeds", "0..2", "--vary", "max_attempts=1,2,3", "--out", "out"],
+        &["sweep", "it.toml", "--seeds", "0..2", "--vary", "max_attempts=1,2,3", "-v", "--out", "out"],
     );
     for (attempts, services) in [("1", ["1", "1", "1"]), ("2", ["2", "4", "8"]), ("3", ["3", "9", "27"])] {
         assert_eq!(words(&text, &format!("Request   {attempts} "))[3..], services, "{text}");
@@ -105,7 +105,7 @@ crash = "consumer"
 #[test]
 fn the_table_has_what_differs_and_names_the_rest_below() {
     let folder = folder("gauges", OUTAGE);
-    let text = netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "consumers=2,5"]);
+    let text = netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "consumers=2,5", "-v"]);
     let table = text.split("the same in every row").next().expect("a table");
     assert!(table.contains("line (mean)") && table.contains("line (time above zero)"), "{text}");
     assert!(!table.contains("seeds  ") && !table.contains("lost"), "{text}");
@@ -203,6 +203,6 @@ fn a_scenario_selects_the_operations_of_its_figures_and_their_limits() {
         String::from_utf8(command.output().expect("the command can be started").stderr).expect("text")
     };
     assert!(complaint("figures.operations=[\"Writes\"]").contains("did you mean \"Write\"?"));
-    assert!(complaint("figures.availability_limit=99").contains("expected a share from 0 to 1"));
+    assert!(complaint("figures.availability_limit=99").contains("expected a fraction from 0 to 1"));
     assert!(complaint("figures.throughput_limit=-1").contains("expected 0 to"));
 }

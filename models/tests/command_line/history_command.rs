@@ -196,7 +196,7 @@ fn the_history_in_a_result_folder_is_found() {
     };
     fs::create_dir_all(&store).expect("a folder");
     let (status, _, error) = check(&store, &[]);
-    assert!(status == 2 && error.contains("no history in this folder"), "{error}");
+    assert!(status == 2 && error.contains("no history in this directory"), "{error}");
     add("20240102");
     assert_eq!(check(&store, &[]).0, 0);
     add("20240103");

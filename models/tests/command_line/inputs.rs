@@ -197,7 +197,7 @@ fn a_refusal_says_what_would_do() {
         (&["quotes.toml"], "quotes.toml:2: a typographic quote (U+201C): expected \""),
         (&["failure.json"], "failure.json: this is a saved failure; run it with `netsplit replay`"),
         (&["large.toml"], "large.toml: cannot read the scenario: it is larger than 16 MB"),
-        (&["."], ".: cannot read the scenario: this is a folder"),
+        (&["."], ".: cannot read the scenario: this is a directory"),
         #[cfg(unix)]
         (&["/dev/zero"], "/dev/zero: cannot read the scenario: it is not a text"),
     ] {

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-const HOLDS: &str = "model = \"two-phase\"\nduration = \"1s\"\nplots = [\"throughput\"]\n";
+const HOLDS: &str = "model = \"abd\"\nduration = \"1s\"\nplots = [\"throughput\"]\n";
 
 /// A store that answers with old values during a partition.
 const STALE: &str = "model = \"dynamo\"\nduration = \"2s\"\nchecks = [\"no read is stale\"]\n[[faults]]\n\

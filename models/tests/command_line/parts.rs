@@ -79,7 +79,7 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
     let (status, said, errors) = merge(&[one, four, "killed", two]);
     assert_eq!(status, Some(1), "a check is violated");
     assert!(said.contains("incomplete: finished 6 of 10 runs; missing parts: 3,5"), "{said}");
-    assert!(errors.contains("killed: there is no part in this folder"), "{errors}");
+    assert!(errors.contains("killed: there is no part in this directory"), "{errors}");
 
     fs::create_dir(here.join("copy")).expect("a folder");
     // netsplit 0.1.0 gave all parts this name.

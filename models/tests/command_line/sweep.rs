@@ -253,7 +253,7 @@ fn a_plot_that_there_is_not_or_that_this_sweep_has_not_is_an_error_before_anythi
     let expected = "plots.toml:1: the plot \"heat-map-latency\" needs two varied keys; add --vary KEY=A,B,C";
     assert!(error.contains(expected), "{error}");
     let error = sweep(&["--set", r#"plots=["latency-against-load"]"#, "--vary", "model=queue,paxos"]);
-    assert!(error.contains("needs one varied key, whose values are numbers, spans"), "{error}");
+    assert!(error.contains("needs one varied key, whose values are numbers, durations"), "{error}");
     file(r#"["pie"]"#).expect("a file");
     let error = sweep(&[]);
     let expected =

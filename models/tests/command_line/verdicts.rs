@@ -60,9 +60,9 @@ fn a_sweep_says_in_how_many_seeds_a_check_is_judged() {
     let sweep = ["sweep", "s.toml", "--seeds", "0..3", "--search-states", "0"];
     let (output, said) = netsplit(&folder, &sweep);
     assert_eq!(output.status.code(), Some(0), "{said}");
-    assert!(said.contains(&format!("serves clients (in no seed: {WHY})")), "{said}");
+    assert!(said.contains(&format!("serves clients (in every seed: {WHY})")), "{said}");
 
-    let (output, said) = netsplit(&folder, &[&sweep[..], &["--vary", "replicas=3,5"]].concat());
+    let (output, said) = netsplit(&folder, &[&sweep[..], &["--vary", "replicas=3,5", "--verbose"]].concat());
     assert_eq!(output.status.code(), Some(0), "{said}");
     assert!(
         said.contains("failing 0; inconclusive 3;") && said.contains("all other checks hold in every row"),

@@ -11,7 +11,7 @@ use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::maelstrom::Maelstrom;
 use netsplit_host::{Host, KERNEL, Packet};
-use netsplit_scenario::failure::programs::Programs as Executables;
+use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
 use netsplit_scenario::models::{AnyModel, MakeSimulation, Models};

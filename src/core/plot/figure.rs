@@ -63,13 +63,13 @@ pub(super) struct Drawing {
     pub png: Vec<u8>,
 }
 
-/// Begins the comment that ends an SVG without data.
-pub(super) const EMPTY: &str = "<!-- empty: ";
+/// Begins the description of an SVG without data.
+pub(super) const EMPTY: &str = "<desc>Empty: ";
 
 impl Figure {
     /// Returns the text that the figure shows instead of data, such as `no operations finished`, or `None` if it has data.
     pub fn why_empty(&self) -> Option<&str> {
-        self.svg.strip_suffix(" -->\n")?.rsplit_once(EMPTY).map(|(_, why)| why)
+        self.svg.split_once(EMPTY)?.1.split('<').next()
     }
 
     pub(super) fn new(name: &'static str, Drawing { svg, png }: Drawing, csv: String) -> Figure {

@@ -124,7 +124,9 @@ impl<'a> Frame<'a> {
         let area = Page::new(&mut svg, &mut raster).into_drawing_area();
         self.draw_on(&area, draw_data).map_err(|error| PlotError::Drawing(error.to_string()))?;
         drop(area);
-        svg.extend(self.placeholder.into_iter().flat_map(|why| [EMPTY, why, " -->\n"]));
+        if let Some(why) = self.placeholder {
+            svg = svg.replace("</svg>", &format!("{EMPTY}{why}</desc>\n</svg>"));
+        }
         Ok(Drawing { svg, png: raster.encode()? })
     }
 

@@ -4,7 +4,7 @@
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes.
 
-use super::programs::Programs;
+use crate::executables::Executables;
 use crate::file::{Matrix, Scenario, read_text};
 use crate::models::Models;
 use crate::page::{of_case, whole};
@@ -35,7 +35,7 @@ pub struct FailureFile {
     text: String,
     matrix: Option<Matrix>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    programs: Option<Programs>,
+    programs: Option<Executables>,
     pub seed: u64,
     pub plan: FaultPlan,
     pub digest: String,

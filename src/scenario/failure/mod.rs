@@ -1,7 +1,6 @@
 //! The one way from a violated run to its shrunk case, its failure file and its page.
 
 pub mod file;
-pub mod programs;
 
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, Observe, Runner};

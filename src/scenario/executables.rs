@@ -9,22 +9,22 @@ use std::path::PathBuf;
 /// The part of a failure file that describes its programs. The default stands for a file that has no such part.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Programs {
+pub struct Executables {
     /// The version of the simulated kernel.
     kernel: u32,
     /// The directory of the scenario, as it was named on the command line.
-    pub(super) directory: String,
+    pub(crate) directory: String,
     /// The hash of each executable, by its name in the scenario.
     executables: BTreeMap<String, String>,
 }
 
-impl Default for Programs {
-    fn default() -> Programs {
-        Programs { kernel: 1, directory: String::new(), executables: BTreeMap::new() }
+impl Default for Executables {
+    fn default() -> Executables {
+        Executables { kernel: 1, directory: String::new(), executables: BTreeMap::new() }
     }
 }
 
-impl Programs {
+impl Executables {
     /// Describes the programs that these commands of a scenario start, as they are now. `find` returns the executable at a path,
     /// and its interpreter if it is a script.
     pub fn of<'c>(
@@ -32,7 +32,7 @@ impl Programs {
         commands: impl Iterator<Item = &'c [String]>,
         kernel: u32,
         find: impl Fn(String) -> io::Result<(PathBuf, Option<PathBuf>)>,
-    ) -> Programs {
+    ) -> Executables {
         let mut files = BTreeMap::new();
         for name in commands.filter_map(<[String]>::first) {
             let Ok((file, interpreter)) = find(scenario.program(name)) else { continue };
@@ -43,7 +43,7 @@ impl Programs {
             let content = std::fs::read(file).ok()?;
             Some((name, format!("{:032x}", netsplit::fingerprint::fingerprint(&content))))
         };
-        Programs {
+        Executables {
             kernel,
             directory: scenario.directory.display().to_string(),
             executables: files.into_iter().filter_map(hash).collect(),
@@ -51,7 +51,7 @@ impl Programs {
     }
 
     /// Describes how `now` differs from these saved programs, one line for each difference.
-    pub(super) fn differences(&self, now: &Programs) -> Vec<String> {
+    pub(crate) fn differences(&self, now: &Executables) -> Vec<String> {
         let mut lines = Vec::new();
         if now.kernel != self.kernel {
             let (now, was) = (now.kernel, self.kernel);
