@@ -69,3 +69,21 @@ fn failures_are_reproduced_to_the_digest() {
         assert!(text.contains("  same     digest ") && text.ends_with("\nreproduced\n"), "{text}");
     }
 }
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn a_renamed_key_can_be_set_by_either_name() {
+    let models = netsplit_models::all();
+    for (in_file, set) in [("time_out", "timeout"), ("timeout", "time_out"), ("time_out", "time_out")] {
+        let text = format!(
+            "model = \"maelstrom\"\nduration = \"1s\"\n[parameters]\ncommand = [\"sh\"]\n{in_file} = \"0s\"\n"
+        );
+        let scenario = netsplit_command::Portable { name: "old".to_string(), text, matrix: None };
+        assert!(scenario.check(&models, &[]).is_err_and(|error| error.to_string().contains("above 0")));
+        scenario.check(&models, &[format!("{set}=1s")]).expect("the setting replaces the key");
+    }
+    let text = "duration = \"1s\"\n[nodes.a]\ncommand = [\"sh\"]\nsees = [\"/no/such/file\"]\n".to_string();
+    let checked =
+        netsplit_command::Portable { name: "old".to_string(), text, matrix: None }.check(&models, &[]);
+    assert!(checked.is_err_and(|error| error.to_string().contains("/no/such/file: no such file")));
+}

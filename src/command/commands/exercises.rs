@@ -3,6 +3,7 @@
 use crate::results::change::{Portable, page};
 use crate::results::document::escaped;
 use crate::results::failure::reduce;
+use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Options as Search;
@@ -127,8 +128,8 @@ pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     let seed = seed.with_context(|| format!("bug {number}: no run fails"))?;
     let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
     let check = finished.violated().context("the model is not deterministic")?;
-    let mut run =
-        reduce(&runner, &Violation::Case(&finished.case(seed), check), search, true)?.runs?.remove(0);
+    let case = finished.case(seed);
+    let mut run = reduce(&runner, &Violation::Case(&case, check), search)?.runs(&warn)?.remove(0);
     let mut page = page(&runner)?;
     run.tasks = page.runs.remove(0).tasks;
     for task in &mut run.tasks {

@@ -11,7 +11,7 @@ use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{progress_bar, report, say, say_under, warn};
+use crate::system::terminal::{progress_bar, report, report_lost, say, say_under, warn};
 use anyhow::{Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Case;
@@ -133,16 +133,18 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             }
         }
         Some(Ok((case, check))) => {
-            let search = options.shrink.search(&options.jobs);
-            let found = reduce(&runner, &Violation::Case(case, check), search, directory.is_some())?;
-            let lines = found.shrunk.as_ref().map_or(case, |shrunk| &shrunk.case).to_string();
+            let violation = Violation::Case(case, check);
+            let found = reduce(&runner, &violation, options.shrink.search(&options.jobs));
+            let found = found.map_err(|error| report_lost(&error)).ok();
+            let shrunk = found.as_ref().and_then(|found| found.shrunk.as_ref());
+            let lines = shrunk.map_or(case, |shrunk| &shrunk.case).to_string();
             if !options.json {
                 say(&format!("\n  timed    a simulated run violates \"{}\": {}", check.name, reason(check)));
-                lines.lines().filter(|_| found.shrunk.is_none()).for_each(|line| say(&format!("    {line}")));
-                say_shrunk(&runner, &found);
+                lines.lines().filter(|_| shrunk.is_none()).for_each(|line| say(&format!("    {line}")));
+                found.iter().for_each(|found| say_shrunk(&runner, found));
             }
-            let saved = save(&found.file, directory.as_mut());
-            shown = found.runs;
+            let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
+            shown = found.filter(|_| directory.is_some()).map_or(shown, |found| found.runs(&warn));
             if let (Some(path), false) = (&saved, options.json) {
                 say(&format!("\n  replay  {}", replay_line(path)));
             }

@@ -180,8 +180,7 @@ fn explain(test: &Test, shown: usize, options: &Options) -> Result<()> {
         } else if shown < last {
             // The picture comes with the size of the shrunk failure.
             let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-            let shrunk =
-                reduce(&test.runner, &violation, options.shrink.search(&options.jobs), false)?.shrunk;
+            let shrunk = reduce(&test.runner, &violation, options.shrink.search(&options.jobs))?.shrunk;
             let size = shrunk.map_or("the whole run".to_string(), |shrunk| describe_size(&shrunk.after));
             say(&format!("  hint {shown}: This is enough to fail: {size}."));
         }

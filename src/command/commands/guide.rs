@@ -6,6 +6,7 @@ use crate::system::terminal::say;
 use anyhow::{Context, Result};
 use clap_complete::Shell;
 use netsplit_scenario::did_you_mean::unknown;
+use std::cmp::Reverse;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -24,7 +25,10 @@ pub(crate) fn guide(options: &Options, command: clap::Command) -> Result<Exit> {
         return export(share, command).map(|()| Exit::Success);
     }
     let topic = options.topic.as_deref().unwrap_or("README");
-    let known: Vec<&str> = PAGES.iter().map(|(name, _)| *name).filter(|name| *name != "README").collect();
+    let mut pages = PAGES.to_vec();
+    // An error lists the pages first that use the word most.
+    pages.sort_by_cached_key(|(_, text)| Reverse(text.matches(topic).count() * 100_000 / text.len().max(1)));
+    let known: Vec<&str> = pages.iter().map(|(name, _)| *name).filter(|name| *name != "README").collect();
     let text = page(&topic.trim_end_matches(".md").replace('_', "-"))
         .with_context(|| unknown("topic", topic, &known))?;
     // In a terminal, the name of a page in brackets is its link.

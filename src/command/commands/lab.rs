@@ -21,7 +21,7 @@ use crate::results::lessons::Lesson;
 use crate::results::text::{Course, manual_page};
 use crate::system::terminal::say;
 use anyhow::{Context, Result, anyhow, bail};
-use netsplit_scenario::did_you_mean::{closest, unknown};
+use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::shipped;
@@ -65,7 +65,7 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
         Some((name, file)) => match Lesson::find(models, &name.to_string_lossy()) {
             // A directory of results can have the name of a lesson.
             Some(lesson) if file.as_ref().map_or(true, |file| file.is_dir()) => (None, Some(lesson)),
-            _ => (Some(file.map_err(|error| misspelt(models, name).unwrap_or(error))?), None),
+            _ => (Some(file.map_err(|_| misspelt(models, name))?), None),
         },
     };
     let files = match scenario {
@@ -93,11 +93,12 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-/// Returns an error that suggests a lesson, if the name is close to one.
-fn misspelt(models: &Models, name: &Path) -> Option<anyhow::Error> {
-    let lessons: Vec<&str> = Lesson::all(models).map(|lesson| lesson.name()).collect();
-    let name = name.to_str()?;
-    closest(name, &lessons).map(|_| anyhow!(unknown("lesson", name, &lessons)))
+/// Returns the error for a name that is neither a lesson nor a scenario.
+fn misspelt(models: &Models, name: &Path) -> anyhow::Error {
+    let scenarios = shipped::names();
+    let lessons = Lesson::all(models).map(|lesson| lesson.name());
+    let known: Vec<&str> = lessons.chain(scenarios.iter().filter_map(|name| name.to_str())).collect();
+    anyhow!(unknown("lesson or scenario", &name.to_string_lossy(), &known))
 }
 
 /// Answers, and tells the browser to close the connection. Of several new connections, `tiny_http` can leave one waiting until another

@@ -74,12 +74,13 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
         shipped::resolve(Path::new(name)).ok().filter(|file| file.is_file() || shipped::text(file).is_some())
     {
         say_scenario(models, &Listed { name: name.clone(), ..read(&file) });
+        say(&format!("\n`netsplit template {name}` prints it, and `netsplit run {name}` runs it."));
     } else if let Some(lesson) = Lesson::find(models, name) {
         say_scenarios(&|listed| lesson.uses(&listed.name));
     } else {
         let known = models.iter().map(|model| model.name()).chain(all.iter().map(|listed| &*listed.name));
         bail!(
-            "{}; `netsplit list` shows all",
+            "{}\n`netsplit list --all` shows all",
             unknown("model or scenario", name, &known.collect::<Vec<_>>())
         );
     }

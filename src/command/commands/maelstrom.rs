@@ -357,14 +357,10 @@ pub(super) fn write(
     let (failure, runs) = if finished.all_hold() {
         (None, vec![whole(runner, &finished, seed, again.clone(), &warn)?])
     } else {
-        let found = reduce(
-            runner,
-            &Violation::Seed { seed, finished: &finished, command: again.clone() },
-            search,
-            true,
-        )?;
+        let violation = Violation::Seed { seed, finished: &finished, command: again.clone() };
+        let found = reduce(runner, &violation, search)?;
         say_shrunk(runner, &found);
-        (save(&found.file, Some(&mut directory)), found.runs?)
+        (save(&found.file, Some(&mut directory)), found.runs(&warn)?)
     };
     directory.add_runs(runner, runs)?;
     say("");

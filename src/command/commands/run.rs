@@ -88,7 +88,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     }
     let violation = Violation::Seed { seed, finished: &finished, command: command.clone() };
     let search = options.shrink.search(&options.jobs);
-    let found = is_violated.then(|| reduce(&runner, &violation, search, directory.is_some())).transpose()?;
+    let found = is_violated.then(|| reduce(&runner, &violation, search)).transpose()?;
     if !options.json
         && found.as_ref().is_none_or(|found| found.shrunk.is_none())
         && !finished.story.is_empty()
@@ -116,7 +116,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         let written = add_figures(&mut directory, scenario, &finished).and_then(|skipped| {
             directory.add("summary.json", format!("{summary:#}\n"))?;
             let runs = match found {
-                Some(found) => found.runs?,
+                Some(found) => found.runs(&warn)?,
                 None => vec![whole(&runner, &finished, seed, command, &warn)?],
             };
             directory.add_runs(&runner, runs)?;

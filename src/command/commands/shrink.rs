@@ -40,7 +40,8 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     };
     interrupt::listen();
     let runner = &saved.runner;
-    let found = reduce(runner, &Violation::Saved(&saved, check), search, directory.is_some())?;
+    let violation = Violation::Saved(&saved, check);
+    let found = reduce(runner, &violation, search)?;
     let Some(shrunk) = &found.shrunk else {
         if interrupt::happened() {
             return Ok(Exit::Interrupted);
@@ -54,10 +55,10 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
             "\nNo test: the scenario needs other files, is too long, or has programs as nodes.".to_string()
         }
     });
-    report(directory.as_mut().map(|directory| directory.add_runs(runner, found.runs?)).transpose());
     if let Some(path) = save(&found.file, directory.as_mut()) {
         say(&format!("\n  replay  {}", replay_line(&path)));
     }
+    report(directory.as_mut().map(|directory| directory.add_runs(runner, found.runs(&warn)?)).transpose());
     report(directory.map(Directory::finish).transpose());
     Ok(if interrupt::happened() { Exit::Interrupted } else { Exit::Success })
 }

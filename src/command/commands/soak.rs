@@ -120,7 +120,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
         (Violation::Case(&searched.case, &searched.violated), &searched.violated, how)
     };
     say(&format!("  violated  {}: {} ({})\n            {how}", check.when, check.name, reason(check)));
-    let found = reduce(&runner, &violation, options.shrink.search(&options.jobs), false)?;
+    let found = reduce(&runner, &violation, options.shrink.search(&options.jobs))?;
     say_shrunk(&runner, &found);
     save(&found.file, None).iter().for_each(|saved| say(&format!("\n  replay  {}", replay_line(saved))));
     Ok(Exit::Violated)

@@ -158,12 +158,8 @@ fn shrink_seed(runner: &Runner, seed: u64, options: &Options) -> Result<Option<(
     let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
     finished.violated().context("the model is not deterministic")?;
     let search = Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() };
-    let found = reduce(
-        runner,
-        &Violation::Seed { seed, finished: &finished, command: String::new() },
-        search,
-        false,
-    )?;
+    let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
+    let found = reduce(runner, &violation, search)?;
     Ok(found.shrunk.zip(found.file.shrunk.map(|saved| saved.digest)))
 }
 

@@ -16,17 +16,16 @@ use std::path::Path;
 const DIRECTORY: &str = "netsplit-failures";
 
 /// Calls [`Reduction::reduce`] with a progress bar, until a signal stops it.
-pub(crate) fn reduce(
-    runner: &Runner,
-    violation: &Violation<'_>,
+pub(crate) fn reduce<'a>(
+    runner: &'a Runner,
+    violation: &'a Violation<'a>,
     shrink: Search,
-    has_page: bool,
-) -> Result<Counterexample> {
+) -> Result<Counterexample<'a>> {
     let bar = progress_bar(None, "{msg}");
     let progress = &|Progress { runs, items }| {
         bar.set_message(format!("shrinking: {items} faults and messages after {runs} runs"));
     };
-    let reduced = Reduction { shrink, has_page, progress, interrupted: &interrupt::happened, warn: &warn }
+    let reduced = Reduction { shrink, progress, interrupted: &interrupt::happened, lost: &report_lost }
         .reduce(runner, violation);
     bar.finish_and_clear();
     reduced
@@ -80,7 +79,7 @@ pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
 }
 
 /// Prints a shrunk failure, what led to it, and its case, or else why it is not shrunk.
-pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample) {
+pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample<'_>) {
     found.not_shrunk.iter().for_each(|why| say(&format!("\n  not shrunk: {why}")));
     let Some(shrunk) = &found.shrunk else { return };
     let Shrunk { case, before, after, runs, is_minimal, .. } = shrunk;

@@ -20,7 +20,11 @@ impl Course<'_> {
     /// Returns the page of the lesson `NAME.md`, and the figures and other files that it refers to. The page belongs at
     /// `NAME.html`, and that of `README.md` at `index.html`.
     pub fn page(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
-        let (mut body, used) = to_html(&with_runs(markdown, self), "reports", &|code| address(code, self));
+        // Readers here have the command, and may have no repository.
+        let text = with_runs(markdown, self)
+            .replace("    cargo run --release -- ", "    netsplit ")
+            .replace("--out reports/", "--out ");
+        let (mut body, used) = to_html(&text, "reports", &|code| address(code, self));
         if name == "README" {
             body += &format!("<h2>Runs to watch and to change</h2>\n{}", self.contents);
         }

@@ -118,13 +118,13 @@ impl FailureFile {
         self,
         runner: &Runner,
         shrunk: Option<&Shrunk>,
-        warn: &dyn Fn(&str),
+        lost: &dyn Fn(&anyhow::Error),
     ) -> FailureFile {
         let Some(Shrunk { case, failure, .. }) = shrunk else { return self };
         match SavedCase::run(runner, case, &failure.property) {
             Ok((_, shrunk)) => FailureFile { shrunk: Some(shrunk), ..self },
             Err(error) => {
-                warn(&format!("the failure file has no shrunk case: {error:#}"));
+                lost(&error);
                 self
             }
         }

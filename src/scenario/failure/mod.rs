@@ -24,20 +24,20 @@ pub enum Violation<'a> {
 pub struct Reduction<'a> {
     /// No runs turn shrinking off.
     pub shrink: Options,
-    pub has_page: bool,
     pub progress: &'a (dyn Fn(Progress) + Sync),
     pub interrupted: &'a (dyn Fn() -> bool + Sync),
-    pub warn: &'a dyn Fn(&str),
+    /// Told if the shrunk case is left out of the file, because it does not fail again.
+    pub lost: &'a dyn Fn(&anyhow::Error),
 }
 
 /// A reduced violation.
-pub struct Counterexample {
+pub struct Counterexample<'a> {
+    runner: &'a Runner,
+    violation: &'a Violation<'a>,
     pub shrunk: Option<Shrunk>,
     /// Why it is not shrunk although that was asked for.
     pub not_shrunk: Option<&'static str>,
     pub file: FailureFile,
-    /// The runs of its page, the smallest first. An error here does not cost the file.
-    pub runs: Result<Vec<Run>>,
 }
 
 impl Reduction<'_> {
@@ -46,36 +46,37 @@ impl Reduction<'_> {
         if has_page { Observe::PAGE } else { Observe::STORY }
     }
 
-    /// Shrinks a violation, and describes it as a failure file and as the runs of a page.
-    pub fn reduce(&self, runner: &Runner, violation: &Violation<'_>) -> Result<Counterexample> {
+    /// Shrinks a violation, and describes it as a failure file and a page.
+    pub fn reduce<'a>(&self, runner: &'a Runner, violation: &'a Violation<'a>) -> Result<Counterexample<'a>> {
         let (case, check) = match violation {
             Violation::Seed { seed, finished, .. } => (finished.case(*seed), finished.violated()),
             Violation::Case(case, check) => ((*case).clone(), Some(*check)),
             Violation::Saved(saved, check) => (saved.case(), Some(*check)),
         };
-        let shrunk = check.filter(|_| self.shrink.runs > 0).map(|check| self.shrink(runner, &case, check));
-        let not_shrunk = shrunk.as_ref().and_then(|shrunk| shrunk.as_ref().err().copied());
-        let shrunk = shrunk.and_then(Result::ok);
-        let mut smallest = shrunk.as_ref().map(|shrunk| (&shrunk.case, shrunk.failure.clone()));
-        let file = match violation {
-            Violation::Seed { seed, finished, .. } => {
-                FailureFile::new(runner, *seed, finished).with_shrunk(runner, shrunk.as_ref(), self.warn)
+        // Whoever shrinks a saved failure asks for just that.
+        let refusal = check.and_then(|check| runner.model.why_not_shrink(&check.name));
+        let refusal = refusal.filter(|_| !matches!(violation, Violation::Saved(..)));
+        let (shrunk, not_shrunk) = match check.filter(|_| self.shrink.runs > 0) {
+            None => (None, None),
+            Some(_) if refusal.is_some() => (None, refusal),
+            Some(check) => {
+                self.shrink(runner, &case, check).map_or_else(|why| (None, Some(why)), |it| (Some(it), None))
             }
-            Violation::Case(_, check) => {
-                let (case, _) = smallest.get_or_insert((&case, Failure::of(check)));
-                FailureFile::of_case(runner, case, &check.name)?
-            }
-            Violation::Saved(saved, _) => saved.file.clone().with_shrunk(runner, shrunk.as_ref(), self.warn),
         };
-        let smallest = smallest.as_ref().map(|(case, failure)| (*case, failure));
-        let runs = if self.has_page { runs(runner, violation, smallest, self.warn) } else { Ok(Vec::new()) };
-        Ok(Counterexample { shrunk, not_shrunk, file, runs })
+        let with_shrunk = |file: FailureFile| file.with_shrunk(runner, shrunk.as_ref(), self.lost);
+        let file = match violation {
+            Violation::Seed { seed, finished, .. } => with_shrunk(FailureFile::new(runner, *seed, finished)),
+            Violation::Saved(saved, _) => with_shrunk(saved.file.clone()),
+            Violation::Case(case, check) => FailureFile::of_case(
+                runner,
+                shrunk.as_ref().map_or(case, |shrunk| &shrunk.case),
+                &check.name,
+            )?,
+        };
+        Ok(Counterexample { runner, violation, shrunk, not_shrunk, file })
     }
 
     fn shrink(&self, runner: &Runner, case: &Case, check: &Checked) -> Result<Shrunk, &'static str> {
-        if let Some(why) = runner.model.why_not_shrink(&check.name) {
-            return Err(why);
-        }
         let shrunk = runner.experiment.shrink(case, check, self.shrink, self.progress, self.interrupted);
         match (self.interrupted)() {
             // A case as large as before is not worth the runs that explain it.
@@ -85,20 +86,24 @@ impl Reduction<'_> {
     }
 }
 
-/// Returns the runs for the page of a violation: its smallest case, and the whole run if a seed led to it.
-fn runs(
-    runner: &Runner,
-    violation: &Violation<'_>,
-    smallest: Option<(&Case, &Failure)>,
-    warn: &dyn Fn(&str),
-) -> Result<Vec<Run>> {
-    let whole = match violation {
-        Violation::Seed { seed, finished, command } => {
-            Some(whole(runner, finished, *seed, command.clone(), warn)?)
-        }
-        Violation::Case(..) => None,
-        Violation::Saved(saved, _) => return saved.runs(smallest, warn),
-    };
-    let smallest = smallest.map(|(case, failure)| of_case(runner, case, failure)).transpose()?;
-    Ok(smallest.into_iter().chain(whole).collect())
+impl Counterexample<'_> {
+    /// Returns the runs of its page: the shrunk case, and the whole run if a seed led to it. This can take long and can fail, so
+    /// save the file first.
+    pub fn runs(&self, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {
+        let (runner, shrunk) =
+            (self.runner, self.shrunk.as_ref().map(|shrunk| (&shrunk.case, &shrunk.failure)));
+        let other = match self.violation {
+            Violation::Seed { seed, finished, command } => {
+                Some(whole(runner, finished, *seed, command.clone(), warn)?)
+            }
+            Violation::Case(case, check) if shrunk.is_none() => Some(Run {
+                name: "Found by the search".to_string(),
+                ..of_case(runner, case, &Failure::of(check))?
+            }),
+            Violation::Case(..) => None,
+            Violation::Saved(saved, _) => return saved.runs(shrunk, warn),
+        };
+        let shrunk = shrunk.map(|(case, failure)| of_case(runner, case, failure)).transpose()?;
+        Ok(shrunk.into_iter().chain(other).collect())
+    }
 }

@@ -7,6 +7,10 @@ use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// The old and the new names of keys. Both are accepted.
+const RENAMED: [[&str; 2]; 3] =
+    [["time_out", "timeout"], ["sees", "read_only_mounts"], ["most_changes", "max_changes"]];
+
 /// `KEY=VALUE` and the flag that sets it.
 #[derive(Clone, Debug)]
 pub struct Setting {
@@ -80,7 +84,15 @@ impl Text {
         let Some((key, value)) = setting.text.split_once('=') else {
             bail!("{flag}: expected KEY=VALUE, such as replicas=5 or network.loss_probability=0.01");
         };
-        let path = path_of(key, keys);
+        let mut path = path_of(key, keys);
+        // The file may have the other name of a renamed key.
+        let last = path.len() - 1;
+        for other in RENAMED.iter().filter(|names| names.contains(&path[last])).flatten().collect::<Vec<_>>()
+        {
+            if self.find(&[&path[..last], &[other]].concat()).is_some() {
+                path[last] = other;
+            }
+        }
         let typed = value.trim();
         let is_text = path == ["description"] && !typed.starts_with(['"', '\'']);
         let value = if is_text { quoted(typed) } else { literal(typed) };
@@ -102,7 +114,7 @@ impl Text {
             }
             [section] if SECTIONS.contains(&section) && !value.starts_with('{') => {
                 bail!(
-                    "{flag}: {section} is a section; set one of its keys, such as network.delay=5ms, or \
+                    "{flag}: {section} is a section; set one of its keys, as in {section}.KEY=VALUE, or \
                      parameters.{section}, if the model has a parameter of this name"
                 )
             }

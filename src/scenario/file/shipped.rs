@@ -37,7 +37,10 @@ pub fn resolve(path: &Path) -> Result<PathBuf> {
         None if path.exists() || path.extension().is_some() => Ok(path.to_path_buf()),
         None => {
             let known: Vec<&str> = all().iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
-            bail!("{}; `netsplit list` shows all", unknown("scenario", &path.display().to_string(), &known))
+            bail!(
+                "{}\n`netsplit list --all` shows all",
+                unknown("scenario", &path.display().to_string(), &known)
+            )
         }
     }
 }

@@ -98,10 +98,7 @@ fn save_failures(rows: &[Row], directory: Option<Directory>) -> Result<Vec<Strin
         for seed in seeds {
             let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
             let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-            save(
-                &reduce(runner, &violation, Search { runs: 0, threads: 1 }, false)?.file,
-                Some(&mut directory),
-            );
+            save(&reduce(runner, &violation, Search { runs: 0, threads: 1 })?.file, Some(&mut directory));
         }
     }
     directory.finish()

@@ -185,9 +185,12 @@ fn search(
     bar.finish_and_clear();
     let Some(Found { case, violated, way }) = found else { return Ok(()) };
     let search = options.shrink.search(&options.jobs);
-    let found = reduce(&row.runner, &Violation::Case(&case, &violated), search, directory.is_some())?;
-    let (file, shrunk) = (save(&found.file, directory), found.shrunk);
-    row.shown.extend(found.runs?);
+    let violation = Violation::Case(&case, &violated);
+    let found = reduce(&row.runner, &violation, search)?;
+    let has_page = directory.is_some();
+    let file = save(&found.file, directory);
+    row.shown.extend(if has_page { found.runs(&warn)? } else { Vec::new() });
+    let shrunk = found.shrunk;
     let (check, reason) = (violated.name.clone(), reason(&violated));
     row.searched = Some((way, FailingCheck { check, seed: case.seed, reason, file, shrunk }));
     Ok(())
@@ -217,10 +220,10 @@ fn explain(
                 finished: &finished,
                 command: plan.input.run_line(seed, &row.values),
             };
-            let found = reduce(&row.runner, &violation, search, has_page)?;
+            let found = reduce(&row.runner, &violation, search)?;
             let file = finished.violated().and_then(|_| save(&found.file, directory.as_deref_mut()));
-            row.shown.extend(found.runs?);
-            vacant.insert((finished.checks, file, found.shrunk));
+            row.shown.extend(if has_page { found.runs(&warn)? } else { Vec::new() });
+            vacant.insert((finished.checks.clone(), file, found.shrunk));
         }
         let (checks, file, shrunk) = &runs[&seed];
         let again = checks.iter().find(|again| again.name == check.name && !again.holds());
