@@ -1,2 +1,4 @@
 # Names of the release whose deprecated aliases work.
 s/netsplit::plot::sweep::Sweep\b/netsplit::plot::sweep::SweepData/g
+# They moved to the module `models` of netsplit-scenario, and netsplit-command re-exports them.
+s/netsplit_command::\(Models\|KnownBug\)\b/netsplit_command::models::\1/g
