@@ -109,7 +109,7 @@ fn the_lowest_failing_seed_is_reported() {
 #[test]
 fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
     let violation = careless_violation();
-    let text = violation.to_string();
+    let text = violation.to_string().replace("nextest run", "test");
     let seed = violation.seed;
     for part in [
         "`an answer is not forgotten` is violated: it does not hold at ".to_string(),
@@ -120,7 +120,7 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
         "crash n0 (lost 1 write)".to_string(),
         "restart n0 (lost count: ".to_string(),
         format!(
-            "replay  NETSPLIT_SEED={seed} cargo test a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it"
+            "replay  NETSPLIT_SEED={seed} cargo test -p netsplit -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it"
         ),
     ] {
         assert!(text.contains(&part), "expected {part:?} in\n{text}");

@@ -181,19 +181,22 @@ fn a_kept_failure_survives_a_note_a_renamed_field_and_one_more_heartbeat() {
     let files = kept();
     let [file] = &files[..] else { panic!("{files:?}") };
     let text = fs::read_to_string(file).expect("a text");
-    let number = |text: &str| -> u64 {
-        let (_, rest) = text.split_once("drop n1>n0#").unwrap_or_else(|| panic!("no copy is lost: {text}"));
+    let number = |text: &str, link: &str| -> u64 {
+        let (_, rest) = text.split_once(link).unwrap_or_else(|| panic!("no copy is lost: {text}"));
         let (number, _) = rest.split_once(" (Copy)").expect("a copy is lost");
         number.parse().expect("a number")
     };
     let (holds, said) = run_it("after");
     assert!(!holds && said.contains("fails again: `who leads knows what was told`"), "{said}");
-    assert_eq!(number(&said), number(&text) + 1, "the copy comes one later:\n{said}");
+    assert_eq!(
+        number(&said, "drop n1>n0#"),
+        number(&text, "drop `primary`>`backup`#") + 1,
+        "the copy comes one later:\n{said}"
+    );
 
-    // A saved edit whose message no longer exists is reported, and does not fail the test.
-    fs::write(file, text.replace("(Copy)", "(Replicate)")).expect("it can be written");
+    fs::write(file, text.replace("Copy", "Replicate")).expect("it can be written");
     let (holds, said) = run_it("after");
-    assert!(holds && said.contains("stale: drop n1>n0#"), "{said}");
+    assert!(!holds && said.contains("no node sends `Replicate` any more"), "{said}");
     fs::remove_file(file).expect("it can be removed");
     let _ = file.parent().map(fs::remove_dir);
 }

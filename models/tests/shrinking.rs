@@ -143,7 +143,7 @@ fn run_it(variables: &[(&str, &str)]) -> (bool, String) {
 }
 
 #[test]
-fn a_failure_that_is_kept_fails_first_from_then_on_and_what_is_stale_fails_nothing() {
+fn a_failure_that_is_kept_fails_first_from_then_on() {
     let _ = fs::remove_dir_all(folder());
     let (holds, said) = run_it(&[("NETSPLIT_TEST_SEEDS", "1"), ("NETSPLIT_KEEP", "1")]);
     assert!(!holds && said.contains("kept as") && said.contains("what led to it"), "{said}");
@@ -155,11 +155,11 @@ fn a_failure_that_is_kept_fails_first_from_then_on_and_what_is_stale_fails_nothi
     let (holds, said) = run_it(&[("NETSPLIT_TEST_SEEDS", "1")]);
     assert!(!holds && said.contains("fails again"), "{said}");
 
-    // Files that belong to other tests or cannot be parsed are reported, and do not fail the test.
+    // Files of other tests are skipped, and malformed ones are errors.
     let variants = [
         (text.replace("kept_failures_are_run_first", "another_test"), ""),
         (text.replace("\nseed", "\nsea"), "expected a fault"),
-        (text[..text.find("seed").expect("a seed")].to_string(), "there is no `seed`"),
+        (text[..text.find("\nseed").expect("a seed")].to_string(), "there is no `seed`"),
         (text.replace(&format!("\nengine {}", netsplit::ENGINE), "\nengine 1"), "saved by engine 1"),
         (text.clone() + "crash n99 at 1s\n", "there is no n99 among 6 nodes"),
         (text.replace("property ", "proper "), "expected a fault"),

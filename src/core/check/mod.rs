@@ -10,6 +10,8 @@
 pub mod experiment;
 pub mod explain;
 pub mod faults;
+#[doc(hidden)]
+pub mod kept;
 #[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod opening;
@@ -18,6 +20,7 @@ mod printed;
 #[cfg(feature = "checker")]
 mod promises;
 mod regressions;
+mod replay;
 mod report;
 pub mod scene;
 #[doc(hidden)]
@@ -57,7 +60,6 @@ use faults::FaultSchedule;
 use seeds::Part;
 use shrink::Options as Search;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
@@ -73,6 +75,7 @@ pub struct Sweep<'a> {
     allow_inert: bool,
     twice: bool,
     shrinking: Search,
+    regression_events: u64,
     /// How many states the exhaustive search before the seeds may visit.
     search_states: usize,
 }
@@ -131,6 +134,7 @@ impl<'a> Sweep<'a> {
             allow_inert: false,
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
+            regression_events: kept::EVENTS,
             search_states: SEARCH_STATES,
         };
         sweep.ending()
@@ -145,7 +149,7 @@ impl<'a> Sweep<'a> {
     /// Sets the seeds to run. `0..100` by default.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        self.seeds = seeds;
+        self.seeds = replay::seeds(seeds);
         self
     }
 
@@ -223,6 +227,14 @@ impl<'a> Sweep<'a> {
     #[must_use]
     pub fn shrink_runs(mut self, runs: u64) -> Self {
         self.shrinking.runs = runs;
+        self
+    }
+
+    /// Sets how many events [`run`](Self::run) may spend on the neighbours of each
+    /// [kept failure](crate::guide::replay#regression-tests). 500,000 by default; with zero, it only runs the recorded case.
+    #[must_use]
+    pub fn regression_events(mut self, events: u64) -> Self {
+        self.regression_events = events;
         self
     }
 
@@ -340,17 +352,14 @@ impl<'a> Sweep<'a> {
     /// [aborts](crate::process::Context::abort) a run.
     #[track_caller]
     pub fn run(mut self) {
-        let alone = std::env::var("NETSPLIT_SEED").ok();
-        if let Some(seed) = &alone {
-            let number: Option<u64> = seed.parse().ok().filter(|number| *number < u64::MAX);
-            let seed =
-                number.unwrap_or_else(|| panic!("NETSPLIT_SEED={seed}: expected a number below 2^64 - 1"));
+        let alone = replay::seed();
+        if let Some(seed) = alone {
             self.seeds = seed..seed + 1;
             eprintln!("netsplit: seed {seed} alone\n{}", self.whole_story(seed));
         }
         let part = if alone.is_some() { Part::WHOLE } else { Part::of_environment() };
         self.seeds = part.share(self.seeds);
-        let folder = regressions::folder(std::panic::Location::caller());
+        let folder = regressions::Place::of(std::panic::Location::caller());
         if part.number == 1 {
             self.run_regressions(&folder);
         }
@@ -387,17 +396,17 @@ impl<'a> Sweep<'a> {
 
     /// Shrinks a violation, saves it, and panics with it.
     #[track_caller]
-    fn fail(&self, mut violation: Violation, folder: &Path) -> ! {
+    fn fail(&self, mut violation: Violation, folder: &regressions::Place) -> ! {
         violation.small = self.shrink_aloud(&violation);
         if let Some(small) = &violation.small {
-            small.keep(folder);
+            self.keep(small, folder);
         }
         violation.page = self.write_page(&violation);
         let trial = violation.case.as_ref().map_or(Trial::of(violation.seed), Trial::case);
         // `Violation` cannot get another field, so the caveats come from another run.
         let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..trial }, &mut Engine::detach_all);
         match run.ok().filter(|run| !run.sim.caveats().is_empty()) {
-            Some(run) => panic!("{violation}\n\n{}", run.sim.caveats()),
+            Some(run) => panic!("{violation}\n{}", run.sim.caveats()),
             None => panic!("{violation}"),
         }
     }

@@ -1,37 +1,28 @@
-//! Saved failures: files in a directory `regressions` next to a test, which are run before the seeds.
+//! The files of [kept failures](super::kept): in a directory `regressions` next to a test, and run before its seeds.
 //!
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
-//! Both contain the lines of a [`Case`], which `shrink/text.rs` reads and writes.
 //!
-//! Each file names the test that it belongs to. Files that can no longer be run are reported on stderr and do
-//! not fail the test.
+//! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
+//! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they are only reported if they do not fit.
 
-use super::Sweep;
-use super::experiment::{Run, Stop, Trial};
-use super::shrink::{Case, Failure, Listener, ParseCaseError};
+use super::experiment::{Experiment, Trial};
+use super::kept::{Again, Kept, Misfit, lines, one_line};
+use super::shrink::{Case, Failure};
+use super::{Small, Sweep};
+use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::faults::fault::Edit;
-use crate::judging::judge::{Checked, first_violated};
-use crate::judging::property::When;
-use std::fs;
+use crate::simulation::Engine;
+use std::cell::Cell;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
-use std::thread;
+use std::{env, fs, thread};
 
-/// The environment variable that makes a check save its failure.
+/// The environment variable that makes a sweep keep its failure, and rewrite files of version 0.1.0.
 pub(super) const KEEP: &str = "NETSPLIT_KEEP";
 
-/// Returns the directory for the failures of a caller. The caller's path is relative to the workspace, while tests
-/// run in the directory of their package.
-pub(super) fn folder(caller: &Location<'_>) -> PathBuf {
-    let mut rest = Path::new(caller.file()).components();
-    loop {
-        let path = rest.as_path();
-        let beside = path.parent().unwrap_or(Path::new("")).join("regressions");
-        if path.exists() || rest.next().is_none() {
-            return beside;
-        }
-    }
+thread_local! {
+    /// The number of sweeps that the current test has begun.
+    static SWEEPS: Cell<u64> = const { Cell::new(0) };
 }
 
 /// Returns the name of the current test.
@@ -39,124 +30,180 @@ pub(super) fn test() -> Option<String> {
     thread::current().name().filter(|name| *name != "main").map(str::to_string)
 }
 
-/// Saves a failure of the current test.
-pub(super) fn save(folder: &Path, seed: u64, text: impl FnOnce(&str) -> String) {
-    let Some(test) = test() else { return };
-    let path = folder.join(format!("{}-seed-{seed}.case", test.replace("::", "-")));
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text(&test)));
-    match written {
-        Ok(()) => eprintln!("netsplit: kept as {}", path.display()),
-        Err(error) => eprintln!("netsplit: {}: cannot be written: {error}", path.display()),
-    }
+/// Where a sweep is.
+pub(super) struct Place {
+    /// The source file, relative to the current directory.
+    source: PathBuf,
+    /// Its place among the sweeps of its test, counted from one.
+    number: u64,
 }
 
-/// A saved failure.
-struct Kept {
-    path: PathBuf,
-    property: String,
-    case: Case,
-}
-
-/// Returns the saved failures of the current test, sorted by file name.
-fn kept(folder: &Path) -> Vec<Kept> {
-    let (Some(test), Ok(entries)) = (test(), fs::read_dir(folder)) else { return Vec::new() };
-    let names: Set<String> =
-        entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect();
-    let mut kept = Vec::new();
-    for name in names.iter().filter(|name| name.ends_with(".case")) {
-        let path = folder.join(name);
-        match read(&path, &test) {
-            Ok(found) => kept.extend(found),
-            Err(problem) => eprintln!("netsplit: {}: {problem}; skipping it", path.display()),
+impl Place {
+    /// Returns the place of a sweep that begins. The caller's path is relative to the workspace, while tests run in the
+    /// directory of their package.
+    pub(super) fn of(caller: &Location<'_>) -> Place {
+        let mut rest = Path::new(caller.file()).components();
+        while !rest.as_path().exists() && rest.clone().nth(1).is_some() {
+            rest.next();
         }
+        SWEEPS.set(SWEEPS.get() + 1);
+        Place { source: rest.as_path().to_path_buf(), number: SWEEPS.get() }
     }
-    kept
+
+    fn directory(&self) -> PathBuf {
+        self.source.with_file_name("regressions")
+    }
+
+    /// Returns whether the rest of a line `sweep 1 in outbox.rs` means this sweep, or `None` if it is malformed. Tests in
+    /// two files can have the same name. A file that is gone is taken to be renamed.
+    fn is(&self, text: &str) -> Option<bool> {
+        let (number, file) = text.split_once(" in ")?;
+        let source = self.source.with_file_name(file.trim());
+        Some(number.trim().parse::<u64>().ok()? == self.number && (source == self.source || !source.exists()))
+    }
 }
 
-/// Reads a saved failure. Returns `None` if it belongs to another test.
-fn read(path: &Path, test: &str) -> Result<Option<Kept>, String> {
-    let text = fs::read_to_string(path).map_err(|error| error.to_string())?;
-    let of = |name: &str| text.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
-    if of("test ").is_some_and(|other| other != test) {
-        return Ok(None);
+/// Returns the rest of the first line that begins with `word`.
+fn field<'t>(text: &'t str, word: &str) -> Option<&'t str> {
+    lines(text).find(|(_, first, _)| *first == word).map(|(_, _, rest)| rest)
+}
+
+/// Returns whether a text has the format of version 0.1.0.
+fn is_old(text: &str) -> bool {
+    field(text, "seed").is_some() && ["sweep", "time", "when"].iter().all(|word| field(text, word).is_none())
+}
+
+/// Returns how the names of the files of a test begin.
+fn prefix(test: &str) -> String {
+    format!("{}-seed-", test.replace("::", "-"))
+}
+
+/// Returns the number of the first line that has the name of a misfit, and the problem.
+fn locate(text: &str, Misfit { name, problem }: Misfit) -> (usize, String) {
+    let found =
+        name.and_then(|name| lines(text).find(|(_, word, rest)| format!("{word} {rest}").contains(&name)));
+    (found.map_or(1, |(line, ..)| line), problem)
+}
+
+impl Experiment<'_> {
+    fn set_up(&self, seed: u64) -> Result<Engine, String> {
+        caught(|| (self.scenario)(seed)).map_err(|panic| format!("the scenario panicked: {panic}"))
     }
-    if let Some(engine) = of("engine ").filter(|engine| *engine != crate::ENGINE.to_string()) {
-        let now = crate::ENGINE;
-        eprintln!(
-            "netsplit: {}: saved by engine {engine}, but this is engine {now}: runs may differ",
-            path.display()
-        );
-    }
-    const HEAD: [&str; 5] = ["test ", "engine ", "property ", "how ", "digest "];
-    let is_head = |line: &str| HEAD.iter().any(|word| line.starts_with(word));
-    // Blank out the header, so that errors have the right line numbers.
-    let case: Vec<&str> = text.lines().map(|line| if is_head(line) { "" } else { line }).collect();
-    let case = case.join("\n").parse().map_err(|error: ParseCaseError| error.to_string())?;
-    let property = of("property ").ok_or("there is no `property`")?.to_string();
-    Ok(Some(Kept { path: path.to_path_buf(), property, case }))
 }
 
 impl Sweep<'_> {
-    /// Runs the saved failures of the current test.
-    ///
-    /// Other eventual properties than the saved one are not judged: a case leaves out nodes and operations without which
-    /// they may never hold.
+    /// Saves a failure next to the test, if the environment asks for it.
+    pub(super) fn keep(&self, small: &Small, place: &Place) {
+        let Some(test) = test().filter(|_| env::var_os(KEEP).is_some()) else { return };
+        let (case, Failure { property, how, .. }) = (&small.shrunk.case, &small.shrunk.failure);
+        let path = place.directory().join(format!("{}{}.case", prefix(&test), case.seed));
+        self.save(&path, place, case, property, how);
+    }
+
+    fn save(&self, path: &Path, place: &Place, case: &Case, property: &str, how: &str) {
+        let write = || -> Result<(), String> {
+            let kept = self.experiment.keep(case, property).map_err(|misfit| misfit.problem)?;
+            let text = format!(
+                "test {}\nsweep {} in {}\nengine {}\nhow {}\n{}",
+                test().unwrap_or_default(),
+                place.number,
+                place.source.file_name().unwrap_or_default().display(),
+                crate::ENGINE,
+                one_line(how),
+                kept.text(self.experiment.set_up(case.seed)?.world())
+            );
+            fs::create_dir_all(place.directory())
+                .and_then(|()| fs::write(path, text))
+                .map_err(|error| error.to_string())
+        };
+        match write() {
+            Ok(()) => eprintln!("netsplit: kept as {}", path.display()),
+            Err(error) => eprintln!("netsplit: {}: cannot be written: {error}", path.display()),
+        }
+    }
+
+    /// Runs the kept failures of the current test, sorted by file name.
     ///
     /// # Panics
-    /// Panics if one of them fails, in the same way or in another.
+    /// Panics if one of them fails, in the same way or in another, or cannot be run.
     #[track_caller]
-    pub(super) fn run_regressions(&self, folder: &Path) {
-        for Kept { path, property, mut case } in kept(folder) {
-            let path = path.display();
-            let (mut run, moved) = match self.run_kept(&case) {
-                Ok(ran) => ran,
-                Err(check) => {
-                    eprintln!("netsplit: {path}: {}; skipping it", Failure::of(&check).how);
-                    continue;
-                }
-            };
-            let violated = |run: &Run| {
-                let is_asked =
-                    |check: &&Checked| check.name == property || !check.must_hold(When::EventuallyAfterHeal);
-                let judged = run.checks.iter().filter(is_asked);
-                first_violated(judged).cloned()
-            };
-            if let Some(moved) = moved.filter(|_| violated(&run).is_none())
-                && let Ok((again, _)) = self.run_kept(&moved)
-                && violated(&again).is_some()
-            {
-                (run, case) = (again, moved);
+    pub(super) fn run_regressions(&self, place: &Place) {
+        let (Some(test), Ok(entries)) = (test(), fs::read_dir(place.directory())) else { return };
+        let paths: Set<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+        for path in paths.iter().filter(|path| path.extension().is_some_and(|extension| extension == "case"))
+        {
+            let (file, read) = (path.display(), fs::read_to_string(path));
+            let text = read.as_deref().unwrap_or_default();
+            let is_named =
+                path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix(&test)));
+            // A file that names no test belongs to all, unless it is no case at all.
+            if !field(text, "test").map_or(is_named || field(text, "seed").is_some(), |other| other == test) {
+                continue;
             }
-            let stale: Vec<String> = run.stale().iter().map(Edit::to_string).collect();
-            let stale = match stale.is_empty() {
-                true => String::new(),
-                false => format!("; stale: {}", stale.join(", ")),
+            if let Err(error) = &read {
+                panic!("netsplit: {file}: cannot be read: {error}");
+            }
+            let is_own = match lines(text).find(|(_, word, _)| *word == "sweep") {
+                Some((line, _, rest)) => match place.is(rest) {
+                    None => panic!("netsplit: {file}:{line}: expected a line such as `sweep 1 in outbox.rs`"),
+                    is_own => is_own,
+                },
+                None => None,
             };
-            match violated(&run) {
-                Some(check) => {
-                    let Failure { property: now, how, time } = Failure::of(&check);
-                    let same = if now == property { "again" } else { "in another way" };
-                    let scene = self.experiment.scene(&Trial::case(&case), &check);
-                    panic!(
-                        "netsplit: {path} fails {same}: `{now}` is violated: {how}, at {time}{stale}\n{scene}\n\n{case}"
-                    );
+            match self.run_file(path, text, place, is_own) {
+                Ok(None) => {}
+                Ok(Some(failure)) => panic!("netsplit: {file} {failure}"),
+                Err(_) if is_own == Some(false) => {}
+                Err((line, problem)) if is_old(text) => {
+                    eprintln!("netsplit: {file}:{line}: {problem}; skipping it")
                 }
-                None if stale.is_empty() => {}
-                None => eprintln!("netsplit: {path}: `{property}` holds{stale}"),
+                Err((line, problem)) => {
+                    panic!("netsplit: {file}:{line}: {problem}\nCorrect this kept failure, or delete it.")
+                }
             }
         }
     }
 
-    /// Runs a case. Also returns the case with its stale edits moved to the messages that they probably mean,
-    /// if there are any.
-    #[track_caller]
-    fn run_kept(&self, case: &Case) -> Result<(Run, Option<Case>), Checked> {
-        let mut listener = None;
-        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-        let run =
-            self.experiment.run(&trial, &mut |sim| listener = Some(sim.observe(Listener::default())))?;
-        let moved = listener
-            .and_then(|listener| run.sim.observer(listener).heard(&run.sim).follow(case, &run.stale()));
-        Ok((run, moved))
+    /// Runs a kept failure. Returns how it fails, if it does, or the line that is wrong. `is_own` says whether it names this
+    /// sweep, if it names one.
+    fn run_file(
+        &self,
+        path: &Path,
+        text: &str,
+        place: &Place,
+        is_own: Option<bool>,
+    ) -> Result<Option<String>, (usize, String)> {
+        if let Some(engine) = field(text, "engine").filter(|engine| *engine != crate::ENGINE.to_string()) {
+            let (file, now) = (path.display(), crate::ENGINE);
+            eprintln!(
+                "netsplit: {file}: saved by engine {engine}, but this is engine {now}: runs may differ"
+            );
+        }
+        let seed = field(text, "seed").and_then(|seed| seed.parse().ok()).unwrap_or_default();
+        let sim = self.experiment.set_up(seed).map_err(|problem| (1, problem))?;
+        let mut kept = Kept::read(text, sim.world()).map_err(|error| (error.line, error.problem))?;
+        if is_old(text) {
+            kept = self.experiment.keep(&kept.case, &kept.property).map_err(|misfit| locate(text, misfit))?;
+        }
+        let events = match is_own {
+            Some(false) => 0,
+            // Under proptest, a test has hundreds of sweeps.
+            None if place.number > 1 => self.regression_events.min(1),
+            _ => self.regression_events,
+        };
+        let again = self.experiment.rerun(&kept, events).map_err(|misfit| locate(text, misfit))?;
+        if is_old(text) && env::var_os(KEEP).is_some() {
+            let same = again.as_ref().filter(|again| one_line(&again.check.name) == kept.property);
+            let case = same.map_or(&kept.case, |again| &again.case);
+            self.save(path, place, case, &kept.property, field(text, "how").unwrap_or_default());
+        }
+        Ok(again.map(|Again { case, check }| {
+            let Failure { property, how, .. } = Failure::of(&check);
+            let same = if one_line(&property) == kept.property { "again" } else { "in another way" };
+            let scene = self.experiment.scene(&Trial::case(&case), &check);
+            let which = if case == kept.case { "as recorded" } else { "a neighbour of the recorded one" };
+            let case = case.to_string().replace('\n', "\n    ");
+            format!("fails {same}: `{property}` is violated: {how}\n{scene}\n\n  case    {which}\n    {case}")
+        }))
     }
 }

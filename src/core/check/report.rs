@@ -3,7 +3,7 @@
 use super::experiment::{Stop, Trial};
 use super::page::is_test;
 use super::shrink::{Case, Failure};
-use super::{Scene, Small, Sweep, regressions};
+use super::{Scene, Small, Sweep, regressions, replay};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
 use crate::simulation::Engine;
@@ -152,24 +152,15 @@ impl fmt::Display for Violation {
         if let Some(page) = page {
             writeln!(f, "  viewer  {}", page.display())?;
         }
-        if !is_test() {
-            return match case {
-                None => write!(f, "  replay  run this program with NETSPLIT_SEED={seed}"),
-                Some(_) => write!(f, "  replay  run this program again"),
-            };
-        }
-        if small.is_some() {
+        if small.is_some() && is_test() {
             writeln!(
                 f,
                 "  keep    {}=1 saves it in `regressions/` beside the test, to be run first",
                 regressions::KEEP
             )?;
         }
-        let test = regressions::test().unwrap_or_else(|| "NAME_OF_THIS_TEST".to_string());
-        match case {
-            None => write!(f, "  replay  NETSPLIT_SEED={seed} cargo test {test}"),
-            Some(_) => write!(f, "  replay  cargo test {test}"),
-        }
+        // The line ends here, because proptest appends its own text.
+        writeln!(f, "  replay  {}", replay::line(case.is_none().then_some(*seed)))
     }
 }
 

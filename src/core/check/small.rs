@@ -4,11 +4,10 @@
 
 use super::experiment::{Stop, Trial};
 use super::scene::Scene;
-use super::shrink::{Case, Failure, Progress, Shrunk};
-use super::{Sweep, Violation, regressions};
+use super::shrink::{Case, Progress, Shrunk};
+use super::{Sweep, Violation};
 use crate::simulation::Engine;
 use std::fmt;
-use std::path::Path;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
@@ -87,27 +86,6 @@ impl Sweep<'_> {
         let scene = self.experiment.scene(&trial, violated);
         let test = self.as_test(&shrunk.case, &shrunk.failure);
         Some(Small { shrunk, digest, scene, test })
-    }
-}
-
-impl Small {
-    /// Returns the content of the file that keeps this failure.
-    pub(super) fn text(&self, test: &str) -> String {
-        let Shrunk { case, failure, .. } = &self.shrunk;
-        let Failure { property, how, .. } = failure;
-        let how = how.replace('\n', " ");
-        format!(
-            "test {test}\nengine {}\nproperty {property}\nhow {how}\ndigest {}\n{case}\n",
-            crate::ENGINE,
-            self.digest
-        )
-    }
-
-    /// Saves the failure next to the test if the environment asks for it.
-    pub(super) fn keep(&self, folder: &Path) {
-        if std::env::var_os(regressions::KEEP).is_some() {
-            regressions::save(folder, self.shrunk.case.seed, |test| self.text(test));
-        }
     }
 }
 

@@ -29,8 +29,12 @@
 //! });
 //! ```
 //!
+//! The `replay` line of a violation sets the seed and the plan. Only proptest can replay other generated values, from its own
+//! regression file.
+//!
 //! Do not shrink seeds, since small ones are no simpler: use `any::<u64>().no_shrink()`.
 
+use super::replay;
 use crate::base::distribution::{Decimal, constant, exponential};
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::{Time, microseconds, milliseconds, nanoseconds_of};
@@ -122,7 +126,7 @@ pub fn fault_plans(
             plan.add(at(begin), fault);
             plan.add(at(begin + span), repair);
         }
-        plan
+        replay::generated_plan(plan)
     })
 }
 
@@ -143,15 +147,15 @@ pub fn client_options() -> impl Strategy<Value = ClientOptions> {
         maximum: milliseconds(initial) * doublings,
         ..Backoff::default()
     });
-    (arrivals, span(1000), 1..=4u32, backoff, 1..=50u64).prop_map(
-        |(arrivals, timeout, attempts, backoff, operations)| ClientOptions {
+    (arrivals, span(1000), 1..=4u32, backoff, 1..=50u64)
+        .prop_map(|(arrivals, timeout, attempts, backoff, operations)| ClientOptions {
             arrivals,
             timeout,
             attempts,
             backoff,
             operations,
-        },
-    )
+        })
+        .prop_map(replay::generated)
 }
 
 /// A mix of reads and writes over at most ten keys. It shrinks to writes of one key.
@@ -160,7 +164,7 @@ pub fn key_value_options() -> impl Strategy<Value = KeyValueOptions> {
     let zipf = (1..=10u64, exponent).prop_map(|(count, exponent)| Keys::Zipf { count, exponent });
     let keys = prop_oneof![(1..=10u64).prop_map(Keys::Uniform), zipf];
     let read_share = (0..=1_000_000u32).prop_map(Decimal::from_millionths);
-    (read_share, keys).prop_map(|(read_share, keys)| KeyValueOptions { read_share, keys })
+    (read_share, keys).prop_map(|(read_share, keys)| replay::generated(KeyValueOptions { read_share, keys }))
 }
 
 /// A script of `count` operations. It shrinks to fewer and simpler ones.
@@ -168,7 +172,7 @@ pub fn scripts<T: Value>(
     operations: impl Strategy<Value = T>,
     count: impl Into<SizeRange>,
 ) -> impl Strategy<Value = Script<T>> {
-    vec(operations, count).prop_map(Script)
+    vec(operations, count).prop_map(Script).prop_map(replay::generated)
 }
 
 /// A script of `count` reads and writes of `keys` keys by `client`. Every write stores a different value. It
@@ -187,5 +191,5 @@ pub fn key_value_scripts(
         false => KeyValueOperation::Write { key, value: RequestId { client, operation } },
     };
     let choices = vec((any::<bool>(), 0..keys), count);
-    choices.prop_map(move |choices| Script((1..).zip(choices).map(operation).collect()))
+    choices.prop_map(move |choices| replay::generated(Script((1..).zip(choices).map(operation).collect())))
 }

@@ -149,6 +149,10 @@ pub trait Observer: Any {
     #[allow(unused_variables)]
     fn observe_disk(&mut self, node: NodeId, event: DiskEvent) {}
 
+    /// Called for each write, with the name of its record, or `None` for an entry of the log. Not part of the digest.
+    #[allow(unused_variables)]
+    fn observe_write(&mut self, time: Time, node: NodeId, record: Option<&str>) {}
+
     /// Returns whether the observer wants [`What::State`] and [`What::Set`], which take time to produce.
     fn wants_states(&self) -> bool {
         false

@@ -9,6 +9,7 @@ use crate::base::random::Domain;
 use crate::observe::record::{Record, What};
 use crate::protocol::disk::DiskEvent;
 use crate::protocol::effect::{Effect, Other};
+use crate::protocol::storage::Write;
 use crate::protocol::timers::Alarm;
 use crate::world::Event;
 use std::time::Duration;
@@ -91,7 +92,12 @@ impl Engine {
                 *self.backlogs.awaited(node) = Some(self.scheduler.schedule(end, Pending::Synced(node)));
             }
             Effect::Other(other) => match *other {
-                Other::Write(_) => {}
+                Other::Write(write) => {
+                    let record = if let Write::Record(name, _) = write { Some(name) } else { None };
+                    self.observers
+                        .iter_mut()
+                        .for_each(|observer| observer.observe_write(self.now, node, record));
+                }
                 Other::Caveat(kind, what) => self.caveats.add(kind, what, self.world.name(node)),
                 Other::Disk(event) => self.record_disk(node, event),
                 Other::Note(text) => self.record(What::Noted { node, text: &text }),

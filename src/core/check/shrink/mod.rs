@@ -26,6 +26,7 @@ pub use outcome::{Options, Progress, Shrunk, Size};
 pub(crate) use rust::span;
 pub use rust::{commands, test};
 pub use text::ParseCaseError;
+pub(super) use text::read_line;
 
 use crate::base::distribution::constant;
 use crate::base::node::NodeId;
@@ -245,7 +246,7 @@ impl Case {
     }
 
     /// Checks that the case fits a world.
-    fn check(&self, world: &World) -> Result<(), String> {
+    pub(super) fn check(&self, world: &World) -> Result<(), String> {
         let count = world.ids().count();
         let exists = |node: NodeId, what: &dyn std::fmt::Display| match node.index() < count {
             true => Ok(()),

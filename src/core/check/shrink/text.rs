@@ -107,7 +107,7 @@ impl FromStr for Case {
     }
 }
 
-fn read_line(case: &mut Case, line: &str) -> Option<()> {
+pub(in crate::check) fn read_line(case: &mut Case, line: &str) -> Option<()> {
     let (word, rest) = line.split_once(' ')?;
     match word {
         "seed" => case.seed = rest.parse().ok()?,

@@ -1,0 +1,160 @@
+//! Kept failures: cases that find their bug again after the model has changed.
+//!
+//! A shrunk [`Case`] is exact and therefore fragile. A [`Kept`] failure also ties each fault and edit to an event, such as the
+//! second write of `keys` by `billing` (`ties.rs`), and runs together with similar cases (`neighbours.rs`). Its text names
+//! nodes by name (`text.rs`).
+
+mod neighbours;
+mod text;
+mod ties;
+
+pub(super) use text::{lines, one_line};
+
+use super::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
+use super::shrink::{Case, Failure};
+use crate::base::time::Time;
+use crate::judging::judge::{Checked, first_violated};
+use crate::judging::property::When;
+use neighbours::{Bounds, Neighbour};
+use ties::{Tie, Timeline};
+
+/// See [`Sweep::regression_events`](super::Sweep::regression_events).
+pub const EVENTS: u64 = 500_000;
+/// Setting up a run costs about as much as this many events.
+const EVENTS_OF_SETUP: u64 = 100;
+/// The maximum number of runs of a neighbour. Each moves its faults to where the run before had their events.
+const ROUNDS: usize = 5;
+/// The number of seeds that show which faults and events a scenario has.
+const SAMPLES: u64 = 20;
+
+/// A case with the events that its faults and edits are tied to.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Kept {
+    /// The property that was violated.
+    pub property: String,
+    /// When it was violated, if that is known.
+    time: Option<Time>,
+    /// The case as it was recorded.
+    pub case: Case,
+    /// The tie of each fault of the case.
+    faults: Vec<Option<Tie>>,
+    /// The tie of each edit of the case.
+    edits: Vec<Option<Tie>>,
+}
+
+/// A run of a kept failure that fails.
+pub struct Again {
+    /// The recorded case, or one of its neighbours.
+    pub case: Case,
+    /// The violation.
+    pub check: Checked,
+}
+
+/// Why a kept failure cannot be run.
+#[derive(Debug)]
+pub struct Misfit {
+    /// The name that no longer exists, as it is in the text.
+    pub name: Option<String>,
+    /// What is wrong.
+    pub problem: String,
+}
+
+impl Kept {
+    fn ties(&self) -> impl Iterator<Item = &Tie> {
+        self.faults.iter().chain(&self.edits).flatten()
+    }
+}
+
+impl Experiment<'_> {
+    /// Runs a case that violates `property`, or once did, and ties its faults and edits to the events of that run.
+    ///
+    /// # Errors
+    /// If the case does not fit the scenario.
+    pub fn keep(&self, case: &Case, property: &str) -> Result<Kept, Misfit> {
+        let (run, timeline) = self.run_timed(&Trial { stop: Stop::At(property), ..Trial::case(case) })?;
+        let violated = run.checks.into_iter().find(|check| check.name == property);
+        Ok(Kept {
+            property: one_line(property),
+            time: violated.and_then(|check| check.breach).map(|breach| breach.at),
+            case: case.clone(),
+            faults: case.faults.iter().map(|spell| timeline.tie_fault(spell)).collect(),
+            edits: case.edits.iter().map(|edit| timeline.tie_edit(edit)).collect(),
+        })
+    }
+
+    /// Runs a kept failure as it was recorded, and then its neighbours until `events` have happened. Returns the first run that
+    /// fails.
+    ///
+    /// # Errors
+    /// If no run fails and a name no longer exists, or if the case does not fit the scenario.
+    pub fn rerun(&self, kept: &Kept, events: u64) -> Result<Option<Again>, Misfit> {
+        let is_kept = |name: &str| one_line(name) == kept.property;
+        let (run, timeline) = self.run_timed(&Trial { stop: Stop::AtFirst, ..Trial::case(&kept.case) })?;
+        // Other eventual properties may never hold without the nodes and operations that the case leaves out.
+        let counts = |check: &&Checked| is_kept(&check.name) || !check.must_hold(When::EventuallyAfterHeal);
+        if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
+            return Ok(Some(Again { case: kept.case.clone(), check: check.clone() }));
+        }
+        let is_panic = kept.property == NO_PANIC || kept.property.ends_with(PANICS);
+        let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
+            Some(check) => check.must_hold(When::Always),
+            None if is_panic => true,
+            None => {
+                let problem = format!("no property is named `{}`", kept.property);
+                return Err(Misfit { name: Some(format!("property {}", kept.property)), problem });
+            }
+        };
+        if events == 0 {
+            return Ok(None);
+        }
+        let mut unseen: Vec<&Tie> = kept.ties().filter(|tie| !timeline.has_name(tie)).collect();
+        let bounds = Bounds::of(self, &kept.case);
+        let (mut spent, mut number) = (0, 0);
+        while spent < events {
+            let neighbour = Neighbour::new(kept, &bounds, number);
+            let mut case = if number == 0 { neighbour.tied(&timeline) } else { neighbour.untied() };
+            for _ in 0..ROUNDS {
+                let limit = neighbour.limit(&case).filter(|_| is_always).unwrap_or(Time::MAX);
+                let (run, timeline) =
+                    self.run_timed(&Trial { stop: Stop::AtFirst, limit, ..Trial::case(&case) })?;
+                let counts = |check: &&Checked| is_kept(&check.name) || check.must_hold(When::Always);
+                if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
+                    return Ok(Some(Again { case, check: check.clone() }));
+                }
+                spent += timeline.events + EVENTS_OF_SETUP;
+                unseen.retain(|tie| !timeline.has_name(tie));
+                let tied = neighbour.tied(&timeline);
+                if tied == case || spent >= events {
+                    break;
+                }
+                case = tied;
+            }
+            number += 1;
+        }
+        self.check_names(unseen).map(|()| None)
+    }
+
+    /// Checks that the messages, timers and records of these ties occur under some seed.
+    fn check_names(&self, mut ties: Vec<&Tie>) -> Result<(), Misfit> {
+        for seed in 0..SAMPLES {
+            if !ties.is_empty() {
+                let (_, timeline) = self.run_timed(&Trial::of(seed))?;
+                ties.retain(|tie| !timeline.has_name(tie));
+            }
+        }
+        let Some(Tie { event, .. }) = ties.first() else { return Ok(()) };
+        let name = format!("{} `{}`", event.action.verb(), event.name);
+        Err(Misfit { problem: format!("no node {name} any more"), name: Some(name) })
+    }
+
+    fn run_timed(&self, trial: &Trial<'_>) -> Result<(Run, Timeline), Misfit> {
+        let mut observed = None;
+        let run = self.run(trial, &mut |sim| {
+            sim.detach_all();
+            observed = Some(sim.observe(Timeline::default()));
+        });
+        let run = run.map_err(|check| Misfit { name: None, problem: Failure::of(&check).how })?;
+        let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
+        Ok((run, timeline))
+    }
+}

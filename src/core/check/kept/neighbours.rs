@@ -1,0 +1,211 @@
+//! The neighbours of a kept failure: a fixed sequence of similar cases.
+//!
+//! A neighbour must not fail a correct protocol, so it has no harsher faults than the case or the sweep. It has the same faults
+//! of the same nodes, and the same extra delays and clock errors. Only times and ordinals change, within [`Bounds`].
+
+use super::ties::{Occurrence, Tie, Timeline};
+use super::{Kept, SAMPLES};
+use crate::base::node::NodeId;
+use crate::base::random::{Domain, Random, Stream};
+use crate::base::sorted::{Map, Set};
+use crate::base::time::Time;
+use crate::check::experiment::{Experiment, Trial};
+use crate::check::shrink::{Base, Case, Spell};
+use crate::faults::fault::{Edit, FaultKind};
+use crate::network::Address;
+use std::time::Duration;
+
+/// The limits on the faults of neighbours.
+pub(super) struct Bounds {
+    /// No fault or repair is later.
+    end: Time,
+    /// The longest duration of each kind of fault.
+    longest: Map<Option<FaultKind>, Duration>,
+}
+
+impl Bounds {
+    /// Returns the smallest bounds that contain a case and the faults of some seeds.
+    pub(super) fn of(experiment: &Experiment<'_>, case: &Case) -> Bounds {
+        let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
+        for seed in 0..SAMPLES {
+            let Ok((_, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else { break };
+            spells.extend(Spell::of(&plan));
+            for aimed in &drawn.aimed {
+                spells.push(Spell {
+                    at: aimed.at,
+                    until: Some(aimed.until),
+                    fault: aimed.hitting(NodeId::new(0)),
+                });
+            }
+            end = end.max(healed);
+        }
+        let mut longest = Map::new();
+        for Spell { at, until, fault } in spells {
+            let until = until.unwrap_or(at);
+            let known: &mut Duration = longest.entry(fault.kind()).or_default();
+            (*known, end) = ((until - at).max(*known), end.max(until));
+        }
+        Bounds { end, longest }
+    }
+}
+
+/// How a neighbour finds the occurrence that a fault or edit is tied to.
+#[derive(Clone, Copy)]
+struct Aim {
+    /// Whether it starts from the recorded ordinal, or from the occurrence that is nearest in time.
+    by_ordinal: bool,
+    /// Added to the ordinal.
+    shift: isize,
+    /// The offset from the occurrence, in percent of the recorded one.
+    percent: u64,
+}
+
+impl Aim {
+    /// Returns the occurrence, if the run has it. `distance` measures how far one is from the recorded place.
+    fn find(
+        self,
+        tie: &Tie,
+        timeline: &Timeline,
+        distance: impl Fn(&Occurrence) -> u64,
+    ) -> Option<Occurrence> {
+        let all = timeline.of(&tie.event);
+        let index = match self.by_ordinal {
+            true => tie.ordinal - 1,
+            false => (0..all.len()).min_by_key(|index| distance(&all[*index]))?,
+        };
+        all.get(index.saturating_add_signed(self.shift)).copied()
+    }
+}
+
+/// A variation of a kept failure.
+pub(super) struct Neighbour<'k> {
+    kept: &'k Kept,
+    bounds: &'k Bounds,
+    number: u64,
+    /// The case with other times, before its faults and edits follow their ties.
+    case: Case,
+    /// The aim of each fault, and then of each edit.
+    aims: Vec<Aim>,
+}
+
+/// The first neighbours follow the ties and change nothing else: one by ordinals, and one by times.
+const PLAIN: u64 = 2;
+
+impl<'k> Neighbour<'k> {
+    /// Returns the neighbour with this number. It depends on nothing else than the arguments.
+    pub(super) fn new(kept: &'k Kept, bounds: &'k Bounds, number: u64) -> Self {
+        let plain = Aim { by_ordinal: number == 0, shift: 0, percent: 100 };
+        let (case, aims) = (kept.case.clone(), vec![plain; kept.case.items()]);
+        let mut neighbour = Neighbour { kept, bounds, number, case, aims };
+        if number >= PLAIN {
+            neighbour.vary(&mut Stream::new(&Random::new(kept.case.seed), Domain::Nemesis, number));
+        }
+        neighbour
+    }
+
+    /// Changes each aspect with a probability of its own, so that most neighbours differ in only a few.
+    fn vary(&mut self, random: &mut Stream<'_>) {
+        let case = &mut self.case;
+        let percent = |random: &mut Stream<'_>, one_in, low, high| match random.below(one_in) {
+            0 => random.between(low, high),
+            _ => 100,
+        };
+        let (tempo, by_ordinal) = (percent(random, 2, 60, 150), random.below(2) == 0);
+        for aim in &mut self.aims {
+            let shift = if random.below(3) == 0 { random.between(0, 6) as isize - 3 } else { 0 };
+            *aim = Aim { by_ordinal, shift, percent: percent(random, 3, 1, 200) };
+        }
+        for Spell { at, until, .. } in &mut case.faults {
+            let lasting = until.map(|until| scaled(until - *at, tempo * percent(random, 2, 50, 200) / 100));
+            *at = Time::ZERO + scaled(*at - Time::ZERO, tempo);
+            *until = lasting.map(|lasting| *at + lasting);
+        }
+        for operations in case.operations.values_mut() {
+            let (mut before, mut now) = (Time::ZERO, Time::ZERO);
+            for (_, at) in operations {
+                now = now + scaled(*at - before, tempo * percent(random, 4, 50, 150) / 100);
+                (before, *at) = (*at, now.min(self.bounds.end.max(*at)));
+            }
+        }
+        // Shrinking has removed all slack. These give it back: the nodes, operations and delays of the scenario.
+        if random.below(4) == 0 {
+            (case.absent, case.operations) = Default::default();
+        }
+        if random.below(4) == 0 && case.base != Base::Drawn {
+            case.base = Base::Lossless;
+        }
+        if random.below(2) == 0 {
+            case.seed = random.next();
+        }
+    }
+
+    /// Returns when a run of `case` has gone on long enough to violate a property that must always hold.
+    pub(super) fn limit(&self, case: &Case) -> Option<Time> {
+        let time = self.kept.time.filter(|_| self.number >= PLAIN)?;
+        Some(case.faults.iter().map(|spell| spell.at).fold(time, Time::max) + time.since(Time::ZERO))
+    }
+
+    /// Returns the case without regard to its ties.
+    pub(super) fn untied(&self) -> Case {
+        Case {
+            faults: self.bounded(self.case.faults.iter().cloned().map(Some).collect()),
+            ..self.case.clone()
+        }
+    }
+
+    /// Returns the case with its faults and edits at the events of a similar run. A fault whose event did not occur is left
+    /// out: it may have prevented that event, by being too early.
+    pub(super) fn tied(&self, timeline: &Timeline) -> Case {
+        let (of_faults, of_edits) = self.aims.split_at(self.case.faults.len());
+        let fault = |((spell, tie), aim): ((&Spell, &Option<Tie>), &Aim)| {
+            let Some(tie) = tie else { return Some(spell.clone()) };
+            // The remainder is not scaled, so that a fault a nanosecond after its event stays after it.
+            let offset = tie.offset / 100 * aim.percent as i64 + tie.offset % 100;
+            let after =
+                |occurrence: &Occurrence| occurrence.time.as_nanoseconds().saturating_add_signed(offset);
+            let found = aim.find(tie, timeline, |other| after(other).abs_diff(spell.at.as_nanoseconds()))?;
+            Some(moved(spell, Time::from_nanoseconds(after(&found))))
+        };
+        let faults = self.case.faults.iter().zip(&self.kept.faults).zip(of_faults).map(fault).collect();
+        let edit = |((edit, tie), aim): ((&Edit, &Option<Tie>), &Aim)| {
+            let Some(tie) = tie else { return Some(edit.clone()) };
+            let found = aim.find(tie, timeline, |other| other.number.abs_diff(edit.address.number))?;
+            let kind = Some(tie.event.name.clone()).filter(|name| !name.is_empty());
+            Some(Edit { address: Address { number: found.number, ..edit.address }, kind, ..edit.clone() })
+        };
+        let mut taken = Set::new();
+        let edits = self.case.edits.iter().zip(&self.kept.edits).zip(of_edits).filter_map(edit);
+        let edits = edits.filter(|edit| taken.insert(edit.address)).collect();
+        Case { faults: self.bounded(faults), edits, ..self.case.clone() }
+    }
+
+    /// Brings the faults within the bounds. A fault that began after the repair of another one still does: a protocol may
+    /// tolerate only one at a time.
+    fn bounded(&self, mut faults: Vec<Option<Spell>>) -> Vec<Spell> {
+        let (recorded, end) = (&self.kept.case.faults, self.bounds.end);
+        let mut order: Vec<usize> = (0..faults.len()).collect();
+        order.sort_by_key(|index| recorded[*index].at);
+        for (place, &index) in order.iter().enumerate() {
+            let is_before =
+                |other: &&usize| recorded[**other].until.is_some_and(|until| until <= recorded[index].at);
+            let repairs =
+                order[..place].iter().filter(is_before).filter_map(|other| faults[*other].as_ref()?.until);
+            let earliest = repairs.max().unwrap_or(Time::ZERO);
+            faults[index] = faults[index].take().and_then(|spell| {
+                let Spell { at, until, fault } = moved(&spell, spell.at.max(earliest));
+                let latest = (at + *self.bounds.longest.get(&fault.kind())?).min(end);
+                (at <= end).then_some(Spell { at, until: until.map(|until| until.min(latest)), fault })
+            });
+        }
+        faults.into_iter().flatten().collect()
+    }
+}
+
+fn scaled(span: Duration, percent: u64) -> Duration {
+    span * percent as u32 / 100
+}
+
+/// Returns a fault of the same duration that begins `at`.
+fn moved(spell: &Spell, at: Time) -> Spell {
+    Spell { at, until: spell.until.map(|until| at + (until - spell.at)), fault: spell.fault.clone() }
+}

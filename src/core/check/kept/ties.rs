@@ -1,0 +1,183 @@
+//! Ties: the events that faults and edits hit, in terms that outlast a change of timing.
+
+use super::text::quotable;
+use crate::base::node::NodeId;
+use crate::base::time::Time;
+use crate::check::shrink::Spell;
+use crate::faults::fault::{Edit, Fault};
+use crate::network::Address;
+use crate::observe::record::{DropReason, Observer, Record, What, write_kind};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+/// What a node does. Messages have the node at their other end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Action {
+    Sends(NodeId),
+    Receives(NodeId),
+    Fires,
+    Writes,
+}
+
+impl Action {
+    pub(super) fn verb(self) -> &'static str {
+        match self {
+            Action::Sends(_) => "sends",
+            Action::Receives(_) => "receives",
+            Action::Fires => "fires",
+            Action::Writes => "writes",
+        }
+    }
+}
+
+/// An event that can occur many times.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Event {
+    pub(super) node: NodeId,
+    pub(super) action: Action,
+    /// The kind of the message or timer, or the name of the record. Empty for the log and for plain data.
+    pub(super) name: String,
+}
+
+/// A time, relative to an occurrence of an event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Tie {
+    pub(super) event: Event,
+    /// Which occurrence, counted from one.
+    pub(super) ordinal: usize,
+    /// Nanoseconds after it.
+    pub(super) offset: i64,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Occurrence {
+    pub(super) time: Time,
+    /// For a message, its number on the link.
+    pub(super) number: u64,
+}
+
+/// An observer that records when each event occurs.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Timeline {
+    occurrences: BTreeMap<Event, Vec<Occurrence>>,
+    /// The messages that partitions dropped or slow links delayed.
+    hit: Vec<(Time, Address)>,
+    /// The number of all occurrences.
+    pub(super) events: u64,
+    now: Time,
+    /// A buffer for the next name.
+    name: String,
+}
+
+/// Returns whether a kind is the name of a type or variant. Other kinds, such as `7` and `true`, are data.
+fn is_name(kind: &str) -> bool {
+    kind.starts_with(char::is_uppercase)
+}
+
+impl Observer for Timeline {
+    fn observe(&mut self, record: Record<'_>) {
+        self.now = record.time;
+        match record.what {
+            What::Sent { address: Address { from, to, number }, message } => {
+                self.add_kind(from, Action::Sends(to), message, number);
+            }
+            What::Delivered { address: Address { from, to, number }, message, .. } => {
+                self.add_kind(to, Action::Receives(from), message, number);
+            }
+            What::Fired { node, timer } => self.add_kind(node, Action::Fires, timer, 0),
+            What::Dropped { address, reason: DropReason::Partition, .. } | What::Slowed { address } => {
+                self.hit.push((record.time, address));
+            }
+            _ => {}
+        }
+    }
+
+    fn observe_write(&mut self, time: Time, node: NodeId, record: Option<&str>) {
+        self.now = time;
+        self.name.extend(quotable(record.unwrap_or_default()));
+        self.add(node, Action::Writes, 0);
+    }
+}
+
+impl Timeline {
+    fn add_kind(&mut self, node: NodeId, action: Action, value: &(impl Debug + ?Sized), number: u64) {
+        write_kind(value, &mut self.name);
+        if !is_name(&self.name) {
+            self.name.clear();
+        }
+        self.add(node, action, number);
+    }
+
+    /// Adds an occurrence of the event whose name is in the buffer, and clears that.
+    fn add(&mut self, node: NodeId, action: Action, number: u64) {
+        let event = Event { node, action, name: std::mem::take(&mut self.name) };
+        let occurrence = Occurrence { time: self.now, number };
+        match self.occurrences.get_mut(&event) {
+            Some(all) => all.push(occurrence),
+            None => drop(self.occurrences.insert(event.clone(), vec![occurrence])),
+        }
+        self.events += 1;
+        self.name = event.name;
+        self.name.clear();
+    }
+
+    /// Returns the occurrences of an event, in order.
+    pub(super) fn of(&self, event: &Event) -> &[Occurrence] {
+        self.occurrences.get(event).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns whether any node uses the name in a tie.
+    pub(super) fn has_name(&self, Tie { event, .. }: &Tie) -> bool {
+        let is_record = |event: &Event| event.action == Action::Writes;
+        let is_same = |other: &Event| other.name == event.name && is_record(other) == is_record(event);
+        event.name.is_empty() || self.occurrences.keys().any(is_same)
+    }
+
+    /// Ties a fault of links to the first message that it hit, and a fault of a node to the last event of that node.
+    pub(super) fn tie_fault(&self, Spell { at, until, fault }: &Spell) -> Option<Tie> {
+        let (event, index) = match fault {
+            Fault::Partition(links) | Fault::SlowLinks { links, .. } => {
+                let is_hit = |(time, address): &&(Time, Address)| {
+                    (*at..until.unwrap_or(Time::MAX)).contains(time)
+                        && links.contains(address.from, address.to)
+                };
+                self.sending(self.hit.iter().find(is_hit)?.1)?
+            }
+            _ => self.last_before(fault.node()?, *at)?,
+        };
+        let offset =
+            i128::from(at.as_nanoseconds()) - i128::from(self.of(event)[index].time.as_nanoseconds());
+        Some(Tie { event: event.clone(), ordinal: index + 1, offset: offset.try_into().ok()? })
+    }
+
+    /// Ties an edit to its message. If that has another kind by now, ties it to the last message of the right kind before.
+    pub(super) fn tie_edit(&self, Edit { address, kind, .. }: &Edit) -> Option<Tie> {
+        let event = match kind.clone().filter(|kind| is_name(kind)) {
+            Some(name) => Event { node: address.from, action: Action::Sends(address.to), name },
+            None => self.sending(*address)?.0.clone(),
+        };
+        let ordinal = self.of(&event).partition_point(|sent| sent.number <= address.number).max(1);
+        Some(Tie { event, ordinal, offset: 0 })
+    }
+
+    /// Returns the event that sent a message, and the index of the occurrence.
+    fn sending(&self, Address { from, to, number }: Address) -> Option<(&Event, usize)> {
+        let on_link = |(event, _): &(&Event, _)| event.node == from && event.action == Action::Sends(to);
+        self.occurrences.iter().filter(on_link).find_map(|(event, all)| {
+            Some((event, all.binary_search_by_key(&number, |sent| sent.number).ok()?))
+        })
+    }
+
+    /// Returns the last event of a node before `time`, and the index of the occurrence. Of simultaneous events, it prefers
+    /// writes, which a crash can lose, and then rare events, whose ordinals depend least on timing.
+    fn last_before(&self, node: NodeId, time: Time) -> Option<(&Event, usize)> {
+        let own = self.occurrences.iter().filter(|(event, _)| event.node == node);
+        let last = own.filter_map(|(event, all)| {
+            Some((event, all.partition_point(|occurrence| occurrence.time < time).checked_sub(1)?))
+        });
+        last.max_by_key(|&(event, index)| {
+            (self.of(event)[index].time, event.action == Action::Writes, Reverse(index))
+        })
+    }
+}

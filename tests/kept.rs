@@ -1,0 +1,282 @@
+//! Kept failures survive edits of their model, and the printed replay line replays.
+//!
+//! The model is an outbox: a relay polls for orders and publishes each until billing confirms it. Billing writes the charge
+//! and the key of the order one after the other, so a crash between the two charges twice.
+
+use netsplit::nemesis;
+use netsplit::prelude::*;
+use netsplit::strategies::{crashes, fault_plans};
+use proptest::prelude::*;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+#[derive(Clone, Debug, Hash)]
+enum Message {
+    Publish(u64),
+    Published(u64),
+}
+
+#[derive(Clone, Debug, Default, Hash)]
+struct Billing {
+    charges: u64,
+    keys: u64,
+    is_fixed: bool,
+}
+
+impl Process for Billing {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.keys = ctx.read("keys").expect("a number").unwrap_or_default();
+        let charges = ctx.read("charges").expect("a number").unwrap_or_default();
+        self.charges = if self.is_fixed { self.keys } else { charges };
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        let Message::Publish(order) = message else { return };
+        if order > self.keys {
+            (self.charges, self.keys) = (self.charges + 1, order);
+            ctx.write("charges", &self.charges);
+            ctx.write("keys", &self.keys);
+            ctx.sync();
+        }
+        ctx.send(from, Message::Published(order));
+    }
+}
+
+#[derive(Clone, Debug, Hash)]
+struct Relay {
+    billing: NodeId,
+    poll: u64,
+    order: u64,
+}
+
+impl Process for Relay {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.set_timer((), milliseconds(self.poll));
+    }
+
+    fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<Self>) {
+        if let Message::Published(order) = message {
+            self.order = self.order.max(order + 1);
+        }
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        ctx.send(self.billing, Message::Publish(self.order));
+        self.on_start(ctx);
+    }
+}
+
+/// Returns a sweep of the model with the edits that `edits` names.
+fn sweep(edits: &str) -> netsplit::check::Sweep<'_> {
+    let outbox = |seed| {
+        let mut sim = Simulation::new(seed);
+        if edits.contains("node") {
+            sim.add("audit", Billing::default());
+        }
+        let names = [("rename", "payments"), ("odd", "n0 `at` (1),\n{#}")];
+        let name = names.iter().find(|(edit, _)| edits.contains(edit)).map_or("billing", |(_, name)| name);
+        let billing = sim.add(name, Billing { is_fixed: edits.contains("fix"), ..Billing::default() }).id();
+        let poll = if edits.contains("poll") { 40 } else { 50 };
+        sim.add_client_running("relay", Relay { billing, poll, order: 1 });
+        sim
+    };
+    let events = if edits.contains("long") { 500_000 } else { 20_000 };
+    let sweep = netsplit::check(outbox).search_states(0).regression_events(events);
+    sweep.always_of_each("an order is charged once", |billing: &Billing| {
+        billing.charges <= billing.keys || billing.keys == 0
+    })
+}
+
+/// Does nothing unless a test below runs it in another process.
+#[test]
+fn outbox() {
+    let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };
+    if edits.contains("second") {
+        netsplit::check(Simulation::<()>::new).seeds(0..1).run();
+    }
+    match edits.contains("search") {
+        true => sweep(&edits).faults(nemesis::crashes().until(seconds(3))).seeds(0..2_000).run(),
+        // Without faults, only the kept failure can fail.
+        false => sweep(&edits).duration(seconds(3)).seeds(0..1).run(),
+    }
+}
+
+/// A directory in which `outbox` runs and keeps its failures.
+struct Project(PathBuf);
+
+impl Project {
+    /// Keeps a failure.
+    fn new(name: &str, edits: &str) -> Project {
+        let project = Project(Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept").join(name));
+        let _ = fs::remove_dir_all(&project.0);
+        fs::create_dir_all(project.0.join("tests")).expect("a directory");
+        fs::write(project.0.join(file!()), "").expect("a file");
+        project.fails(&format!("search keep {edits}"), "kept as");
+        project
+    }
+
+    fn file(&self) -> PathBuf {
+        let mut files = fs::read_dir(self.0.join("tests/regressions")).expect("a directory");
+        files.next().expect("a kept failure").expect("a file").path()
+    }
+
+    fn text(&self) -> String {
+        fs::read_to_string(self.file()).expect("a text")
+    }
+
+    fn write(&self, text: &str) {
+        fs::write(self.file(), text).expect("it can be written");
+    }
+
+    fn run(&self, edits: &str) -> (bool, String) {
+        let mut command = Command::new(env::current_exe().expect("this test"));
+        command.args(["outbox", "--exact", "--nocapture"]).current_dir(&self.0);
+        command.env("NETSPLIT_TEST_EDITS", edits).env("RUST_BACKTRACE", "0").env_remove("NETSPLIT_KEEP");
+        if edits.contains("keep") {
+            command.env("NETSPLIT_KEEP", "1");
+        }
+        said(&mut command)
+    }
+
+    #[track_caller]
+    fn fails(&self, edits: &str, expected: &str) {
+        let (passes, said) = self.run(edits);
+        assert!(!passes && said.contains(expected), "{edits}: expected {expected:?} in\n{said}");
+    }
+
+    #[track_caller]
+    fn passes(&self, edits: &str) {
+        let (passes, said) = self.run(edits);
+        assert!(passes, "{edits}\n{said}");
+    }
+}
+
+fn said(command: &mut Command) -> (bool, String) {
+    let output = command.output().expect("it can be run");
+    (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+}
+
+const AGAIN: &str = "fails again: `an order is charged once`";
+
+#[test]
+fn a_kept_failure_survives_an_added_node() {
+    Project::new("node", "").fails("node", AGAIN);
+}
+
+#[test]
+fn a_kept_failure_survives_another_poll_interval_and_passes_when_the_bug_is_fixed() {
+    let project = Project::new("poll", "");
+    project.fails("", AGAIN);
+    project.fails("poll", AGAIN);
+    project.fails("poll node", AGAIN);
+    project.passes("poll node fix");
+}
+
+#[test]
+fn a_kept_failure_names_its_node_and_the_write_that_the_crash_hit() {
+    let text = Project::new("text", "").text();
+    assert!(
+        text.contains("\ncrash `billing` at ") && text.contains("\n  when `billing` writes `keys` #"),
+        "{text}"
+    );
+    Project::new("odd", "odd").fails("odd node poll", AGAIN);
+}
+
+#[test]
+fn a_name_that_no_longer_exists_is_an_error() {
+    let project = Project::new("names", "");
+    project.fails("rename fix", ".case:9: no node is named `billing`; the scenario has `payments`, `relay`");
+    let text = project.text();
+    project.write(&text.replace("`keys`", "`orders`"));
+    project.fails("fix", ".case:10: no node writes `orders` any more");
+    project.write(&text.replace("charged once", "billed once"));
+    project.fails("fix", ".case:5: no property is named `an order is billed once`");
+}
+
+#[test]
+fn a_kept_failure_need_not_fit_the_other_sweeps_of_its_test() {
+    let project = Project::new("second", "second");
+    project.fails("second poll", AGAIN);
+    project.passes("second fix");
+    project.fails("second rename", "no node is named `billing`");
+}
+
+#[test]
+fn a_malformed_line_is_an_error() {
+    let project = Project::new("malformed", "");
+    let text = project.text();
+    for (line, expected) in [
+        ("crush `billing` at 1s", "expected a fault"),
+        ("crash `billing at 1s", "a name lacks its closing backtick"),
+        ("crash `billing` at 2s until 1s", "the fault ends before it begins"),
+        ("partition {`relay`} | {`relay`} at 1s", "`partition {n1} | {n1} at 1s`: n1 is on both sides"),
+        ("when `billing` writes #1", "`when` must follow a fault or an edit"),
+        ("when `billing` writes #0", "expected an ordinal"),
+        ("when `billing` sleeps #1", "expected a tie"),
+        ("when `billing` writes #1, 5 later", "`5` is not a duration"),
+        ("seed 3", "there is a `seed` already"),
+    ] {
+        project.write(&format!("{text}{line}\n"));
+        project.fails("", &format!(".case:11: {expected}"));
+    }
+    project.write("");
+    project.fails("", ".case:1: there is no `property`");
+    project.write(&format!("\u{feff}{}\r\n# A comment.\r\n", text.replace('\n', " \r\n")));
+    project.fails("poll", AGAIN);
+}
+
+#[test]
+fn a_file_of_the_first_release_runs_with_neighbours_and_can_be_rewritten() {
+    let project = Project::new("old", "");
+    let old = "test outbox\nengine 5\nproperty an order is charged once\nhow it does not hold at 3s\n\
+               digest 0\nseed 7\ndelay of all 10ms\ncrash n0 at 2.111s\n";
+    project.write(old);
+    project.fails("", AGAIN);
+    project.fails("poll long", AGAIN);
+    assert_eq!(project.text(), old);
+    // Rewriting does not need the bug.
+    project.passes("keep fix");
+    assert!(
+        project.text().contains("crash `billing` at 2.111s\n  when `billing` writes `keys` #42, 1ms later")
+    );
+    project.fails("node poll", AGAIN);
+}
+
+/// Does nothing unless the test below runs it in another process.
+#[test]
+#[ignore = "it must be replayed although it is ignored"]
+fn generated() {
+    let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };
+    let plans = fault_plans(crashes(NodeId::new(0)), seconds(1), 0..=8);
+    let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(100_000) };
+    proptest!(config, |(seed in (0..1_000_000u64).no_shrink(), plan in plans)| {
+        let report = sweep(&edits).seeds(seed..seed + 1).plan(&plan).duration(seconds(1)).report();
+        prop_assert!(report.violation.is_none(), "{}", report.violation.unwrap());
+    });
+}
+
+#[cfg(unix)]
+#[test]
+fn the_replay_line_replays_an_ignored_test_under_proptest() {
+    let run = |line: &str| {
+        let mut command = Command::new("sh");
+        command.args(["-c", &line.replace("cargo test -p netsplit --", "\"$0\"")]);
+        command
+            .arg(env::current_exe().expect("this test"))
+            .env("NETSPLIT_TEST_EDITS", "")
+            .env_remove("NEXTEST");
+        let (passes, said) = said(command.env("CARGO_PKG_NAME", "netsplit"));
+        assert!(!passes, "{line}\n{said}");
+        let field = |name| said.lines().find_map(|line| line.strip_prefix(name)).expect(&said).to_string();
+        (field("  digest  "), field("  replay  "))
+    };
+    let (digest, line) = run("cargo test -p netsplit -- generated --ignored");
+    assert_eq!(run(&line).0, digest, "{line}");
+}
