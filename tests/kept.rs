@@ -94,12 +94,61 @@ fn sweep(edits: &str) -> netsplit::check::Sweep<'_> {
     })
 }
 
+/// Passes a rumour on to all others, once.
+#[derive(Clone, Debug, Hash)]
+struct Peer {
+    all: Vec<NodeId>,
+    knows: bool,
+}
+
+impl Process for Peer {
+    type Message = ();
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        if ctx.id() == self.all[0] {
+            ctx.set_timer((), milliseconds(100));
+        }
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), ctx: &mut Context<Self>) {
+        self.on_timer((), ctx);
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        if !std::mem::replace(&mut self.knows, true) {
+            self.all.iter().for_each(|peer| ctx.send(*peer, ()));
+        }
+    }
+}
+
+fn flood() {
+    let peers = |seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add_group("peer", 3, |_, all| Peer { all: all.to_vec(), knows: false });
+        sim
+    };
+    let sweep = netsplit::check(peers).faults(nemesis::partitions().until(seconds(5))).seeds(0..1);
+    sweep.eventually_after_heal("all know", |world| world.each::<Peer>().all(|peer| peer.knows)).run();
+}
+
 /// Does nothing unless a test below runs it in another process.
 #[test]
 fn outbox() {
     let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };
     if edits.contains("second") {
         netsplit::check(Simulation::<()>::new).seeds(0..1).run();
+    }
+    if edits.contains("flood") {
+        return flood();
+    }
+    if edits.contains("gentle") {
+        let gentle = sweep(&edits).always("faults are short and one at a time", |world| {
+            let faulty = world.ids().filter(|node| !world.is_up(*node) || world.is_paused(*node)).count();
+            let is_short = |began| world.now().since(began) <= milliseconds(100);
+            faulty == 0 || faulty == 1 && world.last_fault().is_some_and(is_short)
+        });
+        return gentle.duration(seconds(1)).seeds(0..1).run();
     }
     match edits.contains("search") {
         true => sweep(&edits).faults(nemesis::crashes().until(seconds(3))).seeds(0..2_000).run(),
@@ -187,6 +236,28 @@ fn a_kept_failure_names_its_node_and_the_write_that_the_crash_hit() {
         "{text}"
     );
     Project::new("odd", "odd").fails("odd node poll", AGAIN);
+}
+
+#[test]
+fn a_kept_partition_is_not_bridged_by_an_added_node() {
+    let project = Project::new("bridge", "");
+    project.write(
+        "sweep 1 in kept.rs\nproperty all know\nseed 0\npartition {`peer-0`} | {`peer-1`} at 0s until 1s",
+    );
+    project.fails("flood", "fails again: `all know`");
+}
+
+#[test]
+fn neighbours_have_no_harsher_faults_than_the_case() {
+    let project = Project::new("bounds", "");
+    project.write(
+        "sweep 1 in kept.rs\nproperty an order is charged once\nseed 0\n\
+         pause `billing` at 0.52s until 0.62s\n  when `relay` fires #10, 20ms later\n\
+         crash `relay` at 0.63s until 0.73s\n  when `relay` fires #12, 30ms later",
+    );
+    project.passes("gentle fix");
+    project.write(&project.text().replace("at 0.63s", "at 0.61s"));
+    project.fails("gentle fix", "fails in another way: `faults are short and one at a time`");
 }
 
 #[test]

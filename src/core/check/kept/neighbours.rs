@@ -1,7 +1,7 @@
 //! The neighbours of a kept failure: a fixed sequence of similar cases.
 //!
-//! A neighbour must not fail a correct protocol, so it has no harsher faults than the case or the sweep. It has the same faults
-//! of the same nodes, and the same extra delays and clock errors. Only times and ordinals change, within [`Bounds`].
+//! A neighbour must not fail a correct protocol, so it has no harsher faults than the case or the sweep. It has the same faults,
+//! extra delays and clock errors. Times, ordinals and the sides of partitions change, within [`Bounds`].
 
 use super::ties::{Occurrence, Tie, Timeline};
 use super::{Kept, SAMPLES};
@@ -11,8 +11,9 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::{Base, Case, Spell};
-use crate::faults::fault::{Edit, FaultKind};
+use crate::faults::fault::{Edit, Fault, FaultKind};
 use crate::network::Address;
+use crate::network::links::Links;
 use std::time::Duration;
 
 /// The limits on the faults of neighbours.
@@ -21,6 +22,8 @@ pub(super) struct Bounds {
     end: Time,
     /// The longest duration of each kind of fault.
     longest: Map<Option<FaultKind>, Duration>,
+    /// The nodes that are on a side of some partition.
+    partitioned: Set<NodeId>,
 }
 
 impl Bounds {
@@ -28,24 +31,26 @@ impl Bounds {
     pub(super) fn of(experiment: &Experiment<'_>, case: &Case) -> Bounds {
         let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
-            let Ok((_, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else { break };
+            let Ok((sim, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else {
+                break;
+            };
             spells.extend(Spell::of(&plan));
-            for aimed in &drawn.aimed {
-                spells.push(Spell {
-                    at: aimed.at,
-                    until: Some(aimed.until),
-                    fault: aimed.hitting(NodeId::new(0)),
-                });
+            let server = sim.world().ids().find(|node| !sim.world().is_client(*node));
+            for (aimed, server) in drawn.aimed.iter().filter_map(|aimed| Some((aimed, server?))) {
+                spells.push(Spell { at: aimed.at, until: Some(aimed.until), fault: aimed.hitting(server) });
             }
             end = end.max(healed);
         }
-        let mut longest = Map::new();
+        let (mut longest, mut partitioned) = (Map::new(), Set::new());
         for Spell { at, until, fault } in spells {
             let until = until.unwrap_or(at);
             let known: &mut Duration = longest.entry(fault.kind()).or_default();
             (*known, end) = ((until - at).max(*known), end.max(until));
+            if let Fault::Partition(_) = fault {
+                partitioned.extend(fault.nodes());
+            }
         }
-        Bounds { end, longest }
+        Bounds { end, longest, partitioned }
     }
 }
 
@@ -133,6 +138,16 @@ impl<'k> Neighbour<'k> {
         }
         if random.below(4) == 0 && case.base != Base::Drawn {
             case.base = Base::Lossless;
+        }
+        // A node that was added later would bridge a partition.
+        if random.below(4) == 0 {
+            for Spell { fault, .. } in &mut case.faults {
+                let named = fault.nodes();
+                let Fault::Partition(Links { from, to, .. }) = fault else { continue };
+                for node in self.bounds.partitioned.iter().filter(|node| !named.contains(node)) {
+                    if random.below(2) == 0 { from.push(*node) } else { to.push(*node) }
+                }
+            }
         }
         if random.below(2) == 0 {
             case.seed = random.next();
