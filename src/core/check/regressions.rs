@@ -17,7 +17,7 @@ use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
 
-/// The environment variable that makes a sweep keep its failure, and rewrite files of version 0.1.0.
+// Environment: `NETSPLIT_KEEP=1` makes `check()` save its failure in `regressions/`, and rewrite older files there.
 pub(super) const KEEP: &str = "NETSPLIT_KEEP";
 
 thread_local! {

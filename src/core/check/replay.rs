@@ -6,7 +6,9 @@ use std::cell::RefCell;
 use std::env;
 use std::ops::Range;
 
+// Environment: `NETSPLIT_SEED=N` makes `check()` run only this seed, and print its whole trace.
 const SEED: &str = "NETSPLIT_SEED";
+// Environment: `NETSPLIT_PLAN` passes the faults that proptest has found to that run. The replay line of a failure sets it.
 const PLAN: &str = "NETSPLIT_PLAN";
 
 /// What the strategies for proptest have generated on this thread. The seed does not determine it.
