@@ -7,6 +7,7 @@ use super::candidates::{
     links_of, median_delay, merged, round, set_links, smaller_links, subset_count, subsets, times_of,
     with_items, without, without_node, without_operations, without_operations_and_messages,
 };
+use super::retime::retimed;
 use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
@@ -172,6 +173,9 @@ impl Minimizer<'_> {
                     continue;
                 }
                 if self.try_batch(&[start]).is_some() {
+                    if found.is_empty() {
+                        self.retime(starts[0].base);
+                    }
                     self.minimize(heard);
                     found.push((self.best.clone(), !self.stopped));
                 }
@@ -333,11 +337,28 @@ impl Minimizer<'_> {
         }
     }
 
-    fn remove_items(&mut self) {
+    /// Tries a few operations with the faults moved to them, over the `simplest` network and over the current one.
+    fn retime(&mut self, simplest: Base) {
+        self.remove_faults();
+        let mut bases = vec![simplest, self.best.base];
+        bases.dedup();
+        let candidates = retimed(&self.best, &bases, &mut |case| {
+            self.stopped |= self.runs >= self.options.runs;
+            self.runs += u64::from(!self.stopped);
+            if self.stopped { Heard::default() } else { self.subject.listen(case).1 }
+        });
+        self.first(&candidates);
+    }
+
+    fn remove_faults(&mut self) {
         self.reduce(
             |case| case.faults.len(),
             |case, range| Case { faults: without(&case.faults, range), ..case.clone() },
         );
+    }
+
+    fn remove_items(&mut self) {
+        self.remove_faults();
         self.reduce(
             |case| case.edits.len(),
             |case, range| Case { edits: without(&case.edits, range), ..case.clone() },

@@ -8,6 +8,7 @@
 //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
 //! same way: it violates the same property for a similar reason, or panics at the same place. In the result, no single item can be
 //! removed.
+//! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
 //! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
 //!
 //! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
@@ -17,6 +18,7 @@ mod candidates;
 mod heard;
 mod minimize;
 mod outcome;
+mod retime;
 mod rust;
 mod text;
 
