@@ -119,8 +119,7 @@ impl Follower {
                 if let (None, Some(after), Some(crash)) = (&states[place - 1].1, after, crash)
                     && let Some(before) = &states[crash].1
                 {
-                    let [only_before, _] = state::differences(before, after);
-                    lost.push_str(&only_before);
+                    lost.push_str(&state::lost(before, after));
                 }
             }
         }
@@ -206,6 +205,10 @@ impl Experiment<'_> {
         let moment =
             Moment { how: &how, lines: moment, ends, changed: follower.changed(), changes: &changes };
         let rows = LINES.saturating_sub(state.lines().count()).max(ROWS);
-        Scene { state, story: events.story.draw_past(&moment, rows) }
+        let story = match violated.must_hold(When::EventuallyAfterHeal) {
+            true => events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows),
+            false => events.story.draw_past(&moment, rows),
+        };
+        Scene { state, story }
     }
 }

@@ -123,6 +123,39 @@ pub(crate) fn differences(one: &str, other: &str) -> [String; 2] {
     [only_in(&one, &other), only_in(&other, &one)]
 }
 
+/// Describes what a restarted process has lost. Of a collection that keeps some elements, only the others are named.
+pub(crate) fn lost(before: &str, after: &str) -> String {
+    let after = fields(after);
+    let lost = fields(before).into_iter().filter(|field| !after.contains(field)).filter_map(|(name, old)| {
+        let new = value_of(&after, &name);
+        let collections =
+            new.map(|new| unwrapped(&old, new)).and_then(|(old, new)| elements(old).zip(elements(new)));
+        match collections.filter(|(_, new)| !new.is_empty()).map(|(old, new)| listed(&without(&old, &new))) {
+            None => Some(labelled(&name, &cut_beside(&old, new.as_slice()))),
+            Some(gone) if gone.is_empty() => None,
+            Some(gone) if name.is_empty() => Some(gone),
+            Some(gone) => Some(format!("{gone} from {name}")),
+        }
+    });
+    cut(&lost.collect::<Vec<_>>().join(", "), 2 * LONGEST)
+}
+
+/// Removes wrappers such as `Some(..)` and `Log(..)` that both values have.
+fn unwrapped<'t>(old: &'t str, new: &'t str) -> (&'t str, &'t str) {
+    let inside = |text: &'t str| {
+        let (name, rest) = text.split_at(text.find(|c: char| !c.is_alphanumeric() && c != '_')?);
+        tuple(rest).filter(|parts| parts.len() == 1).map(|parts| (name, parts[0]))
+    };
+    match inside(old).zip(inside(new)) {
+        Some(((one, old), (other, new))) if one == other => unwrapped(old, new),
+        _ => (old, new),
+    }
+}
+
+fn listed(elements: &[&str]) -> String {
+    cut(&elements.iter().map(|element| cut(element, ELEMENT)).collect::<Vec<_>>().join(", "), LONGEST)
+}
+
 fn value_of<'f>(fields: &'f Fields, name: &str) -> Option<&'f str> {
     fields.iter().find(|(other, _)| other == name).map(|(_, value)| &**value)
 }
@@ -135,11 +168,19 @@ fn labelled(name: &str, value: &str) -> String {
 /// Returns both values, or only what differs if they are long lists, maps or structs.
 fn changed(old: &str, new: &str) -> String {
     let both = || format!("{} -> {}", cut_beside(old, &[new]), cut_beside(new, &[old]));
+    let (old, new) = unwrapped(old, new);
     let (Some(before), Some(after)) = (elements(old), elements(new)) else { return both() };
-    let mut places = (0..before.len().min(after.len())).filter(|place| before[*place] != after[*place]);
-    let only_place = places.next().filter(|_| before.len() == after.len() && places.next().is_none());
-    if let Some(inside) = only_place.and_then(|place| changed_inside(before[place], after[place])) {
-        return inside;
+    let places: Vec<usize> = match before.len() == after.len() {
+        true => (0..before.len()).filter(|place| before[*place] != after[*place]).collect(),
+        false => Vec::new(),
+    };
+    let only_place = places.first().filter(|_| places.len() == 1);
+    // Only keys tell several elements apart.
+    if only_place.is_some() || !places.is_empty() && new.starts_with('{') {
+        let inside = places.iter().map(|place| changed_inside(before[*place], after[*place]));
+        if let Some(inside) = inside.collect::<Option<Vec<_>>>() {
+            return cut(&inside.join(", "), 2 * LONGEST + ELEMENT);
+        }
     }
     if before.len().max(after.len()) <= 1 || old.chars().count().max(new.chars().count()) <= SHORT {
         return both();
@@ -150,9 +191,7 @@ fn changed(old: &str, new: &str) -> String {
 
 /// Says which elements were removed and added, and how many there are now if their number has changed.
 fn changed_elements(old: &[&str], new: &[&str]) -> String {
-    let [removed, added] = [without(old, new), without(new, old)].map(|elements| {
-        cut(&elements.iter().map(|element| cut(element, ELEMENT)).collect::<Vec<_>>().join(", "), LONGEST)
-    });
+    let [removed, added] = [without(old, new), without(new, old)].map(|elements| listed(&elements));
     let size = match new.len() {
         count if count == old.len() => String::new(),
         0 => ", now empty".to_string(),
@@ -174,6 +213,11 @@ fn changed_inside(old: &str, new: &str) -> Option<String> {
         Some((key, value)) if !key.contains(' ') => (key, value),
         _ => ("", element),
     });
+    let (before, after) = unwrapped(old.1, new.1);
+    let is_long = before.len().max(after.len()) > SHORT;
+    if old.0 == new.0 && !new.0.is_empty() && is_long && elements(before).and(elements(after)).is_some() {
+        return Some(labelled(new.0, &changed(before, after)));
+    }
     let [before, after] = [old.1, new.1].map(fields);
     if old.0 != new.0 || after.len() < 2 || before.len() != after.len() {
         return None;
@@ -339,6 +383,26 @@ mod tests {
         }
         let map = |last: u8| format!("{{1: 1000, 2: 2000, 3: 3000, 4: {last}}}");
         assert_eq!(changed(&map(0), &map(1)), "replaced 4: 0 with 4: 1");
+    }
+
+    #[test]
+    fn a_collection_in_a_wrapper_or_in_a_map_shows_its_change() {
+        let list = |end: u32| format!("{:?}", (0..end).collect::<Vec<_>>());
+        let wrapped = |end| format!("Some(Log({}))", list(end));
+        assert_eq!(changed(&wrapped(50), &wrapped(51)), "added 50, now 51 entries");
+        let map = |end| format!("{{n1: [], n2: {}}}", list(end));
+        assert_eq!(changed(&map(50), &map(49)), "n2: removed 49, now 49 entries");
+        let peers =
+            |sent: u8| format!("{{n1: Peer {{ id: 1, sent: {sent} }}, n2: Peer {{ id: 2, sent: {sent} }}}}");
+        assert_eq!(changed(&peers(0), &peers(1)), "n1: sent: 0 -> 1, n2: sent: 0 -> 1");
+    }
+
+    #[test]
+    fn a_restart_names_the_elements_that_are_lost_and_not_those_that_stay() {
+        let node = |term: u8, keys: &str| format!("Node {{ term: {term}, keys: {keys} }}");
+        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(0, "{1, 2}")), "term: 2, 3 from keys");
+        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(2, "{}")), "keys: {1, 2, 3}");
+        assert_eq!(lost(&node(2, "{1}"), &node(2, "{1, 2}")), "");
     }
 
     #[test]

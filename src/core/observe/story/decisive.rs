@@ -131,7 +131,7 @@ pub(super) fn in_turns(rankings: Vec<Vec<usize>>) -> Vec<usize> {
 
 /// Returns the values in a sentence: words, bracketed groups and entries of maps that have a digit. Names of nodes and bare numbers
 /// are left out, because they are often equal by chance.
-fn values(text: &str) -> Set<&str> {
+pub(super) fn values(text: &str) -> Set<&str> {
     let (mut depth, mut last) = (0i32, [' '; 2]);
     let words = text.split(|letter| {
         depth += i32::from("([{".contains(letter)) - i32::from(")]}".contains(letter));
@@ -146,9 +146,14 @@ fn values(text: &str) -> Set<&str> {
 
 /// Returns whether `text` has this value, and not only as a part of a longer word.
 fn mentions(text: &str, value: &str) -> bool {
+    places(text, value).next().is_some()
+}
+
+/// Returns where `text` [`mentions`] a value.
+pub(super) fn places(text: &str, value: &str) -> impl Iterator<Item = usize> {
     let is_word = |letter: char| letter.is_alphanumeric() || letter == '.';
-    let mut places = text.match_indices(value);
-    places.any(|(at, _)| !text[..at].ends_with(is_word) && !text[at + value.len()..].starts_with(is_word))
+    let places = text.match_indices(value).map(|(at, _)| at);
+    places.filter(move |&at| !text[..at].ends_with(is_word) && !text[at + value.len()..].starts_with(is_word))
 }
 
 #[cfg(test)]

@@ -6,9 +6,9 @@ use crate::base::sorted::{Map, Set};
 use crate::observe::record::kind_of;
 
 /// The distance of two columns in characters.
-const WIDTH: usize = 14;
+pub(crate) const WIDTH: usize = 14;
 /// The width of the time in characters.
-const MARGIN: usize = 14;
+pub(crate) const MARGIN: usize = 14;
 /// The width of a column without the space after it.
 const NAME: usize = WIDTH - 1;
 

@@ -3,9 +3,12 @@
 mod decisive;
 mod drawing;
 mod past;
+mod stall;
+mod subject;
 
 #[cfg(feature = "explorer")]
 pub(crate) use drawing::TextRow;
+pub(crate) use drawing::{MARGIN, WIDTH};
 pub(crate) use past::Moment;
 
 use crate::base::node::NodeId;

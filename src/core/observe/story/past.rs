@@ -10,9 +10,9 @@ use crate::observe::record::DropReason;
 use crate::observe::state::Change;
 
 /// The most lines with faults.
-const FAULTS: usize = 4;
+pub(super) const FAULTS: usize = 4;
 /// The most lines whose changes are compared with each other.
-const COMPARED: usize = 2_000;
+pub(super) const COMPARED: usize = 2_000;
 
 /// The priority of a line if not all lines fit. Among equal ones, the latest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -154,7 +154,7 @@ impl Story {
     }
 
     /// Returns the heading and the rows of these lines. `change` describes what a line changed.
-    fn draw_lines(
+    pub(super) fn draw_lines(
         &self,
         drawn: &Set<usize>,
         moment: &Moment<'_>,
@@ -177,7 +177,7 @@ impl Story {
     }
 
     /// Returns the lines that fit into `rows` rows, the first ones of `ranked` before the others.
-    fn fitting(&self, ranked: &[usize], rows: usize) -> Set<usize> {
+    pub(super) fn fitting(&self, ranked: &[usize], rows: usize) -> Set<usize> {
         let mut drawn: Set<usize> = Set::new();
         for &place in ranked {
             if drawn.insert(place) && self.rows(&drawn).len() > rows {
@@ -222,13 +222,13 @@ impl Story {
     }
 
     /// Returns the line of the event that sent the message of a line.
-    fn cause(&self, place: usize) -> Option<usize> {
+    pub(super) fn cause(&self, place: usize) -> Option<usize> {
         let StoryEvent::Arrow { address, .. } = &self.lines.get(place)?.event else { return None };
         self.handled_before(address.from, *self.sent.get(address)?)
     }
 
     /// Returns the last line before `end` in which `node` handled something.
-    fn handled_before(&self, node: NodeId, end: usize) -> Option<usize> {
+    pub(super) fn handled_before(&self, node: NodeId, end: usize) -> Option<usize> {
         self.lines.iter().take(end).rposition(|line| line.handler() == Some(node))
     }
 
@@ -248,7 +248,7 @@ impl Story {
 
 impl StoryLine {
     /// Returns the node that handles the message or the timer of this line.
-    fn handler(&self) -> Option<NodeId> {
+    pub(super) fn handler(&self) -> Option<NodeId> {
         match self.event {
             StoryEvent::Arrow { address, lost: None, .. } => Some(address.to),
             StoryEvent::Timer { node, .. } => Some(node),
