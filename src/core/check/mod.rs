@@ -6,6 +6,7 @@
 //! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
 //! failure, so the report is the same for any number of threads.
 
+mod coverage;
 #[doc(hidden)]
 pub mod experiment;
 pub mod explain;
@@ -32,6 +33,8 @@ mod small;
 pub mod spread;
 #[cfg(feature = "proptest")]
 pub mod strategies;
+#[doc(hidden)]
+pub mod terminal;
 #[cfg(feature = "explorer")]
 pub mod timed;
 pub mod twice;
@@ -73,6 +76,7 @@ pub struct Sweep<'a> {
     within: Duration,
     threads: usize,
     allow_inert: bool,
+    coverage: coverage::Coverage,
     twice: bool,
     shrinking: Search,
     regression_events: u64,
@@ -132,6 +136,7 @@ impl<'a> Sweep<'a> {
             within: seconds(60),
             threads: thread::available_parallelism().map_or(1, usize::from),
             allow_inert: false,
+            coverage: Default::default(),
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
             regression_events: kept::EVENTS,
@@ -207,7 +212,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Accepts faults that make no difference. By default, a sweep fails if a kind of fault never makes a difference
-    /// under any seed: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
+    /// under any seed, or if a target never matches: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
     #[must_use]
     pub fn allow_inert_faults(mut self) -> Self {
         self.allow_inert = true;
@@ -348,6 +353,7 @@ impl<'a> Sweep<'a> {
     /// Panics if a property is violated, and describes the failure of the lowest failing seed. Also panics if
     /// no seed reaches a [`reachable`](Self::reachable) property, if a fault that lasts to the end keeps every seed from
     /// judging an [eventual](Self::eventually_after_heal) one, if a kind of fault never makes a difference,
+    /// if a property finds no node of its types, if a promise has no operation to check, if a target never matches,
     /// if the nemesis aims at an unknown target, if the scenario is not a function of its seed, or if a process
     /// [aborts](crate::process::Context::abort) a run.
     #[track_caller]
@@ -382,16 +388,10 @@ impl<'a> Sweep<'a> {
         if alone.is_some() || !is_whole {
             return;
         }
-        if let Some(name) = report.unreached.first() {
-            panic!("netsplit: no seed of {:?} {}", self.seeds, self.missing(name));
+        if let Some(gap) = self.gap(&report) {
+            terminal::fail(format!("netsplit: {gap}"));
         }
-        if let Some(kind) = report.inert.first().filter(|_| !self.allow_inert) {
-            panic!(
-                "netsplit: {kind} have no effect under any seed of {:?}, so they test nothing; choose \
-                 other faults, or call allow_inert_faults()",
-                self.seeds
-            );
-        }
+        terminal::say(&format!("netsplit: {}", self.summary(&report)));
     }
 
     /// Shrinks a violation, saves it, and panics with it.
@@ -406,8 +406,8 @@ impl<'a> Sweep<'a> {
         // `Violation` cannot get another field, so the caveats come from another run.
         let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..trial }, &mut Engine::detach_all);
         match run.ok().filter(|run| !run.sim.caveats().is_empty()) {
-            Some(run) => panic!("{violation}\n{}", run.sim.caveats()),
-            None => panic!("{violation}"),
+            Some(run) => terminal::fail(format!("{violation}\n{}", run.sim.caveats())),
+            None => terminal::fail(violation.to_string()),
         }
     }
 
@@ -439,10 +439,12 @@ impl<'a> Sweep<'a> {
         let failing = seeds::first_failing(seeds, self.threads, &|| true, &fails);
         let violation = failing.map(|task| self.violation(&Trial::of(start + task)));
         // After a violation, the progress of other seeds depends on the number of threads.
-        let (unreached, inert) = match violation {
+        let (mut unreached, inert): (Vec<String>, _) = match violation {
             None => open.into_inner().expect("a panic ends the sweep"),
             Some(_) => Default::default(),
         };
+        let vacuous = self.vacuous().filter(|name| violation.is_none() && !unreached.contains(name));
+        unreached.extend(vacuous.collect::<Vec<_>>());
         // Each seed uses a part of the kinds, and three seeds in succession use all of them.
         let inert = if seeds < 3 { Vec::new() } else { inert };
         Report { seeds, violation, unreached, inert }
@@ -474,6 +476,7 @@ impl<'a> Sweep<'a> {
                 return true;
             }
         }
+        self.coverage.add(&sim);
         let reached = |name: &String| checks.iter().any(|check| check.reached && check.name == *name);
         lock().0.retain(|name| !reached(name));
         if let Some(impact) = impact {

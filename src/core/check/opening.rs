@@ -52,7 +52,9 @@ impl Sweep<'_> {
     /// Returns the violation that the search before the seeds finds.
     #[track_caller]
     pub(super) fn opening(&self) -> Option<Violation> {
-        let found = self.experiment.before_seeds(self.search_states, &self.seeds, self.threads, &|| true)?;
+        let say = |why: &str| self.coverage.say(why);
+        let found =
+            self.experiment.beside_seeds(self.search_states, &self.seeds, self.threads, &|| true, &say)?;
         Some(Violation { way: found.way, ..self.violation(&Trial::case(&found.case)) })
     }
 }

@@ -51,6 +51,9 @@ impl Sweep<'_> {
                 (When::Always, _) if property.remembers() => {
                     format!(".always_remembering({name:?}, {todo}, {})", condition.unwrap_or(todo))
                 }
+                (When::Always, Some(condition)) if property.is_cache => {
+                    format!(".always_of_each({name:?}, {condition})")
+                }
                 (When::Always, Some(condition)) => format!(".always({name:?}, {condition})"),
                 (When::Always, None) => format!(".always({name:?}, |_| -> bool {{ {todo} }})"),
                 (_, Some(condition)) => format!(".eventually_after_heal({name:?}, {condition})"),

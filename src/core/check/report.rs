@@ -6,7 +6,6 @@ use super::shrink::{Case, Failure};
 use super::{Scene, Small, Sweep, regressions, replay};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
-use crate::simulation::Engine;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -18,7 +17,8 @@ pub struct Report {
     /// The violation of the lowest failing seed, if any.
     pub violation: Option<Violation>,
     /// Reachable properties that no seed reached, and other checks that no seed
-    /// [judged](crate::judge::Checked::is_judged). Empty if there is a violation.
+    /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Empty
+    /// if there is a violation.
     pub unreached: Vec<String>,
     /// The [kinds of faults](crate::nemesis::Nemesis::kinds) that made no difference under any seed. Empty if
     /// there is a violation.
@@ -78,19 +78,6 @@ pub struct Violation {
 }
 
 impl Sweep<'_> {
-    /// Returns what no seed does: reach a property, or judge it.
-    pub(super) fn missing(&self, name: &str) -> String {
-        let first = self.run_seed(self.seeds.start, &mut Engine::detach_all);
-        match first.ok().filter(|run| run.is_unjudged(name)).and_then(|run| run.unjudged()) {
-            None => format!("reaches `{name}`"),
-            Some(why) => {
-                format!(
-                    "checks `{name}`, which is always inconclusive: {why}; repair all faults before the end"
-                )
-            }
-        }
-    }
-
     /// Runs a failing seed or case again and describes its violation. This takes four runs: two are compared, one has the
     /// digest, and one draws the scene.
     ///
@@ -147,7 +134,8 @@ impl fmt::Display for Violation {
             Some(_) => writeln!(f, "  found   {way}, before any seed (engine {})", crate::ENGINE)?,
         }
         writeln!(f, "  time    {time}")?;
-        writeln!(f, "  plan    {}", planned(plan, *time))?;
+        // The shrunk case has the faults that matter.
+        writeln!(f, "  plan    {}", in_lines(&planned(plan, *time), small.is_some()))?;
         writeln!(f, "  digest  {digest}")?;
         if let Some(page) = page {
             writeln!(f, "  viewer  {}", page.display())?;
@@ -161,6 +149,24 @@ impl fmt::Display for Violation {
         }
         // The line ends here, because proptest appends its own text.
         writeln!(f, "  replay  {}", replay::line(case.is_none().then_some(*seed)))
+    }
+}
+
+/// Breaks a plan into lines. If `is_brief`, only counts the faults after the first line.
+fn in_lines(plan: &str, is_brief: bool) -> String {
+    const LINE: usize = 90;
+    let mut lines: Vec<Vec<&str>> = Vec::new();
+    for fault in plan.split("; ") {
+        match lines.last_mut() {
+            Some(line) if line.join("; ").len() + fault.len() < LINE => line.push(fault),
+            _ => lines.push(vec![fault]),
+        }
+    }
+    match &lines[..] {
+        [first, rest @ ..] if is_brief && rest.len() > 1 => {
+            format!("{}; and {} more", first.join("; "), rest.concat().len())
+        }
+        _ => lines.iter().map(|line| line.join("; ")).collect::<Vec<_>>().join(";\n          "),
     }
 }
 

@@ -16,6 +16,8 @@ use crate::consistency::history::History;
 use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
 use crate::protocol::process::Value;
+use std::any::{Any, type_name};
+use std::sync::atomic::AtomicBool;
 
 impl<'a> Promise<'a> {
     /// Promises that the history is linearizable. Only operations of the specification's type are considered.
@@ -96,6 +98,11 @@ impl<'a> Promise<'a> {
                 let history = seen.downcast_ref().expect("a history of these types was observed");
                 breach(judge(history, ended.healed), ended.now)
             }),
+            needs: format!("operation of type `{}`", type_name::<O>()),
+            has_enough: |seen| {
+                seen.downcast_ref::<History<O, R>>().is_some_and(|history| !history.is_empty())
+            },
+            is_exercised: AtomicBool::new(false),
         }
     }
 
@@ -104,7 +111,25 @@ impl<'a> Promise<'a> {
         call: String,
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        Promise { call, holds_before: true, watch: Duration::ZERO, ..Self::of(name, judge) }
+        // Operations without a response are consistent with anything.
+        let needs = format!(
+            "operation of type `{}` with a response of type `{}`",
+            type_name::<O>(),
+            type_name::<R>()
+        );
+        let has_enough = |seen: &dyn Any| {
+            let operations =
+                seen.downcast_ref::<History<O, R>>().map(History::operations).unwrap_or_default();
+            operations.iter().any(|operation| operation.response.is_some())
+        };
+        Promise {
+            call,
+            holds_before: true,
+            watch: Duration::ZERO,
+            needs,
+            has_enough,
+            ..Self::of(name, judge)
+        }
     }
 }
 

@@ -98,6 +98,8 @@ struct Judged<'j> {
     first: Option<Time>,
     /// Why it was violated, or an empty string.
     reason: String,
+    /// Whether its lookups of process types are still recorded.
+    is_recorded: bool,
 }
 
 impl<'j> Judge<'j> {
@@ -108,6 +110,7 @@ impl<'j> Judge<'j> {
             memory: property.start(),
             first: None,
             reason: String::new(),
+            is_recorded: true,
         };
         Judge {
             healed,
@@ -144,13 +147,17 @@ impl<'j> Judge<'j> {
         }
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
-        for Judged { property, memory, first, reason } in &mut self.judged {
+        for Judged { property, memory, first, reason, is_recorded } in &mut self.judged {
             let is_eventual = property.when == When::EventuallyAfterHeal;
             let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
             if !is_asked {
                 continue;
             }
-            let answer = property.ask(memory, world);
+            let answer;
+            (answer, *is_recorded) = match *is_recorded {
+                true => property.ask_recording(memory, world),
+                false => (property.ask(memory, world), false),
+            };
             let holds = answer.is_ok();
             if holds != (property.when == When::Always) {
                 first.get_or_insert(now);
@@ -186,7 +193,7 @@ impl<'j> Judge<'j> {
         never: &dyn Fn(bool) -> String,
     ) -> Vec<Checked> {
         let is_over = world.is_whole() && !cut;
-        let judged = |Judged { property, mut memory, first, reason }: Judged<'_>| {
+        let judged = |Judged { property, mut memory, first, reason, .. }: Judged<'_>| {
             let mut reached = property.when != When::Reachable || first.is_some();
             let breach = match property.when {
                 When::Always => first.map(|at| Breach {

@@ -6,6 +6,7 @@ use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
 use crate::world::World;
 use std::any::Any;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Option<Breach> + Send + Sync + 'a>;
 
@@ -32,6 +33,12 @@ pub struct Promise<'a> {
     /// Copies the observer.
     pub(super) copy: fn(&dyn Any) -> Box<dyn Observer>,
     pub(super) verdict: Decide<'a>,
+    /// What a history must have for the promise to check anything, such as "completed read".
+    pub(crate) needs: String,
+    /// Returns whether the observer has seen that.
+    pub(super) has_enough: fn(&dyn Any) -> bool,
+    /// Whether some run had that, or need not have it.
+    pub(super) is_exercised: AtomicBool,
 }
 
 impl Promise<'_> {
@@ -62,7 +69,21 @@ impl Promise<'_> {
             observer,
             copy: copy_of::<Staleness>,
             verdict,
+            needs: "completed read of a key-value store".to_string(),
+            has_enough: |seen| seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty()),
+            is_exercised: AtomicBool::new(false),
         }
+    }
+
+    /// Accepts that no run has an operation to check. By default, a sweep then fails, because the promise checks nothing.
+    #[must_use]
+    pub fn allow_empty_history(self) -> Self {
+        Promise { is_exercised: AtomicBool::new(true), ..self }
+    }
+
+    /// Returns whether no run has had an operation to check.
+    pub(crate) fn is_vacuous(&self) -> bool {
+        !self.is_exercised.load(Ordering::Relaxed)
     }
 
     /// Returns the name, such as "the history is linearizable".
@@ -88,7 +109,8 @@ impl Promise<'_> {
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Promise<'_> {
         let verdict = Box::new(|seen: &dyn Any, ended: &Ended<'_>| (self.verdict)(seen, ended));
-        Promise { name: self.name.clone(), call: self.call.clone(), verdict, ..*self }
+        let (name, call, needs) = (self.name.clone(), self.call.clone(), self.needs.clone());
+        Promise { name, call, needs, verdict, is_exercised: AtomicBool::new(true), ..*self }
     }
 
     /// Returns a copy of its observer.
@@ -98,6 +120,9 @@ impl Promise<'_> {
 
     /// Judges the records of its [`observer`](Self::observer).
     pub(crate) fn judge(&self, seen: &dyn Any, ended: &Ended<'_>) -> Option<Breach> {
+        if self.is_vacuous() && (self.has_enough)(seen) {
+            self.is_exercised.store(true, Ordering::Relaxed);
+        }
         (self.verdict)(seen, ended)
     }
 }

@@ -3,11 +3,11 @@
 #[cfg(feature = "explorer")]
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{Map, Set};
 use crate::protocol::process::{AnyValue, Process, Value};
-use crate::world::{Checkpoint, World};
+use crate::world::{Checkpoint, Lookups, World, record_lookups};
 use std::any::Any;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 type Condition<'a> = Box<dyn Fn(&mut Memory, &World) -> Result<(), String> + Send + Sync + 'a>;
 
@@ -81,8 +81,10 @@ pub struct Property<'a> {
     pub(crate) condition: &'static str,
     start: Memory,
     /// Whether it only remembers what it could also read from the state, to save time.
-    is_cache: bool,
+    pub(crate) is_cache: bool,
     holds: Condition<'a>,
+    /// The types that it has looked up in all runs so far. `None` if they may be absent.
+    lookups: Option<Mutex<Lookups>>,
 }
 
 /// The value that a property carries from one evaluation to the next, if it does.
@@ -112,7 +114,8 @@ impl<'a> Property<'a> {
     pub fn new<A: Answer>(when: When, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
         let condition = std::any::type_name_of_val(&holds);
         let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
-        Property { name: name.to_string(), when, condition, start: Memory::default(), is_cache: false, holds }
+        let (start, lookups) = (Memory::default(), Some(Mutex::default()));
+        Property { name: name.to_string(), when, condition, start, is_cache: false, holds, lookups }
     }
 
     /// Creates a property that must hold after every event.
@@ -141,8 +144,8 @@ impl<'a> Property<'a> {
         let condition = std::any::type_name_of_val(&holds);
         let holds =
             Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
-        let start = Memory(Some(Arc::new(start)));
-        Property { name: name.to_string(), when, condition, start, is_cache: false, holds }
+        let (start, lookups) = (Memory(Some(Arc::new(start))), Some(Mutex::default()));
+        Property { name: name.to_string(), when, condition, start, is_cache: false, holds, lookups }
     }
 
     /// Creates a property that must hold for each process of type `P` after every event. Only processes that have changed are
@@ -167,10 +170,12 @@ impl<'a> Property<'a> {
         name: &str,
         holds: impl Fn(&P) -> A + Send + Sync + 'a,
     ) -> Self {
-        Property::caching(name, Checkpoint::default(), move |seen, world| {
+        let condition = std::any::type_name_of_val(&holds);
+        let property = Property::caching(name, Checkpoint::default(), move |seen, world| {
             let mut changed = world.changed::<P>(seen).filter_map(|node| world.get::<P>(node));
             changed.try_for_each(|process| holds(process).into_result())
-        })
+        });
+        Property { condition, ..property }
     }
 
     /// Creates a property of what processes of type `P` show, each by its node. It must hold after every event, and is only
@@ -236,12 +241,48 @@ impl<'a> Property<'a> {
         Property::new(When::Reachable, name, holds)
     }
 
+    /// Accepts that no node runs any of the process types that the property reads. By default, a sweep then fails, because
+    /// the property checks nothing. Use it for nodes that exist only with some parameters.
+    #[must_use]
+    pub fn allow_absent_types(self) -> Self {
+        Property { lookups: None, ..self }
+    }
+
+    /// Like [`ask`](Self::ask), and records the types that the condition looks up. Also returns whether to go on recording
+    /// in this run.
+    pub(crate) fn ask_recording(&self, memory: &mut Memory, world: &World) -> (Result<(), String>, bool) {
+        if self.lookups.is_none() {
+            return (self.ask(memory, world), false);
+        }
+        let (answer, new) = record_lookups(|| self.ask(memory, world));
+        let Some((new, mut all)) = new.and_then(|new| Some((new, self.lookups()?))) else {
+            return (answer, true);
+        };
+        all.found |= new.found;
+        all.absent.extend(new.absent);
+        (answer, !new.found)
+    }
+
+    fn lookups(&self) -> Option<MutexGuard<'_, Lookups>> {
+        self.lookups.as_ref()?.lock().ok()
+    }
+
+    /// Returns the types that it has looked up in vain, in some run.
+    pub(crate) fn absent_types(&self) -> Set<&'static str> {
+        self.lookups().map(|lookups| lookups.absent.clone()).unwrap_or_default()
+    }
+
+    /// Returns whether it has looked up types, and has found none of them in any run.
+    pub(crate) fn is_vacuous(&self) -> bool {
+        self.lookups().is_some_and(|lookups| !lookups.found && !lookups.absent.is_empty())
+    }
+
     /// Returns a property with the same condition, which it borrows.
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Property<'_> {
         let (name, start) = (self.name.clone(), self.start.clone());
         let holds = Box::new(|memory: &mut Memory, world: &World| self.ask(memory, world));
-        Property { name, start, holds, ..*self }
+        Property { name, start, holds, lookups: None, ..*self }
     }
 
     /// Returns whether the condition reads the time of `world`, which has none.

@@ -5,6 +5,7 @@ use super::pending::{AimedFaults, Pending, Resolve, Target, Trigger};
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::AimedFault;
 use crate::world::World;
+use std::panic::Location;
 use std::time::Duration;
 
 impl Engine {
@@ -16,13 +17,15 @@ impl Engine {
     /// # Panics
     /// The simulation panics at that time if a fault names a node that does not exist or is invalid, such as a
     /// partition of a node from itself.
+    #[track_caller]
     pub fn schedule_aimed<I: IntoIterator<Item = Fault>>(
         &mut self,
         after: Duration,
         lasting: Option<Duration>,
         aim: impl FnOnce(&World) -> I + 'static,
     ) {
-        self.aim(after, lasting, Box::new(|world| aim(world).into_iter().collect()));
+        let target = format!("the target of `schedule_aimed` at {}", Location::caller());
+        self.aim(target, after, lasting, Box::new(|world| aim(world).into_iter().collect()));
     }
 
     /// Schedules faults that happen once a condition holds. `find` is called after every event until it returns
@@ -32,37 +35,39 @@ impl Engine {
     ///
     /// # Panics
     /// See [`schedule_aimed`](Engine::schedule_aimed).
+    #[track_caller]
     pub fn schedule_when<I: IntoIterator<Item = Fault>>(
         &mut self,
         lasting: Option<Duration>,
         mut find: impl FnMut(&World) -> I + 'static,
     ) {
-        self.triggers
-            .push(Trigger { lasting, find: Box::new(move |world| find(world).into_iter().collect()) });
+        let target = format!("the condition of `schedule_when` at {}", Location::caller());
+        let find = Box::new(move |world: &World| find(world).into_iter().collect());
+        self.triggers.push(Trigger { target, lasting, find });
     }
 
     /// Calls all triggers after an event, and schedules the faults that they return.
     pub(super) fn check_triggers(&mut self) {
         let mut due = Vec::new();
-        self.triggers.retain_mut(|Trigger { lasting, find }| {
+        self.triggers.retain_mut(|Trigger { target, lasting, find }| {
             let faults = find(&self.world);
             let stays = faults.is_empty();
             if !stays {
-                due.push((*lasting, faults));
+                due.push((std::mem::take(target), *lasting, faults));
             }
             stays
         });
-        for (lasting, faults) in due {
+        for (target, lasting, faults) in due {
             // Not at this instant: replayed from a plan, they would come before the event that triggered them.
-            self.aim(Duration::from_nanos(1), lasting, Box::new(|_| faults));
+            self.aim(target, Duration::from_nanos(1), lasting, Box::new(|_| faults));
         }
     }
 
-    fn aim(&mut self, after: Duration, lasting: Option<Duration>, resolve: Resolve) {
+    fn aim(&mut self, target: String, after: Duration, lasting: Option<Duration>, resolve: Resolve) {
         let at = self.now + after;
         let until = lasting.map(|span| at + span);
         let number = self.aimed.len();
-        self.aimed.push(AimedFaults { at, until, resolve: Some(resolve), resolved: Vec::new() });
+        self.aimed.push(AimedFaults { target, at, until, resolve: Some(resolve), resolved: Vec::new() });
         // Schedule the repair now, so that it comes in the same order as in a plan.
         for time in [at].into_iter().chain(until) {
             self.scheduler.plan(time, Pending::Aim(number));
@@ -80,10 +85,16 @@ impl Engine {
                 panic!("the nemesis is aimed at `{}`: no target has this name", fault.target);
             };
             let (after, lasting, find) = (fault.at - self.now, fault.until - fault.at, *find);
-            self.schedule_aimed(after, Some(lasting), move |world| {
-                find(world).map(|node| fault.hitting(node))
-            });
+            let target = format!("the target `{}`", fault.target);
+            let hit = move |world: &World| find(world).map(|node| fault.hitting(node)).into_iter().collect();
+            self.aim(target, after, Some(lasting), Box::new(hit));
         }
+    }
+
+    /// Returns a description of each target and each condition of faults, and whether it has matched so far.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, bool)> {
+        let aimed = self.aimed.iter().map(|aimed| (&*aimed.target, !aimed.resolved.is_empty()));
+        aimed.chain(self.triggers.iter().map(|trigger| (&*trigger.target, false)))
     }
 
     /// Returns the aimed faults that have happened so far as a plan, with their repairs. Scheduling this plan

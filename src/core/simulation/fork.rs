@@ -8,9 +8,9 @@ impl Engine {
     /// Returns a copy without observers. Returns `None` if a fault is still to be aimed: the closure that aims it cannot be
     /// copied, and neither can some processes.
     pub(crate) fn fork(&self) -> Option<Engine> {
-        let aimed = |AimedFaults { at, until, resolve, resolved }: &AimedFaults| {
-            let (at, until, resolved) = (*at, *until, resolved.clone());
-            resolve.is_none().then_some(AimedFaults { at, until, resolve: None, resolved })
+        let aimed = |AimedFaults { target, at, until, resolve, resolved }: &AimedFaults| {
+            let (target, at, until, resolved) = (target.clone(), *at, *until, resolved.clone());
+            resolve.is_none().then_some(AimedFaults { target, at, until, resolve: None, resolved })
         };
         let aimed = self.aimed.iter().map(aimed).collect::<Option<Vec<AimedFaults>>>()?;
         (self.triggers.is_empty() && self.world.is_copyable()).then(|| Engine {

@@ -68,6 +68,8 @@ pub(super) type Resolve = Box<dyn FnOnce(&World) -> Vec<Fault>>;
 
 /// Faults that are determined by the state of the world when they happen.
 pub(super) struct AimedFaults {
+    /// Describes the target, for the error if it never matches.
+    pub(super) target: String,
     pub(super) at: Time,
     /// When they are repaired.
     pub(super) until: Option<Time>,
@@ -80,6 +82,8 @@ type Find = Box<dyn FnMut(&World) -> Vec<Fault>>;
 
 /// Faults that happen as soon as a condition holds.
 pub(super) struct Trigger {
+    /// See [`AimedFaults::target`].
+    pub(super) target: String,
     pub(super) lasting: Option<Duration>,
     /// Called after every event until it returns faults.
     pub(super) find: Find,

@@ -91,6 +91,11 @@ impl World {
         Some((process.process(), process.status()))
     }
 
+    /// Returns the names of the types of processes that nodes run.
+    pub(crate) fn types(&self) -> impl Iterator<Item = &'static str> {
+        self.roster.types()
+    }
+
     /// Returns the state of the process as it was added.
     pub(crate) fn initial_state(&self, node: NodeId) -> String {
         format!("{:?}", self.roster.process(node.index()).process())

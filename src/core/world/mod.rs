@@ -9,6 +9,7 @@ mod clocks;
 mod event;
 mod inspect;
 mod links;
+mod lookups;
 mod node;
 mod process;
 mod roster;
@@ -28,6 +29,7 @@ use crate::protocol::timers::Alarm;
 use changes::Changes;
 pub use changes::Checkpoint;
 pub(crate) use event::Event;
+pub(crate) use lookups::{Lookups, record_lookups};
 use node::{Node, NodeCounters};
 use process::{CowProcess, Input};
 use roster::Roster;
@@ -92,11 +94,13 @@ impl World {
     /// Returns the processes of type `P` on nodes that are up, in the order in which they were added.
     #[inline]
     pub fn each<P: Process>(&self) -> impl Iterator<Item = &P> {
+        self.look_up::<P>();
         self.roster.running::<P>().filter_map(|at| self.nodes[at].process.as_ref()?.get().downcast::<P>())
     }
 
     /// Returns the nodes that run a process of type `P`, up or crashed, in the order in which they were added.
     pub fn nodes_of<P: Process>(&self) -> impl Iterator<Item = Handle<P>> {
+        self.look_up::<P>();
         self.roster.running::<P>().map(NodeId::new).map(Handle::new)
     }
 
@@ -104,6 +108,7 @@ impl World {
     #[track_caller]
     #[inline]
     pub fn get<P: Process>(&self, node: impl Into<NodeId>) -> Option<&P> {
+        self.look_up::<P>();
         self.node(node.into()).process.as_ref()?.get().downcast::<P>()
     }
 

@@ -15,6 +15,7 @@ pub(crate) trait InitialProcesses: Debug + Send + Sync {
     fn count(&self) -> usize;
     /// Returns the type of the processes.
     fn runs(&self) -> TypeId;
+    fn type_name(&self) -> &'static str;
     fn process(&self, index: usize) -> Box<dyn AnyProcess>;
     /// Returns the answer to a message for a killed process of this type.
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter>;
@@ -32,6 +33,10 @@ impl<P: Process> InitialProcesses for Vec<P> {
 
     fn runs(&self) -> TypeId {
         TypeId::of::<P>()
+    }
+
+    fn type_name(&self) -> &'static str {
+        std::any::type_name::<P>()
     }
 
     fn process(&self, index: usize) -> Box<dyn AnyProcess> {
@@ -194,6 +199,11 @@ impl Roster {
     pub(super) fn running<P: Process>(&self) -> impl Iterator<Item = usize> {
         let groups = self.groups.iter().filter(|placed| placed.runs == TypeId::of::<P>());
         groups.flat_map(|placed| placed.nodes.clone())
+    }
+
+    pub(super) fn types(&self) -> impl Iterator<Item = &'static str> {
+        let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
+        groups.map(|placed| placed.group.initial_processes.type_name())
     }
 
     /// Returns whether the node runs a process of type `P`.

@@ -224,7 +224,8 @@ impl Model for Kafka {
                 "no record is skipped by its consumers",
                 Progress::default(),
                 no_record_is_skipped,
-            ),
+            )
+            .allow_absent_types(),
             Property::eventually_after_heal(
                 "all replicas are in sync, and all records are acknowledged and processed",
                 works,

@@ -179,7 +179,8 @@ impl Model for Replication {
                 "replicas with the same changes are equal",
                 Checkpoint::default(),
                 same_changes_same_state,
-            ),
+            )
+            .allow_absent_types(),
             Property::eventually_after_heal("clients are served", key_value::serves::<Requests>),
             Property::eventually_after_heal("all replicas store the same", converged),
         ]
