@@ -123,6 +123,7 @@ impl Engine {
             Pending::Start(node) => format!("start of {}", name(*node)),
             Pending::Synced(node) => format!("sync of {}", name(*node)),
             Pending::Processed(node) => format!("processing at {}", name(*node)),
+            Pending::Periodic(_) => "periodic message".to_string(),
             Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) => "scheduled fault".to_string(),
         }
     }

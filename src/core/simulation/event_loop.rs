@@ -91,6 +91,7 @@ impl Engine {
             }
             Pending::Aim(number) => self.apply_aimed(number),
             Pending::Reseed(seed) => self.reseed(seed),
+            Pending::Periodic(interval) => self.send_periodic(interval),
             Pending::Start(node) | Pending::Synced(node) | Pending::Processed(node) => {
                 *self.backlogs.awaited(node) = None;
                 self.handle_awaited(node, pending);

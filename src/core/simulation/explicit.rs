@@ -4,7 +4,7 @@ use super::Engine;
 use super::pending::Pending;
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
-use crate::base::time::Time;
+use crate::base::time::{Time, nanoseconds_of};
 use crate::network::{Address, Block, Fate, drawn};
 use std::time::Duration;
 
@@ -74,6 +74,23 @@ impl Engine {
         let client = client.into();
         self.assert_exists(client);
         self.random.redraw(Domain::Client, self.world.key(client).place(), operation, seed);
+    }
+
+    /// Acts as if every node sent every other one a message at this interval, which that ignores: all later messages get other
+    /// numbers, and so other delays and losses. For measuring how kept failures survive edits.
+    #[doc(hidden)]
+    pub fn add_periodic_message(&mut self, interval: Duration) {
+        self.scheduler.schedule(self.now, Pending::Periodic(nanoseconds_of(interval)));
+    }
+
+    #[cold]
+    pub(super) fn send_periodic(&mut self, interval: u64) {
+        for from in self.world.ids() {
+            for to in self.world.ids().filter(|to| *to != from) {
+                self.next_number(from, to);
+            }
+        }
+        self.scheduler.schedule(self.now.after(interval), Pending::Periodic(interval));
     }
 
     /// Takes random numbers from another seed from now on.

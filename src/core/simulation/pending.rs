@@ -40,6 +40,8 @@ pub(super) enum Pending {
     Aim(usize),
     /// From now on, random numbers come from this seed.
     Reseed(u64),
+    /// See `Engine::add_periodic_message`. The interval is in nanoseconds.
+    Periodic(u64),
 }
 
 impl Message {
@@ -55,7 +57,7 @@ impl Pending {
             Pending::Message(message) => Some(message.address.to),
             Pending::Start(node) | Pending::Fire { node, .. } => Some(*node),
             Pending::Synced(node) | Pending::Processed(node) => Some(*node),
-            Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) => None,
+            Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) | Pending::Periodic(_) => None,
         }
     }
 }
