@@ -6,7 +6,7 @@ use crate::arguments::{Jobs, ShrinkOptions};
 use crate::results::failure::{describe_size, reduce};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{program, quoted, report, runs_bar, say};
+use crate::system::terminal::{program, quoted, report, runs_bar, say, say_fitted};
 use anyhow::{Context, Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::check::seeds::Part;
@@ -175,7 +175,7 @@ fn explain(test: &Test, shown: usize, options: &Options) -> Result<()> {
                 last - 1
             ));
             if let Some(check) = check.filter(|_| shown >= last) {
-                say(&test.runner.scene(&case, check).to_string());
+                say_fitted(&test.runner.scene(&case, check).to_string());
             }
         } else if shown < last {
             // The picture comes with the size of the shrunk failure.

@@ -2,7 +2,7 @@
 
 use crate::Exit;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say, say_caveats, say_heading, warn};
+use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
 use netsplit::shrink::Failure;
 use netsplit_scenario::failure::file::Saved;
@@ -55,7 +55,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         _ => finished.story.clone(),
     };
     if !story.is_empty() {
-        say(&format!("\n{story}"));
+        say_fitted(&format!("\n{story}"));
     }
     say(match (reproduced, same_digest) {
         (true, true) => "\nreproduced",

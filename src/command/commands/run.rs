@@ -8,7 +8,7 @@ use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say, say_caveats, say_heading, say_under, warn};
+use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, say_under, warn};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
@@ -93,7 +93,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         && found.as_ref().is_none_or(|found| found.shrunk.is_none())
         && !finished.story.is_empty()
     {
-        say(&format!("\n{}", finished.story));
+        say_fitted(&format!("\n{}", finished.story));
     }
     if let Some(found) = found.as_ref().filter(|_| !options.json) {
         say_shrunk(&runner, found);

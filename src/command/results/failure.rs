@@ -2,7 +2,7 @@
 
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{program, progress_bar, quoted, report_lost, say, warn};
+use crate::system::terminal::{program, progress_bar, quoted, report_lost, say, say_fitted, warn};
 use anyhow::Result;
 use netsplit::check::experiment::{Stop, Trial};
 use netsplit::check::scene::Scene;
@@ -84,7 +84,7 @@ pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample<'_>) {
     let Some(shrunk) = &found.shrunk else { return };
     let Shrunk { case, before, after, runs, is_minimal, .. } = shrunk;
     if let Some(cause) = cause(runner, shrunk) {
-        say(&format!("\n{cause}"));
+        say_fitted(&format!("\n{cause}"));
     }
     say(&format!("\n  shrunk   in {runs} runs, from {}", describe_size(before)));
     say(&format!("           to {}", describe_size(after)));

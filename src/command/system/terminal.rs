@@ -3,6 +3,7 @@
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use netsplit::check::terminal;
 use netsplit::simulation::Caveats;
 use netsplit::time::format_span;
 use netsplit_scenario::file::Scenario;
@@ -31,6 +32,11 @@ pub(crate) fn say(line: &str) {
         }
         _ => {}
     }
+}
+
+/// Prints the report of a violation to stdout, fitted to the terminal if that is one.
+pub(crate) fn say_fitted(report: &str) {
+    say(&terminal::fitted(report, io::stdout()));
 }
 
 /// Prints a line to stderr.

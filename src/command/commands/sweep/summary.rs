@@ -7,7 +7,7 @@ use crate::commands::run::{RANKS, rounded};
 use crate::results::failure::{cause, describe_size, folded, replay_line};
 use crate::results::received::Per;
 use crate::system::output::say_written;
-use crate::system::terminal::{say, say_caveats, say_heading, say_under};
+use crate::system::terminal::{say, say_caveats, say_fitted, say_heading, say_under};
 use netsplit::check::Way;
 use netsplit::check::shrink::{Case, Shrunk};
 use netsplit::plot::sweep::OverSeeds;
@@ -236,7 +236,7 @@ pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
     match &rows[..] {
         [row] if row.values.is_empty() => {
             if let Some(cause) = row.smallest(|_| true).and_then(|shrunk| cause(&row.runner, shrunk)) {
-                say(&format!("{cause}\n"));
+                say_fitted(&format!("{cause}\n"));
             }
             print_metrics(row, is_verbose);
         }
