@@ -132,3 +132,11 @@ fn a_passing_sweep_says_what_it_covered_in_one_line() {
          `library::outbox::model::Relay`; no other search strategy, because of search_states(0)\n"
     );
 }
+
+#[test]
+fn one_case_of_proptest_may_have_no_operations() {
+    let scripts = netsplit::strategies::scripts(proptest::strategy::Just(Order), 0..=0);
+    proptest::proptest!(proptest::test_runner::Config::with_cases(1), |(_ in scripts)| {
+        sweep(|_| 1).seeds(0..1).linearizable(Store).run();
+    });
+}

@@ -1,6 +1,6 @@
 //! What a sweep without a violation has covered, and the checks and faults that have tested nothing.
 
-use super::{Report, Sweep, terminal};
+use super::{Report, Sweep, replay, terminal};
 use crate::base::sorted::{Map, Set};
 use crate::faults::nemesis::Nemesis;
 use crate::observe::record::{Observer, Record, What, kind_of};
@@ -52,7 +52,9 @@ impl Sweep<'_> {
     /// Returns the names of the checks that have had nothing to check in any run.
     pub(super) fn vacuous(&self) -> impl Iterator<Item = String> {
         let properties = self.experiment.properties.iter().filter(|property| property.is_vacuous());
-        let promises = self.experiment.promises.iter().filter(|promise| promise.is_vacuous());
+        // Under proptest, a sweep is one of many cases, and the others may have operations.
+        let promises =
+            self.experiment.promises.iter().filter(|it| it.is_vacuous() && !replay::is_generated());
         properties.map(|it| it.name.clone()).chain(promises.map(|it| it.name().to_string()))
     }
 

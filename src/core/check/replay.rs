@@ -58,6 +58,11 @@ pub(super) fn generated<T>(workload: T) -> T {
     workload
 }
 
+/// Returns whether proptest has generated a plan or a workload for the current test.
+pub(super) fn is_generated() -> bool {
+    GENERATED.with_borrow(|generated| generated.plan.is_some() || generated.has_workload)
+}
+
 /// Returns how to replay a failure of the current test. `seed` is `None` if a search found it.
 pub(super) fn line(seed: Option<u64>) -> String {
     let (plan, has_workload) =

@@ -14,6 +14,7 @@ const MIN_TEXT: usize = 50;
 /// The distance of narrow columns.
 const NARROW: usize = 4;
 
+// Environment: `COLUMNS=N` sets the width of reports on a terminal.
 /// Returns the width of the terminal that `stream` writes to, or `None` if it is not a terminal. `COLUMNS` overrides it.
 fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
     if !stream.is_terminal() {
