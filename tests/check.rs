@@ -99,7 +99,7 @@ fn the_report_is_the_same_on_one_two_and_seven_threads() {
 
 #[test]
 fn the_lowest_failing_seed_is_reported() {
-    let fails = |seed: &u64| careless(*seed..*seed + 1).report().violation.is_some();
+    let fails = |seed: &u64| careless(*seed..*seed + 1).search_states(0).report().violation.is_some();
     let passing = (0..200).find(|seed| !fails(seed)).expect("some seed passes");
     let lowest = (passing..200).find(fails).expect("a seed after it fails");
     let violation = careless(passing..200).threads(3).report().violation;

@@ -28,6 +28,7 @@ fn sweep() -> Sweep<'static> {
     let faults = nemesis::partitions().and(nemesis::crashes()).and(nemesis::pauses()).until(seconds(3));
     netsplit::check(cluster)
         .seeds(0..20)
+        .search_states(0)
         .faults(faults)
         .always("a node that crashes has stored little", no_writer_crashes)
 }

@@ -139,7 +139,8 @@ impl Runner {
             }
             sim
         };
-        let experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
+        let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
+        experiment.fit_nemesis();
         let runner = Runner {
             model: model.clone(),
             scenario: scenario.clone(),

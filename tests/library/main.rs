@@ -22,6 +22,7 @@ mod properties;
 mod recorded_histories;
 mod released;
 mod scene;
+mod search;
 mod slow_links;
 mod specifications;
 mod strategies;

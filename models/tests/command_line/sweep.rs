@@ -377,6 +377,24 @@ fn rows_take_turns_so_that_an_interrupt_leaves_each_with_as_many_seeds() {
     assert!(seeds(2) > 0 && (0..3).all(|row| (seeds(2)..=seeds(2) + 1).contains(&seeds(row))), "{summary}");
 }
 
+#[test]
+fn a_sweep_stops_at_its_time_or_after_its_first_failure() {
+    let folder = folder("stops");
+    let timed =
+        netsplit_in(&folder, &["sweep", "commit.toml", "--time", "1ms", "--vary", "clients=1,2", "--json"]);
+    let json: Json = serde_json::from_slice(&timed.stdout).expect("one JSON object");
+    assert_eq!(json["interrupted"], false);
+    assert!(
+        json["rows"][0]["seeds"] == json["seeds"]["to"] && json["rows"][1]["seeds"] == json["seeds"]["to"]
+    );
+
+    let sweep = ["sweep", "zoo/lock_no_fencing", "--seeds", "0..1000000", "--fail-fast", "--no-shrink"];
+    let [one, three] = ["1", "3"].map(|jobs| netsplit_in(&folder, &[&sweep[..], &["--jobs", jobs]].concat()));
+    assert_eq!(one.status.code(), Some(1));
+    assert!(said(&one).contains("stopped after the first failure: finished "), "{}", said(&one));
+    assert_eq!(text(&one.stdout), text(&three.stdout));
+}
+
 /// A few seeds each. The README has the command for a thousand.
 #[test]
 fn every_scenario_with_drawn_faults_holds_and_each_kind_touches_something() {

@@ -81,7 +81,7 @@ fn an_aimed_fault_that_finds_nothing_does_not_take_place() {
 /// Returns the plan of a sweep that ends as soon as a leader is down.
 fn plan_at_the_end(nemesis: nemesis::Nemesis) -> FaultPlan {
     let up = |world: &World| world.ids().all(|node| world.is_up(node));
-    let check = netsplit::check(cluster).seeds(0..1).faults(nemesis.until(seconds(10)));
+    let check = netsplit::check(cluster).seeds(0..1).search_states(0).faults(nemesis.until(seconds(10)));
     let report = check.target("leader", latest_leader).always("nobody is down", up).report();
     report.violation.expect("a node crashes").plan
 }
@@ -104,6 +104,7 @@ fn a_nemesis_that_is_aimed_at_the_leader_hits_more_than_one_replica() {
         netsplit::check(cluster)
             .seeds(seed..seed + 1)
             .threads(1)
+            .search_states(0)
             .faults(nemesis::crashes().at("leader").and(nemesis::majorities_ring()).until(seconds(10)))
             .target("leader", latest_leader)
             .always("at most one node is down", |world| {
@@ -121,5 +122,11 @@ fn a_nemesis_that_is_aimed_at_the_leader_hits_more_than_one_replica() {
 #[should_panic(expected = "the nemesis is aimed at `king`: no target has this name")]
 fn a_target_without_a_name_is_refused() {
     let crashes = nemesis::crashes().at("king");
-    netsplit::check(cluster).seeds(0..1).threads(1).faults(crashes).target("leader", latest_leader).run();
+    netsplit::check(cluster)
+        .seeds(0..1)
+        .threads(1)
+        .search_states(0)
+        .faults(crashes)
+        .target("leader", latest_leader)
+        .run();
 }

@@ -31,6 +31,7 @@ fn dynamo(seed: u64) -> Simulation<Message> {
 fn the_consistent_store_is_linearizable_under_partitions_and_crashes() {
     netsplit::check(abd())
         .seeds(0..15)
+        .search_states(0)
         .faults(nemesis::partitions().and(nemesis::crashes()).until(seconds(5)))
         .linearizable(Store)
         .keeps(Guarantee::ReadYourWrites)
@@ -54,6 +55,7 @@ fn a_majority_register_whose_reads_write_nothing_back_is_not_linearizable() {
     };
     let report = netsplit::check(cluster)
         .seeds(0..200)
+        .search_states(0)
         .faults(nemesis::partitions().and(nemesis::crashes()).until(seconds(5)))
         .linearizable(Store)
         .report();
@@ -65,6 +67,7 @@ fn a_majority_register_whose_reads_write_nothing_back_is_not_linearizable() {
 fn the_available_store_is_not_linearizable_under_a_partition_and_says_why() {
     let report = netsplit::check(dynamo)
         .seeds(0..20)
+        .search_states(0)
         .faults(nemesis::partitions().until(seconds(5)))
         .linearizable(Store)
         .report();
@@ -92,6 +95,7 @@ fn paxos_that_forgets_its_promises_is_not_linearizable() {
     let check = |ignore_syncs| {
         netsplit::check(cluster(ignore_syncs))
             .seeds(0..300)
+            .search_states(0)
             .faults(faults())
             .promises(Paxos.promises())
             .report()
@@ -112,7 +116,7 @@ fn every_store_keeps_what_it_promises() {
         let parameters = M::Parameters::default();
         let cluster = |seed| model.simulation(&parameters, &Setup::default(), seed).expect("valid");
         let faults = nemesis::partitions().and(nemesis::crashes()).until(seconds(5));
-        netsplit::check(cluster).seeds(0..8).faults(faults).promises(model.promises()).run();
+        netsplit::check(cluster).seeds(0..8).search_states(0).faults(faults).promises(model.promises()).run();
     }
     keeps(Abd);
     keeps(Dynamo);

@@ -20,6 +20,7 @@ where
     let setup = Setup { ignore_syncs, ..Setup::default() };
     netsplit::check(|seed| model.simulation(parameters, &setup, seed).expect("parameters in range"))
         .seeds(0..seeds)
+        .search_states(0)
         .faults(nemesis::crashes().and(nemesis::crashes()).and(nemesis::partitions()).until(seconds(3)))
         .properties(model.properties())
         .report()

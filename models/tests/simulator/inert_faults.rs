@@ -14,6 +14,7 @@ fn a_kind_of_fault_that_touches_nothing_under_any_seed_fails_the_sweep_unless_it
         let cluster = |seed| MultiPaxos.simulation(&Default::default(), &Setup::default(), seed);
         netsplit::check(move |seed| cluster(seed).expect("the defaults"))
             .seeds(0..5)
+            .search_states(0)
             .faults(faults.until(seconds(5)))
     };
     assert_eq!(sweep().report().inert, ["clock_jumps"]);

@@ -25,7 +25,8 @@ where
         sim
     };
     let faults = nemesis::partitions().and(nemesis::slow_links()).and(nemesis::pauses());
-    let sweep: Sweep<'_> = netsplit::check(cluster).seeds(0..seeds).faults(faults.until(seconds(4)));
+    let sweep: Sweep<'_> =
+        netsplit::check(cluster).seeds(0..seeds).search_states(0).faults(faults.until(seconds(4)));
     let sweep = sweep.properties(model.properties().into_iter().take(1));
     sweep.report().violation.map(|violation| violation.how)
 }

@@ -1,12 +1,16 @@
-//! The search with which a sweep begins.
+//! The search strategies beside the seeds.
 
 use netsplit::check::Sweep;
+use netsplit::check::experiment::{End, Experiment};
+use netsplit::check::faults::FaultSchedule;
 use netsplit::distribution::{exponential, uniform};
 use netsplit::nemesis;
 use netsplit::prelude::*;
+use netsplit::property::Property;
 use netsplit::time::{Duration, Time};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
 use netsplit_scenario::model::{Model, Setup};
+use std::cell::RefCell;
 
 /// Two proposers and a single acceptor, so that few states are enough.
 fn paxos(mistake: Mistake) -> impl Fn(u64) -> Simulation<netsplit_models::paxos::Message> + Sync {
@@ -33,27 +37,10 @@ fn a_lost_promise_is_found_before_the_first_seed() {
     };
     let found = report(check(Mistake::ForgetsPromise)).expect("a violation");
     assert!(found.contains("`at most one value is chosen` is violated"), "{found}");
-    assert!(found.contains("found   by exhaustive search, before any seed"), "{found}");
+    assert!(found.contains("found   by exhaustive search"), "{found}");
     assert!(found.contains("crash n"), "{found}");
     assert_eq!(report(check(Mistake::ForgetsPromise).search_states(0)), None, "three seeds do not find it");
     assert_eq!(report(check(Mistake::None)), None);
-}
-
-#[test]
-fn a_random_walk_finds_what_takes_many_steps() {
-    let check = |mistake, seeds| {
-        let parameters = Parameters { proposers: 3, mistake, ..Parameters::default() };
-        let cluster = move |seed| {
-            Paxos.simulation(&parameters, &Setup::default(), seed).expect("parameters that are valid")
-        };
-        let faults = nemesis::crashes().and(nemesis::slow_links()).until(seconds(1));
-        // With a single state, the exhaustive search finds nothing.
-        let check = netsplit::check(cluster).seeds(0..seeds).search_states(1).faults(faults);
-        check.allow_inert_faults().properties(Paxos.properties().into_iter().take(1))
-    };
-    let found = report(check(Mistake::AcceptsBelowPromise, 3_000)).expect("a violation");
-    assert!(found.contains("found   by a random walk, before any seed"), "{found}");
-    assert_eq!(report(check(Mistake::None, 200)), None);
 }
 
 #[test]
@@ -69,7 +56,7 @@ fn spread_delays_find_what_seeds_miss() {
         check.search_states(1).properties(Paxos.properties().into_iter().take(1))
     };
     let found = report(check(Mistake::KeepsOneBallot)).expect("a violation");
-    assert!(found.contains("found   by delay perturbation, before any seed"), "{found}");
+    assert!(found.contains("found   by delay perturbation"), "{found}");
     assert_eq!(report(check(Mistake::KeepsOneBallot).search_states(0)), None, "the seeds do not find it");
     assert_eq!(report(check(Mistake::None)), None);
 }
@@ -127,6 +114,28 @@ fn an_order_that_the_delays_rule_out_is_not_reported() {
     assert!(found.contains("by exhaustive search"), "{found}");
 }
 
+#[test]
+fn an_order_that_the_delays_rule_out_is_described_with_the_fault_that_it_needs() {
+    let experiment = Experiment {
+        scenario: Box::new(|seed| {
+            let mut sim = Simulation::new(seed);
+            let to = sim.add("ordered", Ordered::default()).id();
+            sim.add("counting", Counting { to });
+            sim.into()
+        }),
+        faults: Default::default(),
+        properties: vec![Property::always_of_each("the order is kept", |node: &Ordered| !node.is_confused)],
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(1)),
+    };
+    let said = RefCell::new(String::new());
+    let say = |remark: &str| said.borrow_mut().push_str(remark);
+    assert!(experiment.beside_seeds(100, &(0..1), 1, &|| true, &say).is_none());
+    let said = said.into_inner();
+    assert!(said.starts_with("exhaustive search violates `the order is kept`"), "{said}");
+    assert!(said.contains("add `slow_links`") && said.contains("\n    2  "), "{said}");
+}
+
 /// Tells the other node the time every two seconds, and notes the age of what it is told.
 #[derive(Clone, Debug, Default, Hash)]
 struct Timekeeper {
@@ -160,34 +169,31 @@ fn timekeepers(seed: u64) -> Simulation<Time> {
     sim
 }
 
+/// Returns the first run with perturbed delays that violates `holds`, with slow links until `until`.
+fn perturbed(until: Duration, holds: impl Fn(&Timekeeper) -> bool + Send + Sync) -> Option<String> {
+    let experiment = Experiment {
+        scenario: Box::new(|seed| timekeepers(seed).into()),
+        faults: FaultSchedule { nemesis: Some(nemesis::slow_links().until(until)), ..Default::default() },
+        properties: vec![Property::always_of_each("news is fresh", holds)],
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(10)),
+    };
+    let found = experiment.spread(0).expect("links are slow").search(0..200, 1, &|| true);
+    found.map(|(case, _)| case.to_string())
+}
+
 #[test]
 fn delays_are_spread_for_processes_that_read_their_clock_but_only_as_far_as_the_nemesis_goes() {
-    let check = |limit| {
-        netsplit::check(timekeepers)
-            .seeds(0..200)
-            .faults(nemesis::slow_links())
-            .always("news is fresh", move |world| world.each::<Timekeeper>().all(|node| node.oldest < limit))
-    };
-    let found = report(check(milliseconds(200))).expect("a violation");
-    assert!(found.contains("found   by delay perturbation"), "{found}");
+    assert!(perturbed(seconds(10), |node| node.oldest < milliseconds(200)).is_some());
     // A link can have a spread delay and one of the nemesis at once.
-    assert_eq!(report(check(milliseconds(1_100))), None);
+    assert_eq!(perturbed(seconds(10), |node| node.oldest < milliseconds(1_100)), None);
 }
 
 #[test]
 fn a_message_may_be_late_but_not_after_the_nemesis_has_ended() {
-    let check = |nemesis_ends| {
-        netsplit::check(timekeepers)
-            .seeds(0..500)
-            .faults(nemesis::slow_links().until(nemesis_ends))
-            .duration(seconds(10))
-            .allow_inert_faults()
-            // Only the first messages are sent before two seconds.
-            .always("later news is fresh", |world| {
-                world.each::<Timekeeper>().all(|node| node.oldest_later < milliseconds(20))
-            })
-    };
-    let found = report(check(seconds(10))).expect("a violation");
-    assert!(found.contains("found   by delay perturbation") && found.contains("delay n"), "{found}");
-    assert_eq!(report(check(seconds(1))), None);
+    // Only the first messages are sent before two seconds.
+    let is_fresh = |node: &Timekeeper| node.oldest_later < milliseconds(20);
+    let found = perturbed(seconds(10), is_fresh).expect("a violation");
+    assert!(found.contains("delay n"), "{found}");
+    assert_eq!(perturbed(seconds(1), is_fresh), None);
 }

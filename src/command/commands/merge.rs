@@ -3,6 +3,7 @@
 use crate::Exit;
 use crate::commands::sweep::part::{Progress, parts_in};
 use crate::commands::sweep::results::{ReportOptions, conclude};
+use crate::commands::sweep::running::search_merged;
 use crate::commands::sweep::tally::SweepResults;
 use crate::system::interrupt;
 use crate::system::terminal::say_aside;
@@ -52,7 +53,8 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     }
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
     let missing = ranges((1..=sample.part().of).filter(is_missing));
-    conclude(SweepResults { plan, rows, missing }, directory, &options.report)
+    search_merged(&mut rows, &plan.seeds, &options.report);
+    conclude(SweepResults { plan, rows, missing, failed_fast: false }, directory, &options.report)
 }
 
 /// Returns the files of parts among these files, and in these directories.

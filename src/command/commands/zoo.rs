@@ -5,6 +5,7 @@
 #![expect(clippy::disallowed_types, reason = "the wall clock only measures the search")]
 
 mod times;
+mod usual;
 
 use super::explore::{Looked, look_for as explore};
 use crate::Exit;
@@ -50,6 +51,9 @@ pub(crate) struct Options {
     /// Measure the CPU seconds that each search strategy needs instead: the median of ten searches
     #[arg(long, conflicts_with_all = ["correct", "out"])]
     times: bool,
+    /// Measure the CPU seconds of whole sweeps instead, with the nemesis "all" on the usual network
+    #[arg(long, conflicts_with_all = ["correct", "out", "times"])]
+    usual: bool,
     #[command(flatten)]
     jobs: Jobs,
     /// Write the table and the shrunk failures as Markdown into this directory
@@ -82,6 +86,9 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
     interrupt::listen();
     if options.times {
         return times::print(models, &bugs, options.jobs.threads());
+    }
+    if options.usual {
+        return usual::print(models, &bugs, options.repetitions.max(1), options.jobs.threads());
     }
     let directory = options
         .out

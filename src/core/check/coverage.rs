@@ -25,9 +25,13 @@ impl Coverage {
     }
 
     /// Prints a remark of a search strategy, such as why it is left out, and keeps it for the summary.
-    #[cfg_attr(not(feature = "explorer"), allow(dead_code, reason = "there is no other strategy"))]
     pub(super) fn say(&self, remark: &str) {
         terminal::say(&format!("netsplit: {remark}"));
+        self.note(remark);
+    }
+
+    /// Keeps a remark for the summary.
+    pub(super) fn note(&self, remark: &str) {
         lock(&self.remarks).extend(remark.lines().next().map(str::to_string));
     }
 }

@@ -7,17 +7,20 @@
 //! failure, so the report is the same for any number of threads.
 
 mod coverage;
+#[cfg(feature = "explorer")]
+mod exhaustive;
 #[doc(hidden)]
 pub mod experiment;
 pub mod explain;
 pub mod faults;
+mod habits;
 #[doc(hidden)]
 pub mod kept;
-#[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod opening;
 mod page;
 mod printed;
+mod progress;
 #[cfg(feature = "checker")]
 mod promises;
 mod regressions;
@@ -28,7 +31,6 @@ pub mod scene;
 pub mod seeds;
 pub mod shrink;
 mod small;
-#[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod spread;
 #[cfg(feature = "proptest")]
@@ -38,7 +40,6 @@ pub mod terminal;
 #[cfg(feature = "explorer")]
 pub mod timed;
 pub mod twice;
-#[cfg(feature = "explorer")]
 mod walks;
 
 #[doc(hidden)]
@@ -80,8 +81,12 @@ pub struct Sweep<'a> {
     twice: bool,
     shrinking: Search,
     regression_events: u64,
-    /// How many states the exhaustive search before the seeds may visit.
+    /// How many states the first exhaustive search may visit. Zero leaves only the seeds.
     search_states: usize,
+    /// Whether [`seeds`](Self::seeds) was called.
+    has_seeds: bool,
+    time_limit: Option<Duration>,
+    part: Part,
 }
 
 #[doc(hidden)]
@@ -141,6 +146,9 @@ impl<'a> Sweep<'a> {
             shrinking: Search { runs: 1_000, ..Search::default() },
             regression_events: kept::EVENTS,
             search_states: SEARCH_STATES,
+            has_seeds: false,
+            time_limit: None,
+            part: Part::WHOLE,
         };
         sweep.ending()
     }
@@ -154,15 +162,16 @@ impl<'a> Sweep<'a> {
     /// Sets the seeds to run. `0..100` by default.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        self.seeds = replay::seeds(seeds);
+        (self.seeds, self.has_seeds) = (replay::seeds(seeds), true);
         self
     }
 
     /// Draws random faults from `nemesis` for each seed. The first phase lasts until the end of the nemesis.
     #[must_use]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
-        self.duration = nemesis.end();
         self.experiment.faults.nemesis = Some(nemesis);
+        self.experiment.fit_nemesis();
+        self.duration = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
         self.ending()
     }
 
@@ -243,10 +252,10 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Sets how many states [`run`](Self::run) may visit in the exhaustive search with which it begins. 10,000 by default; zero
-    /// leaves it out. With the feature `explorer`, the search tries every order of the first events, with at most one crash or
-    /// lost message, if the sweep has such faults. It finds what only a rare order shows, and reports it only if a timed run
-    /// with the delays of the scenario does the same.
+    /// Sets how many states the first exhaustive search may visit, with the feature `explorer`. 10,000 by default.
+    ///
+    /// Zero runs the seeds alone: it leaves out exhaustive search, random walks and delay perturbation, each of which otherwise
+    /// takes about as long as the seeds of a sweep with a nemesis.
     #[must_use]
     pub fn search_states(mut self, states: usize) -> Self {
         self.search_states = states;
@@ -369,13 +378,10 @@ impl<'a> Sweep<'a> {
         if part.number == 1 {
             self.run_regressions(&folder);
         }
-        #[cfg(feature = "explorer")]
-        if alone.is_none()
-            && part.number == 1
-            && let Some(violation) = self.opening()
-        {
-            self.fail(violation, &folder);
+        if alone.is_some() {
+            self.search_states = 0;
         }
+        self.part = part;
         let is_whole = part == Part::WHOLE;
         if !is_whole && self.seeds.is_empty() {
             return;
@@ -411,7 +417,7 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    /// Runs the sweep and returns a report instead of panicking. Does not shrink the failure.
+    /// Runs the sweep with all its search strategies, and returns a report instead of panicking. Does not shrink the failure.
     ///
     /// # Panics
     /// Panics if the range of seeds is empty, the nemesis aims at an unknown target, or the scenario is not a
@@ -434,10 +440,7 @@ impl<'a> Sweep<'a> {
         let inert = nemesis.iter().flat_map(Nemesis::kinds).collect();
         // The checks and the kinds of faults that no seed has reached or touched yet.
         let open = Mutex::new((unreached, inert));
-        let (start, seeds) = (self.seeds.start, self.seeds.end - self.seeds.start);
-        let fails = |task| self.fails(start + task, &open);
-        let failing = seeds::first_failing(seeds, self.threads, &|| true, &fails);
-        let violation = failing.map(|task| self.violation(&Trial::of(start + task)));
+        let (seeds, violation) = self.rounds(&|seed| self.fails(seed, &open));
         // After a violation, the progress of other seeds depends on the number of threads.
         let (mut unreached, inert): (Vec<String>, _) = match violation {
             None => open.into_inner().expect("a panic ends the sweep"),

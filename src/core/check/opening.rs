@@ -1,65 +1,32 @@
-//! The search with which a sweep begins: every order of the first events, under few faults, then random walks, and then runs
-//! with spread delays. (Feature `explorer`.)
+//! The search strategies beside the seeds, and how they share the effort of a sweep.
 //!
-//! What it finds counts only if a timed run shows it, so that a sweep never reports what the delays rule out.
+//! A sweep runs in rounds of growing size. Each has some seeds, and then about as many events of random walks, of delay
+//! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted
+//! in events, never in time, so the result is the same on every machine and for any number of threads.
 
-use super::experiment::{Experiment, NO_PANIC, Stop, Trial};
-use super::shrink::{Base, Case};
-use super::spread::may_spread;
-use super::timed::{self, Conditions, Obstacle};
-use super::walks::walks_beside;
-use super::{Sweep, Violation, Way};
-use crate::base::caught::caught;
-use crate::base::sorted::Set;
-use crate::explorer::{Counterexample, Explored, Verdict, explore};
-use crate::faults::fault::{Change, Edit, Fault, FaultKind};
+use super::Way;
+use super::experiment::{Experiment, NO_PANIC, PANICS, Stop, Trial};
+use super::shrink::Case;
+use super::spread::Spread;
+use super::walks::Walks;
 use crate::judging::judge::Checked;
-use crate::judging::promise::Promise;
-use crate::judging::property::{Property, When};
+use crate::judging::property::When;
 use crate::simulation::Engine;
 use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The budgets of one search. The searches share the number of states, so one with smaller budgets gets deeper.
-#[derive(Clone, Copy)]
-struct Budget {
-    timers: u32,
-    crashes: u32,
-    drops: u32,
-}
+/// The seeds of the first round have about so many events, and those of the largest so many.
+const FIRST_EVENTS: u64 = 1 << 19;
+const MAX_EVENTS: u64 = 1 << 23;
+/// The first round has at least so many seeds, and the largest so many, to keep threads busy.
+const FIRST_SEEDS: u64 = 16;
+const MAX_SEEDS: u64 = 256;
+/// The seeds of the first round without a nemesis. The second has all others.
+const FIRST_SEEDS_WITHOUT_NEMESIS: u64 = 1_000;
+/// The number of seeds whose events are counted, in long sweeps.
+const SAMPLES: u64 = 4;
 
-const BUDGETS: [Budget; 4] = [
-    Budget { timers: 1, crashes: 0, drops: 0 },
-    Budget { timers: 3, crashes: 0, drops: 0 },
-    Budget { timers: 1, crashes: 1, drops: 0 },
-    Budget { timers: 3, crashes: 0, drops: 1 },
-];
-
-/// A search that needs more states, but finds a vote that a crash has erased. Long sweeps have the time for it.
-const DEEPER: [Budget; 1] = [Budget { timers: 2, crashes: 1, drops: 0 }];
-/// A state takes about as long as three events of a timed run. This search takes about a sixtieth of the time of the seeds.
-const EVENTS_PER_STATE: u64 = 200;
-/// The most states of this search. They take about 140 bytes each.
-const MOST_STATES: u64 = 1_000_000;
-
-/// Two runs measure the scenario for the further searches. So that they stay within a tenth of a short sweep, too, so many seeds
-/// earn no time for searching.
-const SEEDS_FOR_MEASURING: u64 = 25;
-
-/// Why there is neither a search nor a walk. A walk would give each node a time of its own, which real programs do not survive.
-const READS_CLOCK: &str = "no exhaustive search and no random walks, because a process reads its clock";
-
-impl Sweep<'_> {
-    /// Returns the violation that the search before the seeds finds.
-    #[track_caller]
-    pub(super) fn opening(&self) -> Option<Violation> {
-        let say = |why: &str| self.coverage.say(why);
-        let found =
-            self.experiment.beside_seeds(self.search_states, &self.seeds, self.threads, &|| true, &say)?;
-        Some(Violation { way: found.way, ..self.violation(&Trial::case(&found.case)) })
-    }
-}
-
-/// A violation that was found before the seeds.
+/// A violation that no seed has shown.
 pub struct Found {
     /// The run.
     pub case: Case,
@@ -69,10 +36,125 @@ pub struct Found {
     pub way: Way,
 }
 
+/// The rounds of a sweep. The caller runs the [`seeds`](Self::seeds) of a round, and then calls [`search`](Self::search).
+pub struct Rounds<'e> {
+    threads: usize,
+    /// The seeds of this round and of all later ones.
+    left: Range<u64>,
+    /// The number of seeds of this round.
+    size: u64,
+    /// The events of a seed, on average.
+    events: u64,
+    /// The walks, and the numbers of those that were taken.
+    walks: Option<(Walks<'e>, Range<u64>)>,
+    spread: Option<Spread<'e>>,
+    #[cfg(feature = "explorer")]
+    exhaustive: Option<super::exhaustive::Exhaustive<'e>>,
+    /// The events of all seeds so far.
+    earned: u64,
+}
+
+impl<'e> Rounds<'e> {
+    /// Plans the rounds of `seeds`. The first exhaustive search visits at most `states` states. With zero states, there is one
+    /// round, which has only seeds.
+    pub fn new(experiment: &'e Experiment<'e>, states: usize, seeds: Range<u64>, threads: usize) -> Self {
+        let nemesis = experiment.faults.nemesis.as_ref().filter(|_| states > 0 && !seeds.is_empty());
+        let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2));
+        let events = if habits.is_some() { experiment.events_of(&seeds) } else { 0 };
+        // Sweeps of other seeds take other walks.
+        let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
+        let walks = habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits)?, first..first)));
+        Rounds {
+            threads,
+            left: seeds,
+            size: match events {
+                _ if states == 0 => u64::MAX,
+                0 => FIRST_SEEDS_WITHOUT_NEMESIS,
+                events => (FIRST_EVENTS / events).max(FIRST_SEEDS),
+            },
+            events,
+            walks,
+            spread: habits.and_then(|habits| Spread::new(experiment, habits)),
+            #[cfg(feature = "explorer")]
+            exhaustive: (states > 0).then(|| super::exhaustive::Exhaustive::new(experiment, states)),
+            earned: 0,
+        }
+    }
+
+    /// Leaves out the exhaustive search, which is the same in all parts of a sweep.
+    pub(super) fn skip_exhaustive(&mut self) {
+        #[cfg(feature = "explorer")]
+        self.exhaustive.take();
+    }
+
+    /// Leaves out all further searches but the first exhaustive one, which is short and may find a smaller cause. For a sweep that
+    /// goes on after a seed has failed.
+    pub fn curtail(&mut self) {
+        (self.walks, self.spread, self.events) = (None, None, 0);
+    }
+
+    /// Returns why it has no walks or no delay perturbation, if it searches at all.
+    pub(super) fn left_out(&self) -> Option<&'static str> {
+        match (&self.walks, &self.spread) {
+            (Some(_), Some(_)) => None,
+            (Some(_), None) => Some("no delay perturbation, because the nemesis has no `slow_links`"),
+            _ if self.events > 0 => Some("no random walks, because nodes are programs"),
+            _ => Some("no random walks and no delay perturbation, because there is no nemesis"),
+        }
+    }
+
+    /// Returns the seeds of this round, or `None` after the last.
+    pub fn seeds(&self) -> Option<Range<u64>> {
+        let seeds = self.left.start..self.left.start.saturating_add(self.size).min(self.left.end);
+        (!seeds.is_empty()).then_some(seeds)
+    }
+
+    /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
+    /// Returns a run that violates a check and that could have been one of the sweep. Calls `say` with other violations, and with
+    /// the reason if the exhaustive search is impossible.
+    pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(&str)) -> Option<Found> {
+        let (seeds, threads) = (self.seeds()?, self.threads);
+        self.left.start = seeds.end;
+        self.earned = self.earned.saturating_add(self.events.saturating_mul(seeds.end - seeds.start));
+        self.size = match self.events {
+            0 => u64::MAX,
+            events => (2 * self.size).min((MAX_EVENTS / events).max(MAX_SEEDS)),
+        };
+        let found = |way| move |(case, violated)| Found { case, violated, way };
+        #[cfg(feature = "explorer")]
+        if let Some(exhaustive) = &mut self.exhaustive
+            && let Some(run) = exhaustive.search(self.earned, threads, goes_on, say)
+        {
+            return Some(found(Way::Search)(run));
+        }
+        self.walk(goes_on, say).map(found(Way::Walk)).or_else(|| {
+            let spread = self.spread.as_ref()?;
+            let run = spread.search(seeds, threads, goes_on)?;
+            Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)))
+        })
+    }
+
+    /// Takes walks until they have as many events as the seeds.
+    fn walk(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(&str)) -> Option<(Case, Checked)> {
+        let (walks, taken) = self.walks.as_mut()?;
+        while walks.events() < self.earned && goes_on() {
+            // The walks so far tell how many more there is time for.
+            let (count, events) = (taken.end - taken.start, walks.events());
+            let more = (self.earned - events) / (events / count.max(1)).max(1);
+            let next = taken.end..taken.end + more.clamp(1, 8 * count + 4);
+            taken.end = next.end;
+            if let Some(run) = walks.search(next, self.threads, goes_on, say) {
+                return Some(run);
+            }
+        }
+        None
+    }
+}
+
 impl Experiment<'_> {
-    /// Searches at most `states` states. Then searches further, takes random walks and spreads delays, for at most about a tenth of the time
-    /// that these seeds take. Returns a run that violates a property and that could have been one of the sweep. Does nothing with zero
-    /// states, and ends when `goes_on` returns false.
+    /// Searches with each strategy for about as long as these seeds take, without running them; see [`Rounds`]. Returns a run that
+    /// violates a property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns
+    /// false.
     pub fn before_seeds(
         &self,
         states: usize,
@@ -83,8 +165,7 @@ impl Experiment<'_> {
         self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 
-    /// Like [`before_seeds`](Self::before_seeds), which prints to stderr why it leaves out a way of searching. This calls `say`
-    /// instead.
+    /// Like [`before_seeds`](Self::before_seeds), which prints remarks to stderr. This calls `say` instead.
     pub fn beside_seeds(
         &self,
         states: usize,
@@ -93,174 +174,36 @@ impl Experiment<'_> {
         goes_on: &(dyn Fn() -> bool + Sync),
         say: &dyn Fn(&str),
     ) -> Option<Found> {
-        if states == 0 {
-            return None;
+        let mut rounds = Rounds::new(self, states, seeds.clone(), threads);
+        while rounds.seeds().is_some() && goes_on() {
+            if let Some(found) = rounds.search(goes_on, say) {
+                return Some(found);
+            }
         }
-        let seeds = &(seeds.start..seeds.end.saturating_sub(SEEDS_FOR_MEASURING).max(seeds.start));
-        self.without_time(states, seeds, threads, goes_on).map_err(say).ok().flatten().or_else(|| {
-            let spread = may_spread(seeds).then(|| self.spread(seeds.start))??;
-            let found = spread.search(spread.beside(seeds), threads, goes_on)?;
-            let (case, violated) = spread.earliest(found, seeds.end, threads, goes_on);
-            Some(Found { case, violated, way: Way::Spread })
-        })
+        None
     }
 
-    /// Searches, and takes random walks.
-    ///
-    /// # Errors
-    /// Returns why it does neither.
-    fn without_time(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Result<Option<Found>, &'static str> {
-        let mut found = self.search_within(&BUDGETS, states, threads, goes_on)?;
-        let events = if found.is_none() { self.events_of(seeds) } else { 0 };
-        if found.is_none() && self.faults.kinds().contains(&FaultKind::Crash) {
-            let states = (events / EVENTS_PER_STATE).min(MOST_STATES) as usize;
-            found = self.search_within(&DEEPER, states, threads, goes_on).ok().flatten();
-        }
-        if let Some((case, violated)) = found {
-            return Ok(Some(Found { case, violated, way: Way::Search }));
-        }
-        let found = self.walk(walks_beside(seeds.start, events), threads, goes_on);
-        Ok(found.map(|(case, violated)| Found { case, violated, way: Way::Walk }))
-    }
-
-    /// Searches at most `states` states, and returns a run that violates a property and that could have been one of the sweep.
-    /// Returns `None` if there is none, or if the scenario cannot be searched: because it has scheduled faults, or because a
-    /// process reads its clock.
-    pub fn opening(&self, states: usize, threads: usize) -> Option<(Case, Checked)> {
-        self.search_within(&BUDGETS, states, threads, &|| true).ok().flatten()
-    }
-
-    /// Searches within each budget for its share of the states. Finds nothing with zero states.
-    ///
-    /// # Errors
-    /// Returns why the scenario cannot be searched, if a process reads its clock.
-    fn search_within(
-        &self,
-        budgets: &[Budget],
-        states: usize,
-        threads: usize,
-        goes_on: &dyn Fn() -> bool,
-    ) -> Result<Option<(Case, Checked)>, &'static str> {
-        let Some(sim) = caught(|| (self.scenario)(0)).ok().filter(|_| states > 0) else { return Ok(None) };
-        let kinds = self.faults.kinds();
-        let is_possible = |Budget { crashes, drops, .. }: &&Budget| {
-            (*crashes == 0 || kinds.contains(&FaultKind::Crash)) && (*drops == 0 || sim.loses_messages())
+    /// Estimates how many events a run of `seeds` has. Runs the first few.
+    fn events_of(&self, seeds: &Range<u64>) -> u64 {
+        let (samples, events) = (((seeds.end - seeds.start) / 50).clamp(1, SAMPLES), AtomicU64::new(0));
+        let count = || {
+            events.fetch_add(1, Ordering::Relaxed);
+            false
         };
-        let budgets: Vec<&Budget> = budgets.iter().filter(is_possible).collect();
-        for budget in &budgets {
-            // A scenario that cannot be searched panics.
-            let explored = caught(|| self.search(**budget, &sim, states / budgets.len(), threads, goes_on));
-            let Ok(explored) = explored else { return Ok(None) };
-            let Verdict::Violated(path) = explored.verdict else { continue };
-            if path.reads_clock() {
-                return Err(READS_CLOCK);
-            }
-            let timed = if path.needs_time() { None } else { self.timed_run(&path).ok() };
-            let found = timed.and_then(|(case, violated)| self.possible(case, &violated, &sim, &kinds));
-            if found.is_some() {
-                return Ok(found);
-            }
+        for seed in seeds.start..seeds.start + samples {
+            let _ =
+                self.run(&Trial { interrupted: Some(&count), ..Trial::of(seed) }, &mut Engine::detach_all);
         }
-        Ok(None)
+        events.into_inner() / samples + 1
     }
 
-    /// Returns the properties that must hold in every state, without those that read the time.
-    fn timeless(&self, sim: &Engine) -> Vec<&Property<'_>> {
-        let mut world = sim.world().clone();
-        world.forget_time();
-        let always = self.properties.iter().filter(|property| property.when == When::Always);
-        always.filter(|property| !property.reads_time(&world)).collect()
-    }
-
-    /// Returns the checks that must hold at every moment, whatever the delays are.
-    pub(super) fn conditions(&self, sim: &Engine) -> Conditions<'_> {
-        Conditions {
-            properties: self.timeless(sim).into_iter().map(Property::borrowed).collect(),
-            promises: self.promises.iter().filter(|it| it.holds_before()).map(Promise::borrowed).collect(),
-            most_down: self.faults.most_down(),
-        }
-    }
-
-    fn search(
-        &self,
-        Budget { timers, crashes, drops }: Budget,
-        sim: &Engine,
-        states: usize,
-        threads: usize,
-        goes_on: &dyn Fn() -> bool,
-    ) -> Explored {
-        explore(&self.scenario)
-            .timers(timers)
-            .crashes(crashes)
-            .drops(drops)
-            .max_states(states.max(1))
-            .threads(threads)
-            .watch(|_| goes_on())
-            .properties(self.timeless(sim).into_iter().map(Property::borrowed))
-            .promises(self.promises.iter().map(Promise::borrowed))
-            .run()
-    }
-
-    /// Restricts a case to faults and delays that the sweep could draw. Returns `None` if it then holds.
-    pub(super) fn possible(
-        &self,
-        mut case: Case,
-        violated: &Checked,
-        sim: &Engine,
-        kinds: &Set<FaultKind>,
-    ) -> Option<(Case, Checked)> {
-        if !case.faults.iter().all(|spell| spell.fault.kind().is_some_and(|kind| kinds.contains(&kind))) {
-            return None;
-        }
-        let crashes = || case.faults.iter().filter(|spell| matches!(spell.fault, Fault::Crash(_)));
-        let down_at =
-            |time| crashes().filter(|it| it.at <= time && it.until.is_none_or(|end| time < end)).count();
-        if crashes().any(|crash| down_at(crash.at) > self.faults.most_down()) {
-            return None;
-        }
-        // Pauses and slow links delay messages by any time.
-        if !kinds.contains(&FaultKind::Pause) && !kinds.contains(&FaultKind::SlowLinks) {
-            if let Base::Constant(delay) = case.base {
-                let nodes = || sim.world().ids();
-                let mut links = nodes().flat_map(|from| nodes().map(move |to| (from, to)));
-                if !links.all(|(from, to)| sim.delays(from, to).contains(&delay)) {
-                    return None;
-                }
-            }
-            for Edit { address, change, .. } in &mut case.edits {
-                let delays = sim.delays(address.from, address.to);
-                if let Change::Delay(delay) | Change::Duplicate(delay) = change {
-                    *delay = (*delay).clamp(*delays.start(), *delays.end());
-                }
-            }
-        }
-        let run = self.run(&self.trial_of(&case, violated), &mut Engine::detach_all).ok()?;
-        let same = run.checks.into_iter().find(|check| check.name == violated.name && !check.holds())?;
-        Some((case, same))
-    }
-
-    /// Returns a timed run that takes the steps of `path` and violates the same property.
-    ///
-    /// # Errors
-    /// Returns the last obstacle if there is no such run.
-    pub fn timed_run(&self, path: &Counterexample) -> Result<(Case, Checked), Obstacle> {
-        let mut names = self.properties.iter().map(|property| &*property.name);
-        let is_check = names.any(|name| name == path.property)
-            || self.promises.iter().any(|promise| promise.name() == path.property);
-        let name = if is_check { &path.property } else { NO_PANIC };
-        let mut violated = None;
-        let violates = |case: &Case| {
-            violated = self.violated_by(case, name);
-            violated.is_some()
-        };
-        let case = timed::case(path, &self.scenario, violates)?;
-        Ok((case, violated.expect("the last run violates the check")))
+    /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
+    pub(super) fn is_unsafe(&self, check: &Checked) -> bool {
+        let name = check.name.strip_suffix(PANICS).unwrap_or(&check.name);
+        !check.holds()
+            && (name == NO_PANIC
+                || self.properties.iter().any(|it| it.when == When::Always && it.name == name)
+                || self.promises.iter().any(|it| it.holds_before() && it.name() == name))
     }
 
     /// Returns the verdict on the property called `name`, if a run of this case violates it.

@@ -12,9 +12,9 @@ use std::path::PathBuf;
 /// The result of a sweep.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// The number of seeds in the range.
+    /// The number of seeds in the range, or of those that ran within the [time limit](Sweep::time).
     pub seeds: u64,
-    /// The violation of the lowest failing seed, if any.
+    /// The violation of the lowest failing seed, or one that another search strategy has found before it.
     pub violation: Option<Violation>,
     /// Reachable properties that no seed reached, and other checks that no seed
     /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Empty
@@ -32,7 +32,7 @@ pub enum Way {
     Seed,
     /// By exhaustive search of the first events.
     Search,
-    /// By a random walk, in which links and clocks have random speeds.
+    /// By a random walk: a short run with many faults, which follow events.
     Walk,
     /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes.
     Spread,
@@ -131,7 +131,7 @@ impl fmt::Display for Violation {
         }
         match case {
             None => writeln!(f, "  seed    {seed}, the lowest that fails (engine {})", crate::ENGINE)?,
-            Some(_) => writeln!(f, "  found   {way}, before any seed (engine {})", crate::ENGINE)?,
+            Some(_) => writeln!(f, "  found   {way} (engine {})", crate::ENGINE)?,
         }
         writeln!(f, "  time    {time}")?;
         // The shrunk case has the faults that matter.

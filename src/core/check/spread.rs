@@ -1,10 +1,11 @@
 //! Runs with spread delays: timed runs in which single messages or single links are slow, by up to three times the timeouts that the
-//! nodes set. (Feature `explorer`.)
+//! nodes set.
 //!
 //! Under a seed, messages mostly take far less than a timeout, and a partition loses them. Hard bugs need a message that outlives
 //! an election. These runs have time, so they also serve processes that read their clock.
 
 use super::experiment::{Experiment, NO_PANIC, Stop, Trial};
+use super::habits::Habits;
 use super::seeds::first_failing;
 use super::shrink::{Case, Listener, Spell};
 use crate::base::caught::caught;
@@ -12,26 +13,22 @@ use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, Edit, Fault, FaultKind, FaultPlan};
+use crate::faults::fault::{Change, Edit, Fault, FaultKind};
 use crate::faults::nemesis::{SLOWEST, magnitude};
 use crate::judging::judge::Checked;
+use crate::judging::property::{Property, When};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
-use crate::observe::record::{Observer, Record, What};
 use crate::simulation::Engine;
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-/// There is one run for so many seeds, which takes about a twentieth of their time. Processes that read their clock have no other
-/// search, and get its time, too.
-const SEEDS_PER_RUN: u64 = 28;
-const SEEDS_PER_RUN_WITH_CLOCKS: u64 = 16;
 /// One of so many runs slows links instead of messages. It takes up to three times as long.
 const RUNS_PER_SLOW_LINKS: u64 = 12;
 /// One of so many runs has the faults of the nemesis, too. Coprime to the number above, so that both kinds of runs get them.
 const RUNS_PER_NEMESIS: u64 = 5;
-/// Long sweeps do not need more runs.
+/// The most runs that look for an earlier violation.
 const MOST_RUNS: u64 = 10_000;
 /// A finding with so many late messages is small enough.
 const FEW_EDITS: usize = 10;
@@ -43,34 +40,6 @@ const TIMEOUTS: u64 = 3;
 const RANGE: u64 = 128;
 /// The bounds on how many of the first messages of a link can be late.
 const MESSAGES: RangeInclusive<u64> = 12..=256;
-
-/// Observes the timeouts and the traffic of a run, and whether a process reads its clock.
-struct Habits {
-    /// Longer timers are not timeouts that can expire several times during the faults.
-    limit: Duration,
-    nodes: Vec<NodeId>,
-    timeout: Option<Duration>,
-    /// The most messages on one link.
-    messages: u64,
-    reads_clock: bool,
-}
-
-impl Observer for Habits {
-    fn observe(&mut self, record: Record<'_>) {
-        match record.what {
-            What::Set { node, after, .. } if after <= self.limit && self.nodes.contains(&node) => {
-                self.timeout = self.timeout.max(Some(after));
-            }
-            What::Sent { address, .. } => self.messages = self.messages.max(address.number),
-            What::Misled { by_timer: false, .. } => self.reads_clock = true,
-            _ => {}
-        }
-    }
-
-    fn wants_states(&self) -> bool {
-        true
-    }
-}
 
 /// The delays of a scenario, and what must hold under them. Times are nanoseconds.
 pub struct Spread<'e> {
@@ -91,55 +60,32 @@ pub struct Spread<'e> {
 impl Experiment<'_> {
     /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
     pub fn spread(&self, seed: u64) -> Option<Spread<'_>> {
-        let nemesis = self.faults.nemesis.as_ref();
-        let end = nemesis.filter(|it| it.fault_kinds().any(|kind| kind == FaultKind::SlowLinks))?.end();
-        let sim = caught(|| (self.scenario)(seed)).ok()?;
-        let nodes: Vec<NodeId> = sim.world().ids().filter(|node| !sim.world().is_client(*node)).collect();
-        // Only readings of a wrong clock are recorded.
-        let mut plan = FaultPlan::default();
-        for node in sim.world().ids() {
-            plan.add(Time::ZERO, Fault::DriftClock { node, parts_per_million: 1 });
-        }
-        let (case, mut observed) = (Case::new(seed, &plan, &[]), None);
-        let run = self.run(&Trial { limit: Time::ZERO + end, ..Trial::case(&case) }, &mut |sim| {
-            sim.detach_all();
-            let habits = Habits {
-                limit: end / 2,
-                nodes: nodes.clone(),
-                timeout: None,
-                messages: 0,
-                reads_clock: false,
-            };
-            observed = Some(sim.observe(habits));
-        });
-        let run = run.ok()?;
-        let &Habits { timeout, messages, reads_clock, .. } = run.sim.observer(observed?);
-        // A link does not change its delay more than a few hundred times.
-        let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
-        let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
-        let safe = self.conditions(&sim).names().chain([NO_PANIC]).map(str::to_string).collect();
-        Some(Spread {
-            experiment: self,
-            nodes,
-            until: nanoseconds_of(end),
-            timeout,
-            messages,
-            reads_clock,
-            safe,
-        })
+        Spread::new(self, self.habits(seed, self.faults.nemesis.as_ref()?.end() / 2)?)
+    }
+
+    /// Returns the properties that must hold in every state, without those that read the time.
+    pub(super) fn timeless(&self, sim: &Engine) -> Vec<&Property<'_>> {
+        let mut world = sim.world().clone();
+        world.forget_time();
+        let always = self.properties.iter().filter(|property| property.when == When::Always);
+        always.filter(|property| !property.reads_time(&world)).collect()
     }
 }
 
-/// Returns whether a sweep of `seeds` is long enough to get a run, whatever its processes do.
-pub(super) fn may_spread(seeds: &Range<u64>) -> bool {
-    seeds.end.saturating_sub(seeds.start) >= SEEDS_PER_RUN.min(SEEDS_PER_RUN_WITH_CLOCKS)
-}
-
-impl Spread<'_> {
-    /// Returns the seeds of the runs that suit a sweep of `seeds`.
-    pub(super) fn beside(&self, seeds: &Range<u64>) -> Range<u64> {
-        let each = if self.reads_clock { SEEDS_PER_RUN_WITH_CLOCKS } else { SEEDS_PER_RUN };
-        seeds.start..seeds.start + (seeds.end.saturating_sub(seeds.start) / each).min(MOST_RUNS)
+impl<'e> Spread<'e> {
+    /// Returns `None` unless the nemesis makes links slow.
+    pub(super) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
+        let Habits { nodes, timeout, messages, reads_clock, .. } = habits;
+        let nemesis = experiment.faults.nemesis.as_ref();
+        let end = nemesis.filter(|it| it.fault_kinds().any(|kind| kind == FaultKind::SlowLinks))?.end();
+        let sim = caught(|| (experiment.scenario)(0)).ok()?;
+        // A link does not change its delay more than a few hundred times.
+        let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
+        let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
+        let properties = experiment.timeless(&sim).into_iter().map(|property| &*property.name);
+        let promises = experiment.promises.iter().filter(|it| it.holds_before()).map(|it| it.name());
+        let safe = properties.chain(promises).chain([NO_PANIC]).map(str::to_string).collect();
+        Some(Spread { experiment, nodes, until: nanoseconds_of(end), timeout, messages, reads_clock, safe })
     }
 
     /// Runs these seeds with spread delays, while `goes_on` returns true. Returns the first run that violates a check.

@@ -22,7 +22,7 @@
 //! let replicas = [0, 1, 2].map(NodeId::new);
 //! let faults = prop_oneof![crashes(replicas), partitions(replicas)];
 //! proptest!(ProptestConfig::with_cases(10), |(plan in fault_plans(faults, seconds(5), 0..=4))| {
-//!     let check = netsplit::check(cluster).seeds(0..1).plan(&plan);
+//!     let check = netsplit::check(cluster).seeds(0..1).search_states(0).plan(&plan);
 //!     let report = check.always("all three are there", |world| world.ids().count() == 3).report();
 //!     // `run` would print every failing plan while proptest shrinks.
 //!     prop_assert!(report.violation.is_none(), "{}", report.violation.unwrap());

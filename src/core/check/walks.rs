@@ -1,88 +1,237 @@
-//! The random walks with which a sweep begins, after the exhaustive search. (Feature `explorer`.)
+//! Random walks: short runs in which the nemesis reacts to events; see [`Reactive`].
 //!
-//! They reach further than the search, and cost less than seeds, because they leave out time. What they find counts only if a timed
-//! run shows it.
+//! Under a seed, most of a run is quiet, and a fault rarely falls between two steps of a protocol. A walk has several faults for
+//! each timeout, and most follow rare events. If the nemesis has slow links, some walks also have late messages. A walk is an ordinary
+//! timed run, so its faults and edits are the case that shows a violation.
 
-use super::experiment::{Experiment, NO_PANIC, Trial};
+use super::experiment::{Experiment, Stop, Trial};
+use super::habits::Habits;
 use super::seeds::first_failing;
-use super::shrink::Case;
-use super::timed::{STEPS, case_of_walk, shorten, wander};
+use super::shrink::{Case, Spell};
 use crate::base::caught::caught;
-use crate::judging::judge::Checked;
+use crate::base::node::NodeId;
+use crate::base::random::{Domain, Random, Stream};
+use crate::base::time::{Time, nanoseconds_of};
+use crate::faults::fault::{Change, Edit, FaultKind};
+use crate::faults::nemesis::{Nemesis, Occasion, Reactive, magnitude};
+use crate::judging::judge::{Checked, Judge};
+use crate::judging::property::When;
+use crate::network::{Address, Fate};
+use crate::observe::record::{Observer, Record, What, write_kind};
+use crate::protocol::process::AnyValue;
 use crate::simulation::Engine;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
-/// A step of a walk takes about as long as two events of a timed run. The walks take about a thirtieth of the time of the seeds.
-const EVENTS_PER_STEP: u64 = 64;
-/// Long sweeps do not need more walks. This many take up to a minute of CPU time.
-const MOST_WALKS: u64 = 100_000;
-/// Walks of more nodes would mostly choose what happens next.
-const MOST_NODES: usize = 64;
-/// A condition is left out after so many violations that no timed run shows: it depends on time.
-const MOST_UNTIMED: usize = 3;
+/// Setting up a run takes about as long as so many events for each node.
+const EVENTS_PER_NODE: u64 = 16;
+/// The shortest and the longest walk, in timeouts.
+const LENGTHS: (u64, u64) = (4, 31);
+/// Further kinds of events count as one. Messages that are numbers would each be a kind.
+const MAX_KINDS: usize = 64;
 
-/// Returns the numbers of the random walks that suit seeds with so many events.
-pub(super) fn walks_beside(first: u64, events: u64) -> Range<u64> {
-    first..first.saturating_add((events / EVENTS_PER_STEP / STEPS).min(MOST_WALKS))
+/// Counts the events of each kind, and keeps the latest.
+#[derive(Default)]
+struct Occasions {
+    /// For each kind of message or timer, how often it was handled, and how often a sync has ended after it.
+    kinds: Vec<(String, [u64; 2])>,
+    /// The number of counts above zero.
+    distinct: u64,
+    /// The kind that each node has handled last.
+    handled: Vec<usize>,
+    /// The number of events, and the latest.
+    latest: Option<(u64, Occasion)>,
+    /// All messages so far.
+    sent: Vec<Address>,
+    buffer: String,
+}
+
+impl Occasions {
+    fn handle(&mut self, node: NodeId, peer: NodeId, value: &dyn AnyValue) {
+        self.buffer.clear();
+        self.buffer.push(if node == peer { 't' } else { 'm' });
+        write_kind(value, &mut self.buffer);
+        let known = self.kinds.iter().position(|(kind, _)| *kind == self.buffer);
+        if known.is_none() && self.kinds.len() < MAX_KINDS {
+            self.kinds.push((self.buffer.clone(), [0; 2]));
+        }
+        self.handled.resize(self.handled.len().max(node.index() + 1), 0);
+        self.handled[node.index()] = known.unwrap_or(self.kinds.len() - 1);
+        self.count(node, peer, 0);
+    }
+
+    fn count(&mut self, node: NodeId, peer: NodeId, phase: usize) {
+        let Some(kind) = self.handled.get(node.index()) else { return };
+        let count = &mut self.kinds[*kind].1[phase];
+        self.distinct += u64::from(*count == 0);
+        *count += 1;
+        let number = self.latest.map_or(0, |(number, _)| number) + 1;
+        self.latest = Some((number, Occasion { node, peer, frequency: *count * self.distinct }));
+    }
+}
+
+impl Observer for Occasions {
+    fn observe(&mut self, record: Record<'_>) {
+        match record.what {
+            What::Delivered { address, message, .. } => self.handle(address.to, address.from, message),
+            What::Fired { node, timer } => self.handle(node, node, timer),
+            What::Sent { address, .. } => self.sent.push(address),
+            What::Synced { node } => self.count(node, node, 1),
+            _ => {}
+        }
+    }
+}
+
+/// The walks of a scenario.
+pub(super) struct Walks<'e> {
+    experiment: &'e Experiment<'e>,
+    nemesis: &'e Nemesis,
+    /// The durations that a walk may take for the timeout of the protocol, in nanoseconds, in ascending order.
+    timeouts: Vec<u64>,
+    /// Whether any message may be late. Processes and properties that read the time may rely on a bound.
+    may_be_late: bool,
+    /// The number of events of all walks so far.
+    events: AtomicU64,
 }
 
 impl Experiment<'_> {
-    /// Estimates how many events the runs of `seeds` have. Runs the first one.
-    pub(super) fn events_of(&self, seeds: &Range<u64>) -> u64 {
-        if seeds.is_empty() {
-            return 0;
-        }
-        let events = AtomicU64::new(0);
-        let count = || {
-            events.fetch_add(1, Ordering::Relaxed);
-            false
-        };
-        let trial = Trial { interrupted: Some(&count), ..Trial::of(seeds.start) };
-        let _ = self.run(&trial, &mut Engine::detach_all);
-        events.into_inner().saturating_mul(seeds.end - seeds.start)
-    }
-
     /// Takes the random walks with these numbers, while `goes_on` returns true. Returns a run that violates a property and that could
     /// have been one of the sweep.
     pub fn walk(
         &self,
-        mut walks: Range<u64>,
+        walks: Range<u64>,
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
-        let kinds = self.faults.kinds();
-        let sim = caught(|| (self.scenario)(0)).ok()?;
-        let can_walk = caught(|| sim.search_start().in_flight.is_empty()).unwrap_or(false);
-        if !can_walk || sim.world().count() > MOST_NODES {
-            return None;
+        let habits = self.habits(walks.start, self.faults.nemesis.as_ref()?.end() / 2)?;
+        Walks::new(self, &habits)?.search(walks, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
+    }
+}
+
+impl<'e> Walks<'e> {
+    /// Returns `None` without a nemesis, and for programs, which take too long to start.
+    pub(super) fn new(experiment: &'e Experiment<'e>, habits: &Habits) -> Option<Self> {
+        let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !habits.has_programs)?;
+        let end = nanoseconds_of(nemesis.end());
+        let mut timeouts: Vec<u64> = habits.timers.values().copied().filter(|it| *it > end / 1_000).collect();
+        if timeouts.is_empty() {
+            timeouts = vec![end / 500 + 1, end / 50 + 1];
         }
-        let mut untimed: Vec<String> = Vec::new();
+        let is_timeless = || {
+            let always = experiment.properties.iter().filter(|property| property.when == When::Always);
+            caught(|| experiment.timeless(&(experiment.scenario)(0)).len()) == Ok(always.count())
+        };
+        let is_slow = nemesis.fault_kinds().any(|kind| kind == FaultKind::SlowLinks);
+        let may_be_late = is_slow && !habits.reads_clock && is_timeless();
+        Some(Walks { experiment, nemesis, timeouts, may_be_late, events: AtomicU64::new(0) })
+    }
+
+    pub(super) fn events(&self) -> u64 {
+        self.events.load(Ordering::Relaxed)
+    }
+
+    /// Takes these walks, and returns the first that violates a check.
+    pub(super) fn search(
+        &self,
+        mut walks: Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+        say: &dyn Fn(&str),
+    ) -> Option<(Case, Checked)> {
         loop {
-            let is_asked = |name: &str| untimed.iter().filter(|other| *other == name).count() < MOST_UNTIMED;
-            let mut conditions = self.conditions(&sim);
-            conditions.properties.retain(|property| is_asked(&property.name));
-            conditions.promises.retain(|promise| is_asked(promise.name()));
-            if conditions.names().next().is_none() || !is_asked(NO_PANIC) {
-                return None;
-            }
-            let take = |number: u64| wander((self.scenario)(number), &conditions, number);
-            // A property that panics has no verdict.
-            let strays = |task: u64| caught(|| take(walks.start + task)).is_ok_and(|stray| stray.is_some());
-            let number = walks.start + first_failing(walks.end - walks.start, threads, goes_on, &strays)?;
-            // A scenario that is not a function of its seed takes another walk. The seeds report it.
-            let (walk, violated) = shorten(&|| (self.scenario)(number), &conditions, take(number)?)?;
-            let mut found = None;
-            case_of_walk(&walk, number, |case| {
-                let possible = self.violated_by(case, &violated);
-                found = possible.and_then(|check| self.possible(case.clone(), &check, &sim, &kinds));
-                found.is_some()
+            let fails = |task| self.take(walks.start + task).is_some();
+            let number = walks.start + first_failing(walks.end - walks.start, threads, goes_on, &fails)?;
+            let case = self.take(number);
+            let found = case.as_ref().and_then(|case| {
+                let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
+                let checks = self.experiment.run(&trial, &mut Engine::detach_all).ok()?.checks;
+                Some((case.clone(), checks.into_iter().find(|check| self.experiment.is_unsafe(check))?))
             });
             if found.is_some() {
                 return found;
             }
-            untimed.push(violated);
+            let case = case.map(|case| format!("\n{case}")).unwrap_or_default();
+            say(&format!("walk {number} violates a check, but not when it is run again to its end{case}"));
             walks.start = number + 1;
         }
     }
+
+    /// Takes a walk. Returns its case if it violates a check that must hold at every moment.
+    fn take(&self, seed: u64) -> Option<Case> {
+        let (experiment, random) = (self.experiment, Random::new(seed));
+        let stream = &mut Stream::new(&random, Domain::Nemesis, u64::MAX);
+        let mut case = Case::new(seed, &experiment.faults.plan, &[]);
+        self.events.fetch_add(EVENTS_PER_NODE, Ordering::Relaxed);
+        let (mut sim, _, _, healed) = experiment.start(&Trial::case(&case), &mut Engine::detach_all).ok()?;
+        let nodes: Vec<NodeId> = sim.world().ids().filter(|node| !sim.world().is_client(*node)).collect();
+        let occasions = sim.observe(Occasions::default());
+        let seen: Vec<usize> = experiment.promises.iter().map(|it| sim.observe_any(it.observer())).collect();
+        // The longest timers are the most likely to be timeouts.
+        let mut place = || stream.below(self.timeouts.len() as u64) as usize;
+        let timeout = self.timeouts[place().max(place())];
+        let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
+        let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(healed));
+        let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
+        // One of so many messages is late.
+        let lateness = (self.may_be_late && stream.below(3) == 0).then(|| magnitude(stream, 2, 31));
+        let mut judge = Judge::new(&experiment.properties, healed);
+        let (mut events, mut answered, mut sent) = (EVENTS_PER_NODE * sim.world().count() as u64, 0, 0);
+        let is_violated = caught(|| {
+            while sim.step_before(end) {
+                events += 1;
+                if judge.ask(sim.world(), sim.now()) {
+                    return true;
+                }
+                while let Some((one_in, &last)) = lateness.zip(sim.observer(occasions).sent.get(sent)) {
+                    sent += 1;
+                    let is_same_link = |other: &Address| (other.from, other.to) == (last.from, last.to);
+                    let is_last = !sim.observer(occasions).sent[sent..].iter().any(is_same_link);
+                    if is_last && stream.below(one_in) == 0 {
+                        let by = magnitude(stream, timeout / 8 + 1, 3 * timeout);
+                        case.edits.extend(delay_next(&mut sim, last, by));
+                    }
+                }
+                let latest = sim.observer(occasions).latest.filter(|(number, _)| *number > answered);
+                let Some((number, occasion)) = latest else { continue };
+                answered = number;
+                let (known, now) = (case.faults.len(), sim.now());
+                let find = |name: &str| {
+                    let (_, find) = experiment.faults.targets.iter().find(|(other, _)| other == name)?;
+                    find(sim.world())
+                };
+                let mut add = |at, until, fault| case.faults.push(Spell { at, until: Some(until), fault });
+                reactive.react(now, occasion, stream, &find, &mut add);
+                for Spell { at, until, fault } in &case.faults[known..] {
+                    sim.schedule(*at - now, fault.clone());
+                    if let (Some(until), Some(repair)) = (until, fault.repair()) {
+                        sim.schedule(*until - now, repair);
+                    }
+                }
+            }
+            false
+        });
+        self.events.fetch_add(events, Ordering::Relaxed);
+        let mut ends_badly = || {
+            // Repairs do not begin, since they are due after the limit.
+            let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::of(seed) };
+            let (checks, _) = experiment.finish(&mut sim, &trial, healed, judge.clone(), &seen);
+            checks.iter().any(|check| experiment.is_unsafe(check))
+        };
+        if is_violated == Ok(false) && !ends_badly() {
+            return None;
+        }
+        case.edits.retain(|edit| sim.observer(occasions).sent.contains(&edit.address));
+        Some(case)
+    }
+}
+
+/// Makes the message that follows `last` on its link late `by` so many nanoseconds, unless it is lost.
+fn delay_next(sim: &mut Engine, last: Address, by: u64) -> Option<Edit> {
+    let address = Address { number: last.number + 1, ..last };
+    let Fate::Arrives { after, .. } = sim.drawn_fate(address) else { return None };
+    let edit =
+        Edit { address, kind: None, change: Change::Delay(Duration::from_nanos(after.saturating_add(by))) };
+    sim.edit(edit.clone());
+    Some(edit)
 }

@@ -1,6 +1,5 @@
 //! Properties: named conditions on the state of a simulation.
 
-#[cfg(feature = "explorer")]
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
@@ -286,7 +285,6 @@ impl<'a> Property<'a> {
     }
 
     /// Returns whether the condition reads the time of `world`, which has none.
-    #[cfg(feature = "explorer")]
     pub(crate) fn reads_time(&self, world: &World) -> bool {
         caught(|| self.holds(world)).is_err_and(|panic| panic.contains("world.now()"))
     }

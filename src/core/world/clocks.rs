@@ -76,7 +76,6 @@ impl World {
     }
 
     /// Makes all links fast, all disks sound and all clocks right, for exhaustive search, which has no time.
-    #[cfg(feature = "explorer")]
     pub(crate) fn forget_time(&mut self) {
         self.slow.clear();
         self.faulty_disks.clear();

@@ -54,6 +54,7 @@ fn run(test: &Test, host: &Host) -> String {
         .duration(test.duration())
         .shrink_runs(0)
         .allow_inert_faults()
+        .search_states(0)
         .faults(netsplit::nemesis::partitions().every(seconds(2)).until(test.time_limit))
         .promises(test.promises());
     let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| check.run()));

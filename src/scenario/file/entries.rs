@@ -304,15 +304,26 @@ impl<'de> Deserialize<'de> for DrawnKind {
             Some((kind, target)) => (kind, Some(target.to_string())),
             None => (text.as_str(), None),
         };
-        let of_disks =
-            [nemesis::slow_disks(), nemesis::write_errors(), nemesis::sync_errors(), nemesis::full_disks()];
-        if let Some(untargeted) = of_disks.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
+        if kind == "all" && target.is_some() {
+            return Err(de::Error::custom(format!(
+                "\"{text}\": some of these faults do not hit one node, so they have no target"
+            )));
+        }
+        let unlisted = [
+            nemesis::slow_disks,
+            nemesis::write_errors,
+            nemesis::sync_errors,
+            nemesis::full_disks,
+            nemesis::all,
+        ]
+        .map(|new| new());
+        if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
             return Ok(DrawnKind { untargeted: untargeted.clone(), target });
         }
         let kind = Kind::deserialize(kind.into_deserializer()).map_err(|error: de::value::Error| {
             // The error ends with a list of the known kinds.
             let others: String =
-                of_disks.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
+                unlisted.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
             de::Error::custom(format!("{error}{others}"))
         })?;
         if target.is_some() && !kind.hits_one_node() {

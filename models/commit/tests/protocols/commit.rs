@@ -111,6 +111,7 @@ fn paxos_commit_is_atomic_and_ends_over_a_thousand_seeds_of_everything_that_goes
         PaxosCommit.simulation(&parameters, &rough(), seed).expect("it can be set up")
     })
     .seeds(0..1_000)
+    .search_states(0)
     .faults(all_faults())
     .properties(PaxosCommit.properties())
     .run();
@@ -135,6 +136,7 @@ fn three_phase_commit_is_atomic_if_nodes_crash_and_links_do_not_fail() {
     };
     netsplit::check(move |seed| three_phase_commit(false, &setup, seed))
         .seeds(0..1_000)
+        .search_states(0)
         .faults(nemesis::crashes().until(seconds(2)))
         .properties(atomic())
         .run();
@@ -144,6 +146,7 @@ fn three_phase_commit_is_atomic_if_nodes_crash_and_links_do_not_fail() {
 fn with_quorums_three_phase_commit_is_atomic_whatever_fails() {
     netsplit::check(|seed| three_phase_commit(true, &rough(), seed))
         .seeds(0..1_000)
+        .search_states(0)
         .faults(all_faults())
         .properties(atomic())
         .run();

@@ -30,6 +30,7 @@ fn check(isolation: Isolation, level: transactions::Isolation, seeds: std::ops::
         nemesis::partitions().and(nemesis::crashes()).and(nemesis::pauses()).and(nemesis::slow_links());
     netsplit::check(move |seed| store(isolation, seed))
         .seeds(seeds)
+        .search_states(0)
         .faults(faults.until(seconds(2)))
         .isolated(level)
         .run();

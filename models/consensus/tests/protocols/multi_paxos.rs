@@ -223,6 +223,7 @@ fn multi_paxos_is_safe_under_every_fault_and_serves_its_clients_when_they_are_ov
         sim
     })
     .seeds(0..1_000)
+    .search_states(0)
     .faults(everything().and(nemesis::crashes().at("leader")).until(seconds(2)))
     .target("leader", latest_leader)
     .within(seconds(20))
@@ -245,6 +246,7 @@ fn multi_paxos_is_safe_under_every_fault_and_serves_its_clients_when_they_are_ov
 fn clients_that_go_on_for_ever_are_served_after_the_faults() {
     netsplit::check(|seed| simulation(&thinking(seconds(0), five(0)), seed))
         .seeds(0..20)
+        .search_states(0)
         .faults(everything().until(seconds(2)))
         .properties(MultiPaxos.properties())
         .run();

@@ -253,6 +253,7 @@ fn paxos_is_safe_under_every_fault_and_decides_when_they_are_over() {
         sim
     })
     .seeds(0..1_000)
+    .search_states(0)
     .faults(
         partitions()
             .and(crashes())

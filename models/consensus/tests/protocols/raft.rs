@@ -107,6 +107,7 @@ fn holds(parameters: &Parameters) {
         sim
     })
     .seeds(0..seeds)
+    .search_states(0)
     .faults(everything())
     .properties(Raft.properties())
     .linearizable(Store)
@@ -161,6 +162,7 @@ fn found(mistake: Mistake, seeds: Range<u64>) -> Option<Violation> {
     let check = netsplit::check(|seed| raft(&parameters, seed))
         .seeds(seeds)
         .allow_inert_faults()
+        .search_states(0)
         .faults(faults.until(seconds(8)))
         .target("leader", latest_leader)
         .properties(Raft.properties().into_iter().take(2));

@@ -443,6 +443,7 @@ fn swept(acks: Acks, unclean_leader_election: bool) -> netsplit::check::Sweep<'s
         sim
     })
     .seeds(0..if cfg!(debug_assertions) { 50 } else { 1_000 })
+    .search_states(0)
     .faults(kinds.and(nemesis::crashes().at("leader")).until(seconds(4)))
     .target("leader", first_leader)
     .properties(Kafka.properties())

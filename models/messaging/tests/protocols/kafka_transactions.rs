@@ -34,7 +34,8 @@ fn violation(parameters: &Parameters, seeds: u64) -> Option<String> {
         sim.set_duplication(0.02);
         sim
     });
-    let sweep = sweep.seeds(0..seeds).faults(kinds.and(nemesis::slow_links()).until(seconds(4)));
+    let sweep =
+        sweep.seeds(0..seeds).search_states(0).faults(kinds.and(nemesis::slow_links()).until(seconds(4)));
     let report = sweep.properties(KafkaTransactions.properties()).shrink_runs(0).report();
     report.violation.map(|violation| violation.how)
 }

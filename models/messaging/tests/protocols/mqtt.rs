@@ -160,6 +160,7 @@ fn every_quality_of_service_keeps_its_promise_whatever_happens() {
             sim
         })
         .seeds(0..100)
+        .search_states(0)
         .faults(crashes().and(partitions()).and(flapping()).and(pauses()).and(slow_links()).until(seconds(2)))
         .within(seconds(60))
         .properties(Mqtt.properties())

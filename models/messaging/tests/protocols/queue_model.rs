@@ -298,6 +298,7 @@ fn sweep<'a>(guarantee: Guarantee, durability: Durability) -> netsplit::check::S
         sim
     })
     .seeds(0..1_000)
+    .search_states(0)
     .faults(
         crashes().and(crashes()).and(pauses()).and(partitions()).and(slow_links()).until(milliseconds(200)),
     )
@@ -374,6 +375,7 @@ fn a_sweep_catches_a_part_that_forgets_its_numbers() {
             sim
         })
         .seeds(0..100)
+        .search_states(0)
         .faults(crashes().until(milliseconds(200)))
         .always_remembering("no message is processed twice", Processed::default(), nothing_is_processed_twice)
         .report();

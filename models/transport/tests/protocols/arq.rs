@@ -115,6 +115,7 @@ fn packets_arrive_in_order_over_links_that_lose_copy_and_reorder() {
             sim
         })
         .seeds(0..100)
+        .search_states(0)
         .faults(partitions().and(one_way_partitions()).and(pauses()).and(slow_links()).until(seconds(1)))
         .within(seconds(10))
         .properties(Arq.properties())

@@ -292,6 +292,7 @@ fn data_arrives_in_order_whatever_happens() {
         sim
     })
     .seeds(0..200)
+    .search_states(0)
     .faults(crashes().and(partitions()).and(pauses()).and(slow_links()).until(seconds(2)))
     .within(seconds(120))
     .properties(Tcp.properties())

@@ -3,11 +3,10 @@
 //! Seeds run in parallel, and only their metrics are observed. The lowest failing seed of each check then runs again with
 //! its digest and story. The output is the same for any number of threads, and of [parts](part).
 
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "runs are saved every few seconds")]
-
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod results;
+pub(crate) mod running;
 mod saved;
 mod summary;
 mod table;
@@ -18,24 +17,23 @@ use crate::Exit;
 use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{has_lost_output, report, runs_bar, say};
+use crate::system::terminal::{has_lost_output, say};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::check::seeds::Part;
 use netsplit::shrink::Options as Search;
+use netsplit::time::parse_span;
 use netsplit_scenario::failure::Violation;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::{Finished, Observe};
-use netsplit_scenario::seeds::SeedLoop;
+use netsplit_scenario::runner::Observe;
 use part::Progress;
 use plan::Plan;
 use results::{ReportOptions, conclude};
+use running::Ending;
 use saved::Saved;
 use std::collections::BTreeSet;
-use std::ops::Range;
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
-use tally::{Row, SweepResults, Tally};
+use std::time::Duration;
+use tally::{Row, SweepResults};
 
 /// The arguments of `netsplit sweep`.
 #[derive(clap::Args)]
@@ -48,12 +46,18 @@ pub(crate) struct Options {
     /// Continue from the runs that an earlier command has saved in the directory of --out, if it was interrupted or killed
     #[arg(long, requires = "out")]
     resume: bool,
+    /// Stop soon after the first failure
+    #[arg(long, conflicts_with = "part")]
+    fail_fast: bool,
+    /// Stop after this much real time, such as 10m. Without --seeds, run until then
+    #[arg(long, value_name = "DURATION", value_parser = parse_span, conflicts_with_all = ["part", "resume"])]
+    time: Option<Duration>,
     #[command(flatten)]
     report: ReportOptions,
 }
 
 pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
-    let Options { plan, part, resume, report } = options;
+    let Options { plan, part, resume, report, .. } = options;
     let out = report.out.as_deref();
     let mut rows = plan.rows(models, out.is_some())?;
     let directory = match part {
@@ -64,7 +68,7 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume));
     let mut saved = saved.transpose()?;
     interrupt::listen();
-    run(&mut progress, &mut rows, options, saved.as_mut())?;
+    let ending = running::run(&mut progress, &mut rows, options, saved.as_mut())?;
     if let (Some(part), Some(mut saved)) = (part, saved.take_if(|_| part.is_some())) {
         saved.save(&progress, &rows)?;
         let (finished, failing) = (progress.finished, rows.iter().map(|row| row.tally.failing).sum::<u64>());
@@ -81,9 +85,16 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         saved.discard_old(&progress);
         return Ok(Exit::Success);
     }
-    let exit = conclude(SweepResults { plan, rows, missing: String::new() }, directory, report)?;
+    let mut plan = plan.clone();
+    if ending == Ending::Time {
+        plan.seeds.end = plan.seeds.start + rows[0].tally.seeds;
+    }
+    let results =
+        SweepResults { plan: &plan, rows, missing: String::new(), failed_fast: ending == Ending::Failure };
+    let exit = conclude(results, directory, report)?;
+    let is_over = progress.is_finished() || ending == Ending::Time;
     match saved {
-        Some(saved) if progress.is_finished() && !has_lost_output() => saved.discard(&progress),
+        Some(saved) if is_over && !has_lost_output() => saved.discard(&progress),
         Some(saved) => saved.say_how_to_resume(&progress),
         None => {}
     }
@@ -102,40 +113,4 @@ fn save_failures(rows: &[Row], directory: Option<Directory>) -> Result<Vec<Strin
         }
     }
     directory.finish()
-}
-
-/// How often a sweep saves its runs.
-const SAVE_EVERY: Duration = Duration::from_secs(10);
-
-/// Runs the rest of a part, and saves it from time to time. Rows take turns, so after an interrupt their numbers of seeds
-/// differ by at most one.
-fn run(
-    progress: &mut Progress,
-    rows: &mut [Row],
-    options: &Options,
-    mut saved: Option<&mut Saved>,
-) -> Result<()> {
-    let threads = options.report.jobs.threads();
-    let count = |runs: Range<u64>| runs.end - runs.start;
-    let bar = runs_bar(count(progress.left()));
-    while !progress.is_finished() && !interrupt::happened() {
-        let began = Instant::now();
-        let goes_on = || !interrupt::happened() && began.elapsed() < SAVE_EVERY;
-        let (runners, tallies): (_, Vec<Mutex<&mut Tally>>) = rows
-            .iter_mut()
-            .map(|row| ((&row.runner, options.plan.seeds.clone()), Mutex::new(&mut row.tally)))
-            .unzip();
-        let add = |row: usize, seed, finished: Finished| {
-            tallies[row].lock().unwrap_or_else(PoisonError::into_inner).add(seed, &finished);
-        };
-        let (turns, all) = (progress.left(), SeedLoop::new(runners, threads, &goes_on));
-        progress.finished +=
-            SeedLoop { turns, fail_fast: false, each: Some(&add), tick: &|| bar.inc(1), ..all }.run()?.turns;
-        if let Some(saved) = saved.as_mut().filter(|saved| saved.path().is_some() || !progress.is_finished())
-        {
-            report(saved.save(progress, rows));
-        }
-    }
-    bar.finish_and_clear();
-    Ok(())
 }

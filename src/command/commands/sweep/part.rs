@@ -10,7 +10,6 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::seeds::Part;
 use netsplit::fingerprint::fingerprint;
-use netsplit_scenario::runner::Runner;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -61,7 +60,8 @@ impl Progress {
         let seeds = plan.seeds.end - plan.seeds.start;
         let runs = seeds.checked_mul(rows.len() as u64).context("--seeds: too many runs")?;
         let of_rows = |what: fn(&str) -> String| {
-            let of_row = |Row { runner: Runner { scenario, .. }, .. }: &Row| {
+            let of_row = |row: &Row| {
+                let scenario = &row.runner.scenario;
                 (what(&scenario.text.text), scenario.matrix.as_ref().map(|matrix| matrix.text.clone()))
             };
             format!("{:032x}", fingerprint(&rows.iter().map(of_row).collect::<Vec<_>>()))

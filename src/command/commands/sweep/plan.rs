@@ -1,6 +1,7 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
 use crate::arguments::ScenarioArguments;
+use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -12,7 +13,8 @@ pub(crate) struct Plan {
     #[serde(flatten)]
     pub(crate) input: ScenarioArguments,
     /// The seeds, without B: 0..1000
-    #[arg(long, value_name = "A..B", value_parser = seeds)]
+    #[arg(long, value_name = "A..B", value_parser = seeds, required = false, required_unless_present = "time")]
+    #[arg(default_value_if("time", ArgPredicate::IsPresent, "0..1000000000000"))]
     pub(crate) seeds: Range<u64>,
     /// Sweep once for each value of a key. Several --vary sweep all combinations
     #[arg(long, value_name = "KEY=A,B,C", value_parser = vary)]

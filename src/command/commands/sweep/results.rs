@@ -1,4 +1,4 @@
-//! Turns the runs of a sweep into its output: searches, explains failures, draws figures, and writes the page.
+//! Turns the runs of a sweep into its output: explains failures, draws figures, and writes the page.
 
 use super::plan::Plan;
 use super::summary;
@@ -8,7 +8,7 @@ use crate::arguments::{Jobs, ShrinkOptions};
 use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{progress_bar, report, say, say_aside, warn};
+use crate::system::terminal::{report, say, warn};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Found;
@@ -23,7 +23,6 @@ use netsplit_scenario::page::{page, shown, whole};
 use netsplit_scenario::runner::{Observe, reason};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::ops::Range;
 use std::path::PathBuf;
 
 /// How `sweep` and `merge` explain and write their results.
@@ -40,9 +39,9 @@ pub(crate) struct ReportOptions {
     /// Print everything that was measured, with confidence intervals, and each check that holds
     #[arg(short, long)]
     verbose: bool,
-    /// Maximum number of states of the exhaustive search before the seeds; 0 also leaves out random walks and delay perturbation
+    /// Maximum number of states of the first exhaustive search; 0 runs the seeds alone, without any search
     #[arg(long, value_name = "N", default_value_t = 20_000)]
-    search_states: usize,
+    pub(crate) search_states: usize,
     #[command(flatten)]
     shrink: ShrinkOptions,
 }
@@ -61,8 +60,8 @@ pub(crate) fn conclude(
     mut directory: Option<Directory>,
     options: &ReportOptions,
 ) -> Result<Exit> {
-    for row in results.rows.iter_mut().filter(|_| !interrupt::happened()) {
-        search(row, &results.plan.seeds, options, directory.as_mut())?;
+    for row in &mut results.rows {
+        explain_found(row, options, directory.as_mut())?;
     }
     for row in &mut results.rows {
         explain(results.plan, row, directory.as_mut(), options)?;
@@ -90,6 +89,7 @@ pub(crate) fn conclude(
     }
     let is_violated = results.rows.iter().any(|row| row.searched.is_some() || row.tally.failing > 0);
     Ok(match results.rows.iter().all(Row::holds) {
+        _ if results.failed_fast => Exit::Violated,
         _ if !results.missing.is_empty() && !is_violated => Exit::Undecided,
         _ if results.missing.is_empty() && !results.is_complete() => Exit::Interrupted,
         true => Exit::Success,
@@ -126,7 +126,7 @@ const MOST_COMPARED: usize = 4;
 
 /// Returns the page of a sweep: its figures, its failures, and a run of each row that holds.
 fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
-    let SweepResults { plan: Plan { input, seeds, .. }, rows, missing } = results;
+    let SweepResults { plan: Plan { input, seeds, .. }, rows, missing, .. } = results;
     let (mut failing, mut holding) = (Vec::new(), Vec::new());
     for row in rows {
         let values: Vec<&str> = row.values.iter().map(|(_, value)| value.as_str()).collect();
@@ -136,7 +136,7 @@ fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
             false => page::Run { name: format!("{values}: {}", run.name), ..run.clone() },
         };
         failing.extend(row.shown.iter().map(named));
-        if row.holds() && holding.len() < MOST_COMPARED {
+        if row.holds() && holding.len() < MOST_COMPARED && !interrupt::happened() {
             let finished = row.runner.run(&Trial::of(seeds.start), &Observe::OVERVIEW)?;
             let line = input.run_line(seeds.start, &row.values);
             holding
@@ -154,7 +154,7 @@ fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
         false => format!("{failures} of {runs} runs violate a check."),
     };
     if rows.iter().any(|row| row.searched.is_some()) {
-        about += " The search before them has found a violation.";
+        about += " The search beside them has found a violation.";
     }
     if !missing.is_empty() {
         about += &format!(" Parts are missing: {missing}.");
@@ -162,28 +162,9 @@ fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
     Ok(Page { figures: shown(figures), ..page(&rows[0].runner.scenario, about, [failing, holding].concat()) })
 }
 
-/// Searches every order of the first events, takes random walks, and perturbs delays. Saves the violation if there is one.
-fn search(
-    row: &mut Row,
-    seeds: &Range<u64>,
-    options: &ReportOptions,
-    directory: Option<&mut Directory>,
-) -> Result<()> {
-    let (experiment, threads) = (&row.runner.experiment, options.jobs.threads());
-    let bar = progress_bar(None, "{spinner} searching beyond the seeds, {elapsed}");
-    let goes_on = || {
-        bar.tick();
-        !interrupt::happened()
-    };
-    let say_why = |why: &str| {
-        // Every program reads its clock, and nobody expects an exhaustive search of one.
-        if !row.runner.model.runs_programs() {
-            say_aside(&format!("netsplit: {why}"));
-        }
-    };
-    let found = experiment.beside_seeds(options.search_states, seeds, threads, &goes_on, &say_why);
-    bar.finish_and_clear();
-    let Some(Found { case, violated, way }) = found else { return Ok(()) };
+/// Shrinks and saves the violation that a search has found, if there is one.
+fn explain_found(row: &mut Row, options: &ReportOptions, directory: Option<&mut Directory>) -> Result<()> {
+    let Some(Found { case, violated, way }) = row.found.take() else { return Ok(()) };
     let search = options.shrink.search(&options.jobs);
     let violation = Violation::Case(&case, &violated);
     let found = reduce(&row.runner, &violation, search)?;

@@ -263,6 +263,7 @@ pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
         say("  no check is violated in any row so far");
     }
     if !is_complete {
+        let why = if sweep.failed_fast { "stopped after the first failure" } else { "interrupted" };
         let done: u64 = rows.iter().map(|row| row.tally.seeds).sum();
         let all = sweep.count() * rows.len() as u64;
         match rows.len() {
@@ -272,8 +273,8 @@ pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
                     sweep.missing
                 ));
             }
-            1 => say(&format!("\ninterrupted: finished {done} of {all} seeds, {from}..{}", from + done)),
-            _ => say(&format!("\ninterrupted: finished {done} of {all} runs")),
+            1 => say(&format!("\n{why}: finished {done} of {all} seeds, {from}..{}", from + done)),
+            _ => say(&format!("\n{why}: finished {done} of {all} runs")),
         }
     }
 }
@@ -421,7 +422,7 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
             Way::Spread => "a run with delay perturbation",
             Way::Search | Way::Seed => "the exhaustive search",
         };
-        lines.push(format!("  violated  in {way} before the seeds: {check} ({reason})"));
+        lines.push(format!("  violated  in {way}: {check} ({reason})"));
         lines.extend(file.iter().map(|file| format!("            replay  {}", replay_line(file))));
         // A seed may have shown the same with fewer faults.
         let smallest = row.smallest(|failure| failure.check == *check).map(|shrunk| &shrunk.case);

@@ -5,6 +5,7 @@ use crate::results::operations::Operations;
 use crate::results::received::Received;
 use anyhow::{Result, bail};
 use netsplit::check::Way;
+use netsplit::check::opening::Found;
 use netsplit::check::shrink::Shrunk;
 use netsplit::judge::Checked;
 use netsplit::page;
@@ -17,6 +18,7 @@ use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 impl Plan {
     /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
@@ -52,7 +54,15 @@ impl Plan {
             let window = has_figures.then_some(content.availability_window);
             let runs = Runs::new(&varied, content.duration, window);
             let tally = Tally::new(&runner.checks(), scenario.fault_kinds(), runs);
-            Ok(Row { values, runner, tally, failures: Vec::new(), searched: None, shown: Vec::new() })
+            Ok(Row {
+                values,
+                runner: Rc::new(runner),
+                found: None,
+                tally,
+                failures: Vec::new(),
+                searched: None,
+                shown: Vec::new(),
+            })
         };
         combinations.into_iter().map(row).collect()
     }
@@ -65,6 +75,8 @@ pub(crate) struct SweepResults<'o> {
     pub(crate) rows: Vec<Row>,
     /// The numbers of the parts that `netsplit merge` has found unfinished or not at all, such as `3,7-9`.
     pub(crate) missing: String,
+    /// Whether `--fail-fast` has ended the sweep.
+    pub(crate) failed_fast: bool,
 }
 
 impl SweepResults<'_> {
@@ -83,10 +95,12 @@ impl SweepResults<'_> {
 pub(crate) struct Row {
     /// Keys and values.
     pub(crate) values: Vec<(String, String)>,
-    pub(crate) runner: Runner,
+    pub(crate) runner: Rc<Runner>,
     pub(crate) tally: Tally,
     pub(crate) failures: Vec<FailingCheck>,
-    /// What was found before the seeds, and how.
+    /// The violation that another strategy than the seeds has found, until it is explained in `searched`.
+    pub(crate) found: Option<Found>,
+    /// The same, and how it was found.
     pub(crate) searched: Option<(Way, FailingCheck)>,
     /// The failing runs to show on the page of `--out`.
     pub(crate) shown: Vec<page::Run>,

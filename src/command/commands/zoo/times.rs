@@ -15,13 +15,11 @@ use std::time::{Duration, Instant};
 /// The number of independent starts. The median counts.
 const STARTS: u64 = 10;
 /// The distance between the first seeds of two starts.
-const SEEDS_APART: u64 = 1_000_000_000;
+pub(super) const SEEDS_APART: u64 = 1_000_000_000;
 /// A search gives up after this time.
 const MOST: Duration = Duration::from_secs(10);
 /// The number of states of the exhaustive search before a sweep.
-const STATES: usize = 10_000;
-/// The number of walks between two looks at the clock.
-const WALKS: u64 = 250;
+pub(super) const STATES: usize = 10_000;
 
 const HEAD: &str = "\
 | bug | exhaustive search | random walks | delay perturbation | seeds |
@@ -32,16 +30,7 @@ fn row(models: &Models, bug: &KnownBug, threads: usize) -> Result<String> {
     let runner = Runner::new(models, bug.parse(&[])?)?;
     let searched = measured(|_| runner.experiment.opening(STATES, 1).is_some());
     let walked = median(threads, &|start| {
-        let mut first = start;
-        measured(|is_over| {
-            while !is_over() {
-                if runner.experiment.walk(first..first + WALKS, 1, &|| true).is_some() {
-                    return true;
-                }
-                first += WALKS;
-            }
-            false
-        })
+        measured(|is_over| runner.experiment.walk(start..u64::MAX, 1, &|| !is_over()).is_some())
     });
     let spread = runner.experiment.spread(0).and_then(|spread| {
         median(threads, &|start| {
@@ -78,9 +67,11 @@ fn median(threads: usize, time: &(dyn Fn(u64) -> Option<Duration> + Sync)) -> Op
 }
 
 /// Returns the CPU time until a search succeeds. It is told when to give up.
-fn measured(search: impl FnOnce(&(dyn Fn() -> bool + Sync)) -> bool) -> Option<Duration> {
+pub(super) fn measured(search: impl FnOnce(&(dyn Fn() -> bool + Sync)) -> bool) -> Option<Duration> {
     let begin = Stopwatch::start();
-    let is_found = search(&|| begin.elapsed() > MOST || interrupt::happened());
+    // Reading the CPU time takes as long as a short run.
+    let is_over = || begin.begin.elapsed() > MOST && begin.elapsed() > MOST;
+    let is_found = search(&|| is_over() || interrupt::happened());
     is_found.then(|| begin.elapsed())
 }
 

@@ -13,7 +13,6 @@
 
 mod times;
 mod walk;
-mod wander;
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -26,7 +25,6 @@ use std::fmt;
 use std::time::Duration;
 use times::{SLOWER, StepOrder};
 use walk::{FaultSpan, Sent, Walk};
-pub(super) use wander::{Conditions, STEPS, shorten, wander};
 
 /// The number of seeds to replay the path with.
 const SEEDS: u64 = 20_000;
@@ -107,11 +105,6 @@ pub fn case(
         }
     }
     Err(obstacle)
-}
-
-/// Returns a case that takes the steps of a walk under `seed`, and for which `violates` returns true.
-pub(super) fn case_of_walk(walk: &Walk, seed: u64, violates: impl FnMut(&Case) -> bool) -> Option<Case> {
-    cases(walk).map(|case| Case { seed, ..case }).find(violates)
 }
 
 /// Returns cases for a walk, from the strictest order of steps to the loosest; first with correct clocks, and then

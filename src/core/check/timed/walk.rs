@@ -1,5 +1,5 @@
-//! Takes steps in the simulation outside of its schedule: any message may arrive next, or the next timer of any node fire. Records
-//! which messages the steps send, and how their times depend on each other.
+//! Takes the steps of a path in the simulation, outside of its schedule. Records which messages the steps send, and how their times
+//! depend on each other.
 
 use super::Obstacle;
 use super::times::{Constraints, Wait};
@@ -8,11 +8,11 @@ use crate::base::time::Time;
 use crate::explorer::{PathEvent, Trail, envelope_fingerprint};
 use crate::faults::fault::Fault;
 use crate::network::Address;
-use crate::observe::record::{Observer, Record, What, kind_of};
-use crate::protocol::effect::{Effect, Other};
+use crate::observe::record::kind_of;
+use crate::protocol::effect::Effect;
 use crate::protocol::mail::Letter;
 use crate::simulation::Engine;
-use crate::world::{Event, World};
+use crate::world::Event;
 use std::cell::OnceCell;
 
 /// A message that was sent on a connected link.
@@ -51,26 +51,24 @@ struct Local {
 pub(super) type FaultSpan = (usize, Option<usize>, Fault);
 
 /// A run as a sequence of steps without times.
-pub(crate) struct Walk {
+pub(super) struct Walk {
     sim: Engine,
     pub(super) messages: Vec<Sent>,
     pub(super) times: Constraints,
     nodes: Vec<Local>,
     pub(super) spells: Vec<FaultSpan>,
-    /// Observers of the operations of clients.
-    pub(super) seen: Vec<Box<dyn Observer>>,
 }
 
 impl Walk {
     /// Prepares a walk. No node has started yet.
-    pub(super) fn new(sim: Engine) -> Result<Self, Obstacle> {
+    fn new(sim: Engine) -> Result<Self, Obstacle> {
         if !sim.search_start().in_flight.is_empty() {
             return Err(Obstacle::SentBefore);
         }
         let sim = sim.without_time();
         let nodes = sim.world().ids().map(|_| Local::default()).collect();
-        let (messages, times, spells, seen) = (Vec::new(), Constraints::new(), Vec::new(), Vec::new());
-        Ok(Walk { sim, messages, times, nodes, spells, seen })
+        let (messages, times, spells) = (Vec::new(), Constraints::new(), Vec::new());
+        Ok(Walk { sim, messages, times, nodes, spells })
     }
 
     /// Takes all steps of a path, if `sim` makes the same random choices.
@@ -95,17 +93,13 @@ impl Walk {
         if after == self.sim.node_fingerprint(node) { Ok(()) } else { Err(Obstacle::Choices) }
     }
 
-    pub(super) fn world(&self) -> &World {
-        self.sim.world()
-    }
-
     /// Starts a node. The error is the panic of its handler.
-    pub(super) fn start(&mut self, node: NodeId) -> Result<(), String> {
+    fn start(&mut self, node: NodeId) -> Result<(), String> {
         self.apply(node, 0, Event::Start(node))
     }
 
     /// Notes what is still due at the end.
-    pub(super) fn end(&mut self) {
+    fn end(&mut self) {
         let due =
             |local: &Local| local.timers.iter().map(|alarm| alarm.due).chain(local.sync).collect::<Vec<_>>();
         let pending = self.nodes.iter().enumerate();
@@ -115,31 +109,11 @@ impl Walk {
         self.times.pending = pending.collect();
     }
 
-    /// Returns whether a step without a partition is possible, if each message arrives at most once.
-    pub(super) fn can_take(&self, event: &PathEvent) -> bool {
-        let world = self.sim.world();
-        match event {
-            PathEvent::Deliver(fingerprint) => (0..self.messages.len()).any(|at| {
-                let Sent { address, arrivals, .. } = &self.messages[at];
-                arrivals.is_empty() && !world.is_syncing(address.to) && self.fingerprint(at) == *fingerprint
-            }),
-            PathEvent::Fire(node, timer) => world.is_ready(*node) && self.slot_of(*node, *timer).is_some(),
-            PathEvent::Sync(node) => world.is_syncing(*node),
-            PathEvent::Crash(node) => world.is_up(*node),
-            PathEvent::Restart(node) => !world.is_up(*node),
-            _ => false,
-        }
-    }
-
     /// Takes a step and returns the node whose handler ran. With `handles` unset, no handler runs.
     ///
     /// # Errors
     /// The outer error says that the step is impossible, and nothing has changed. The inner error is the panic of a handler.
-    pub(super) fn take(
-        &mut self,
-        event: &PathEvent,
-        handles: bool,
-    ) -> Result<Result<Option<NodeId>, String>, Obstacle> {
+    fn take(&mut self, event: &PathEvent, handles: bool) -> Result<Result<Option<NodeId>, String>, Obstacle> {
         match event {
             // A duplicated message is one that arrives twice later on.
             PathEvent::Duplicate => {}
@@ -200,7 +174,7 @@ impl Walk {
     }
 
     /// Delivers a message, given by its index. It is lost if its receiver is down.
-    pub(super) fn deliver(&mut self, message: usize, handles: bool) -> Result<Option<NodeId>, String> {
+    fn deliver(&mut self, message: usize, handles: bool) -> Result<Option<NodeId>, String> {
         let Address { from, to, .. } = self.messages[message].address;
         let now = self.times.add(Some(to));
         let sent = &mut self.messages[message];
@@ -215,12 +189,7 @@ impl Walk {
     }
 
     /// Fires a timer that is set, given by its slot.
-    pub(super) fn fire(
-        &mut self,
-        node: NodeId,
-        slot: usize,
-        handles: bool,
-    ) -> Result<Option<NodeId>, String> {
+    fn fire(&mut self, node: NodeId, slot: usize, handles: bool) -> Result<Option<NodeId>, String> {
         let now = self.times.add(Some(node));
         let local = &mut self.nodes[node.index()];
         let place = local.timers.iter().position(|alarm| alarm.slot == slot).expect("the timer is set");
@@ -230,24 +199,18 @@ impl Walk {
         self.handle(node, now, Event::Fire { node, slot }, handles)
     }
 
-    /// Returns the slot of the timer that fires next by the clock of a node.
-    pub(super) fn next_timer(&self, node: NodeId) -> Option<usize> {
-        let timers = self.nodes[node.index()].timers.iter();
-        timers.min_by_key(|alarm| (alarm.at, alarm.due.0)).map(|alarm| alarm.slot)
-    }
-
     fn slot_of(&self, node: NodeId, timer: u128) -> Option<usize> {
         let mut slots = self.nodes[node.index()].timers.iter().map(|alarm| alarm.slot);
         slots.find(|slot| self.timer(node, *slot) == Some(timer))
     }
 
     /// Returns the fingerprint of a timer that is set.
-    pub(super) fn timer(&self, node: NodeId, slot: usize) -> Option<u128> {
+    fn timer(&self, node: NodeId, slot: usize) -> Option<u128> {
         Some(self.sim.world().timer(node, slot)?.fingerprint())
     }
 
     /// Returns the fingerprint of a message with its sender and receiver.
-    pub(super) fn fingerprint(&self, message: usize) -> u128 {
+    fn fingerprint(&self, message: usize) -> u128 {
         let Sent { address: Address { from, to, .. }, letter, fingerprint, .. } = &self.messages[message];
         let compute = || envelope_fingerprint(from.index(), to.index(), self.sim.message(*letter));
         *fingerprint.get_or_init(compute)
@@ -319,23 +282,8 @@ impl Walk {
                 Effect::Sync { writes } if writes > 0 => {
                     *sync = Some((now, Wait::Sync(self.sim.rehearse_sync(node))));
                 }
-                Effect::Sync { .. } => {}
-                Effect::Other(other) => self.tell(node, &other),
+                Effect::Sync { .. } | Effect::Other(_) => {}
             }
         }
-    }
-
-    /// Tells the observers of an operation.
-    fn tell(&mut self, client: NodeId, other: &Other) {
-        let what = match other {
-            Other::Invoke { operation, value } => {
-                What::Invoked { client, operation: *operation, value: &**value }
-            }
-            Other::Respond { operation, outcome, value } => {
-                What::Responded { client, operation: *operation, outcome: *outcome, value: &**value }
-            }
-            _ => return,
-        };
-        self.seen.iter_mut().for_each(|observer| observer.observe(Record { time: Time::ZERO, what }));
     }
 }

@@ -10,11 +10,11 @@
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
 mod kind;
+mod reactive;
 
 pub use kind::Kind;
-#[cfg(feature = "explorer")]
-pub(crate) use kind::SLOWEST;
-pub(crate) use kind::magnitude;
+pub(crate) use kind::{SLOWEST, magnitude};
+pub(crate) use reactive::{Occasion, Reactive};
 
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
@@ -31,6 +31,8 @@ use std::time::Duration;
 pub struct Nemesis {
     actions: Vec<Action>,
     until: Duration,
+    /// Whether [`until`](Self::until) was called.
+    has_end: bool,
 }
 
 /// A kind of fault.
@@ -45,7 +47,28 @@ struct Action {
     every: Option<Duration>,
     /// The smallest and the largest drift of a clock, in parts per million.
     drifts: (u64, u64),
+    /// If it is a part of [`all`], the longest timeout of the nodes. Zero until it is known.
+    timeout: Option<Duration>,
 }
+
+/// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
+///
+/// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`crashes`], [`kills`], [`pauses`],
+/// [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. They count as one kind, `all`, so a sweep accepts that some have no effect.
+/// Errors of disks are left out, since a correct program may exit on them.
+///
+/// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
+/// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
+pub fn all() -> Nemesis {
+    let links = [partitions(), bridges(), majorities_ring(), flapping(), slow_links()];
+    let nodes = [kills(), pauses(), clock_jumps(), clock_drifts(), slow_disks()];
+    let mut all = links.into_iter().chain(nodes).fold(crashes(), Nemesis::and);
+    all.actions.iter_mut().for_each(|action| action.timeout = Some(Duration::ZERO));
+    all
+}
+
+/// The longest timer that [`all`] takes for a timeout.
+pub(crate) const LONGEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Repeatedly partitions the nodes into two groups, or isolates a node, and heals them. Some partitions cut only
 /// one direction.
@@ -188,6 +211,7 @@ impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Action { kind, target, .. } = self;
         match target {
+            _ if self.timeout.is_some() => f.write_str("all"),
             Some(target) => write!(f, "{kind}@{target}"),
             None => write!(f, "{kind}"),
         }
@@ -201,8 +225,8 @@ impl Nemesis {
     }
 
     fn of_any(kind: AnyKind) -> Self {
-        let action = Action { kind, target: None, lasting: None, every: None, drifts: DRIFTS };
-        Nemesis { actions: vec![action], until: seconds(10) }
+        let action = Action { kind, target: None, lasting: None, every: None, drifts: DRIFTS, timeout: None };
+        Nemesis { actions: vec![action], until: seconds(10), has_end: false }
     }
 
     /// Combines two nemeses, which then act at the same time. The end is the later of both.
@@ -210,13 +234,14 @@ impl Nemesis {
     pub fn and(mut self, other: Nemesis) -> Self {
         self.actions.extend(other.actions);
         self.until = self.until.max(other.until);
+        self.has_end |= other.has_end;
         self
     }
 
     /// Sets the time at which the nemesis ends. The default is ten seconds.
     #[must_use]
     pub fn until(mut self, span: Duration) -> Self {
-        self.until = span;
+        (self.until, self.has_end) = (span, true);
         self
     }
 
@@ -297,7 +322,6 @@ impl Nemesis {
     }
 
     /// Returns the kinds of the faults without a target. Those of one kind follow each other, unless the kind is there twice.
-    #[cfg(feature = "explorer")]
     pub(crate) fn fault_kinds(&self) -> impl Iterator<Item = FaultKind> {
         self.actions.iter().filter(|action| action.target.is_none()).map(|action| action.kind.fault())
     }
@@ -309,6 +333,19 @@ impl Nemesis {
 
     pub(crate) fn end(&self) -> Duration {
         self.until
+    }
+
+    /// Returns whether it includes [`all`].
+    pub(crate) fn has_all(&self) -> bool {
+        self.actions.iter().any(|action| action.timeout.is_some())
+    }
+
+    /// Fits the faults of [`all`] to the longest timeout of the nodes.
+    pub(crate) fn fit(&mut self, longest: Duration) {
+        self.actions.iter_mut().flat_map(|action| &mut action.timeout).for_each(|timeout| *timeout = longest);
+        if !self.has_end {
+            self.until = self.until.max(8 * longest);
+        }
     }
 
     /// Draws a plan for `nodes`, which depends only on the seed of `random`.
@@ -330,11 +367,12 @@ impl Nemesis {
             let mut time = 0;
             while whole >= SHORTEST && !nodes.is_empty() {
                 time += action.pause(&mut stream, whole);
-                let end = (time + action.span(&mut stream, whole)).min(whole);
+                let (shortest, longest) = action.spans(whole);
+                let end = (time + magnitude(&mut stream, shortest, longest)).min(whole);
                 if time >= end {
                     break;
                 }
-                let faults = kind.draw(&mut stream, nodes, action.drifts);
+                let faults = action.faults(&mut stream, nodes);
                 if faults.is_empty() {
                     break;
                 }
@@ -365,12 +403,35 @@ impl Action {
         }
     }
 
-    /// Draws how long a fault lasts.
-    fn span(&self, stream: &mut Stream<'_>, whole: u64) -> u64 {
+    /// Returns how long a fault lasts at least and at most.
+    fn spans(&self, whole: u64) -> (u64, u64) {
         match self.lasting {
-            Some((shortest, longest)) => magnitude(stream, nanoseconds_of(shortest), nanoseconds_of(longest)),
-            None => magnitude(stream, nanoseconds_of(milliseconds(1)).min(whole / 50), whole / 7),
+            Some((shortest, longest)) => (nanoseconds_of(shortest), nanoseconds_of(longest)),
+            None => {
+                let shortest = nanoseconds_of(milliseconds(1)).min(whole / 50);
+                (shortest, self.beyond_timeout().clamp(whole / 7, whole / 2))
+            }
         }
+    }
+
+    /// Returns a duration in which every timeout expires, or zero if it is not known.
+    fn beyond_timeout(&self) -> u64 {
+        3 * nanoseconds_of(self.timeout.unwrap_or_default())
+    }
+
+    /// Draws faults that happen at the same time.
+    fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
+        let mut faults = self.kind.draw(stream, nodes, self.drifts);
+        if let [Fault::SlowLinks { by, .. }] = &mut faults[..]
+            && self.beyond_timeout() > SLOWEST
+        {
+            *by = Duration::from_nanos(magnitude(
+                stream,
+                nanoseconds_of(milliseconds(1)),
+                self.beyond_timeout(),
+            ));
+        }
+        faults
     }
 }
 

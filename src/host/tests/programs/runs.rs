@@ -60,6 +60,7 @@ fn a_client_goes_on_after_a_crash_and_no_synced_count_is_lost() {
     need_namespaces!();
     netsplit::check(|seed| cluster(seed).sim)
         .seeds(0..10)
+        .search_states(0)
         .faults(netsplit::nemesis::crashes().until(milliseconds(300)))
         .always_remembering("a count never comes twice", (), |(), world: &World| {
             let Some(client) = world.each::<Host>().last() else { return Ok(()) };

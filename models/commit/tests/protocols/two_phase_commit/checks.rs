@@ -35,6 +35,7 @@ fn it_is_atomic_and_ends_over_a_thousand_seeds_of_everything_that_goes_wrong() {
     let faults = faults.and(nemesis::bridges()).and(nemesis::slow_links()).and(nemesis::clock_drifts());
     netsplit::check(rough)
         .seeds(0..1_000)
+        .search_states(0)
         .faults(faults.until(seconds(2)))
         .properties(TwoPhaseCommit.properties())
         .always("a commit was decided by the coordinator and promised by all", justified)

@@ -49,6 +49,7 @@ fn dynamo(quorum: usize) -> DynamoParameters {
 fn the_consistent_store_keeps_its_word_under_every_fault_and_serves_its_clients_when_they_are_over() {
     netsplit::check(|seed| lossy(&Abd, &abd(), seed))
         .seeds(0..1_000)
+        .search_states(0)
         .faults(everything())
         .properties(Abd.properties())
         .run();
@@ -59,6 +60,7 @@ fn the_available_store_keeps_its_word_under_every_fault_and_converges_when_they_
     for quorum in [1, 2] {
         netsplit::check(move |seed| lossy(&Dynamo, &dynamo(quorum), seed))
             .seeds(0..500)
+            .search_states(0)
             .faults(everything().and(nemesis::clock_jumps()))
             .properties(Dynamo.properties())
             .run();
@@ -71,7 +73,8 @@ fn reads_of_the_available_store_converge_only_with_read_repair() {
         let mut parameters = DynamoParameters { read_repair, ..dynamo(1) };
         parameters.workload.read_share = 0.98.try_into().expect("a share"); // Most reads come long after a write.
         let check = netsplit::check(move |seed| lossy(&Dynamo, &parameters, seed)).seeds(0..20);
-        let check = check.faults(everything()).within(seconds(10)).promises(Dynamo.promises());
+        let check =
+            check.search_states(0).faults(everything()).within(seconds(10)).promises(Dynamo.promises());
         assert_eq!(check.report().violation.is_none(), read_repair);
     }
 }
@@ -81,6 +84,7 @@ fn a_register_that_does_not_write_back_is_caught() {
     let broken = AbdParameters { write_back: false, ..abd() };
     let report = netsplit::check(|seed| lossy(&Abd, &broken, seed))
         .seeds(0..100)
+        .search_states(0)
         .faults(everything())
         .properties(Abd.properties())
         .report();
@@ -115,6 +119,7 @@ fn replicas_that_forget_are_caught() {
     let broken = DynamoParameters { durable: false, ..dynamo(2) };
     let report = netsplit::check(|seed| lossy(&Dynamo, &broken, seed))
         .seeds(0..100)
+        .search_states(0)
         .faults(everything())
         .properties(Dynamo.properties())
         .report();
