@@ -6,33 +6,40 @@
 //! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
 //! failure, so the report is the same for any number of threads.
 
+mod coverage;
+#[cfg(feature = "explorer")]
+mod exhaustive;
 #[doc(hidden)]
 pub mod experiment;
 pub mod explain;
 pub mod faults;
-#[cfg(feature = "explorer")]
+mod habits;
+#[doc(hidden)]
+pub mod kept;
 #[doc(hidden)]
 pub mod opening;
 mod page;
 mod printed;
+mod progress;
 #[cfg(feature = "checker")]
 mod promises;
 mod regressions;
+mod replay;
 mod report;
 pub mod scene;
 #[doc(hidden)]
 pub mod seeds;
 pub mod shrink;
 mod small;
-#[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod spread;
 #[cfg(feature = "proptest")]
 pub mod strategies;
+#[doc(hidden)]
+pub mod terminal;
 #[cfg(feature = "explorer")]
 pub mod timed;
 pub mod twice;
-#[cfg(feature = "explorer")]
 mod walks;
 
 #[doc(hidden)]
@@ -57,7 +64,6 @@ use faults::FaultSchedule;
 use seeds::Part;
 use shrink::Options as Search;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
@@ -71,10 +77,16 @@ pub struct Sweep<'a> {
     within: Duration,
     threads: usize,
     allow_inert: bool,
+    coverage: coverage::Coverage,
     twice: bool,
     shrinking: Search,
-    /// How many states the exhaustive search before the seeds may visit.
+    regression_events: u64,
+    /// How many states the first exhaustive search may visit. Zero leaves only the seeds.
     search_states: usize,
+    /// Whether [`seeds`](Self::seeds) was called.
+    has_seeds: bool,
+    time_limit: Option<Duration>,
+    part: Part,
 }
 
 #[doc(hidden)]
@@ -129,9 +141,14 @@ impl<'a> Sweep<'a> {
             within: seconds(60),
             threads: thread::available_parallelism().map_or(1, usize::from),
             allow_inert: false,
+            coverage: Default::default(),
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
+            regression_events: kept::EVENTS,
             search_states: SEARCH_STATES,
+            has_seeds: false,
+            time_limit: None,
+            part: Part::WHOLE,
         };
         sweep.ending()
     }
@@ -145,15 +162,16 @@ impl<'a> Sweep<'a> {
     /// Sets the seeds to run. `0..100` by default.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        self.seeds = seeds;
+        (self.seeds, self.has_seeds) = (replay::seeds(seeds), true);
         self
     }
 
     /// Draws random faults from `nemesis` for each seed. The first phase lasts until the end of the nemesis.
     #[must_use]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
-        self.duration = nemesis.end();
         self.experiment.faults.nemesis = Some(nemesis);
+        self.experiment.fit_nemesis();
+        self.duration = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
         self.ending()
     }
 
@@ -203,7 +221,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Accepts faults that make no difference. By default, a sweep fails if a kind of fault never makes a difference
-    /// under any seed: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
+    /// under any seed, or if a target never matches: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
     #[must_use]
     pub fn allow_inert_faults(mut self) -> Self {
         self.allow_inert = true;
@@ -226,10 +244,18 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Sets how many states [`run`](Self::run) may visit in the exhaustive search with which it begins. 10,000 by default; zero
-    /// leaves it out. With the feature `explorer`, the search tries every order of the first events, with at most one crash or
-    /// lost message, if the sweep has such faults. It finds what only a rare order shows, and reports it only if a timed run
-    /// with the delays of the scenario does the same.
+    /// Sets how many events [`run`](Self::run) may spend on the neighbours of each
+    /// [kept failure](crate::guide::replay#regression-tests). 500,000 by default; with zero, it only runs the recorded case.
+    #[must_use]
+    pub fn regression_events(mut self, events: u64) -> Self {
+        self.regression_events = events;
+        self
+    }
+
+    /// Sets how many states the first exhaustive search may visit, with the feature `explorer`. 10,000 by default.
+    ///
+    /// Zero runs the seeds alone: it leaves out exhaustive search, random walks and delay perturbation, each of which otherwise
+    /// takes about as long as the seeds of a sweep with a nemesis.
     #[must_use]
     pub fn search_states(mut self, states: usize) -> Self {
         self.search_states = states;
@@ -336,32 +362,26 @@ impl<'a> Sweep<'a> {
     /// Panics if a property is violated, and describes the failure of the lowest failing seed. Also panics if
     /// no seed reaches a [`reachable`](Self::reachable) property, if a fault that lasts to the end keeps every seed from
     /// judging an [eventual](Self::eventually_after_heal) one, if a kind of fault never makes a difference,
+    /// if a property finds no node of its types, if a promise has no operation to check, if a target never matches,
     /// if the nemesis aims at an unknown target, if the scenario is not a function of its seed, or if a process
     /// [aborts](crate::process::Context::abort) a run.
     #[track_caller]
     pub fn run(mut self) {
-        // Environment: `NETSPLIT_SEED=N` makes `check()` run only this seed, and print its whole trace.
-        let alone = std::env::var("NETSPLIT_SEED").ok();
-        if let Some(seed) = &alone {
-            let number: Option<u64> = seed.parse().ok().filter(|number| *number < u64::MAX);
-            let seed =
-                number.unwrap_or_else(|| panic!("NETSPLIT_SEED={seed}: expected a number below 2^64 - 1"));
+        let alone = replay::seed();
+        if let Some(seed) = alone {
             self.seeds = seed..seed + 1;
             eprintln!("netsplit: seed {seed} alone\n{}", self.whole_story(seed));
         }
         let part = if alone.is_some() { Part::WHOLE } else { Part::of_environment() };
         self.seeds = part.share(self.seeds);
-        let folder = regressions::folder(std::panic::Location::caller());
+        let folder = regressions::Place::of(std::panic::Location::caller());
         if part.number == 1 {
             self.run_regressions(&folder);
         }
-        #[cfg(feature = "explorer")]
-        if alone.is_none()
-            && part.number == 1
-            && let Some(violation) = self.opening()
-        {
-            self.fail(violation, &folder);
+        if alone.is_some() {
+            self.search_states = 0;
         }
+        self.part = part;
         let is_whole = part == Part::WHOLE;
         if !is_whole && self.seeds.is_empty() {
             return;
@@ -374,36 +394,30 @@ impl<'a> Sweep<'a> {
         if alone.is_some() || !is_whole {
             return;
         }
-        if let Some(name) = report.unreached.first() {
-            panic!("netsplit: no seed of {:?} {}", self.seeds, self.missing(name));
+        if let Some(gap) = self.gap(&report) {
+            terminal::fail(format!("netsplit: {gap}"));
         }
-        if let Some(kind) = report.inert.first().filter(|_| !self.allow_inert) {
-            panic!(
-                "netsplit: {kind} have no effect under any seed of {:?}, so they test nothing; choose \
-                 other faults, or call allow_inert_faults()",
-                self.seeds
-            );
-        }
+        terminal::say(&format!("netsplit: {}", self.summary(&report)));
     }
 
     /// Shrinks a violation, saves it, and panics with it.
     #[track_caller]
-    fn fail(&self, mut violation: Violation, folder: &Path) -> ! {
+    fn fail(&self, mut violation: Violation, folder: &regressions::Place) -> ! {
         violation.small = self.shrink_aloud(&violation);
         if let Some(small) = &violation.small {
-            small.keep(folder);
+            self.keep(small, folder);
         }
         violation.page = self.write_page(&violation);
         let trial = violation.case.as_ref().map_or(Trial::of(violation.seed), Trial::case);
         // `Violation` cannot get another field, so the caveats come from another run.
         let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..trial }, &mut Engine::detach_all);
         match run.ok().filter(|run| !run.sim.caveats().is_empty()) {
-            Some(run) => panic!("{violation}\n\n{}", run.sim.caveats()),
-            None => panic!("{violation}"),
+            Some(run) => terminal::fail(format!("{violation}\n{}", run.sim.caveats())),
+            None => terminal::fail(violation.to_string()),
         }
     }
 
-    /// Runs the sweep and returns a report instead of panicking. Does not shrink the failure.
+    /// Runs the sweep with all its search strategies, and returns a report instead of panicking. Does not shrink the failure.
     ///
     /// # Panics
     /// Panics if the range of seeds is empty, the nemesis aims at an unknown target, or the scenario is not a
@@ -426,15 +440,14 @@ impl<'a> Sweep<'a> {
         let inert = nemesis.iter().flat_map(Nemesis::kinds).collect();
         // The checks and the kinds of faults that no seed has reached or touched yet.
         let open = Mutex::new((unreached, inert));
-        let (start, seeds) = (self.seeds.start, self.seeds.end - self.seeds.start);
-        let fails = |task| self.fails(start + task, &open);
-        let failing = seeds::first_failing(seeds, self.threads, &|| true, &fails);
-        let violation = failing.map(|task| self.violation(&Trial::of(start + task)));
+        let (seeds, violation) = self.rounds(&|seed| self.fails(seed, &open));
         // After a violation, the progress of other seeds depends on the number of threads.
-        let (unreached, inert) = match violation {
+        let (mut unreached, inert): (Vec<String>, _) = match violation {
             None => open.into_inner().expect("a panic ends the sweep"),
             Some(_) => Default::default(),
         };
+        let vacuous = self.vacuous().filter(|name| violation.is_none() && !unreached.contains(name));
+        unreached.extend(vacuous.collect::<Vec<_>>());
         // Each seed uses a part of the kinds, and three seeds in succession use all of them.
         let inert = if seeds < 3 { Vec::new() } else { inert };
         Report { seeds, violation, unreached, inert }
@@ -466,6 +479,7 @@ impl<'a> Sweep<'a> {
                 return true;
             }
         }
+        self.coverage.add(&sim);
         let reached = |name: &String| checks.iter().any(|check| check.reached && check.name == *name);
         lock().0.retain(|name| !reached(name));
         if let Some(impact) = impact {

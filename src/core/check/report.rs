@@ -3,22 +3,22 @@
 use super::experiment::{Stop, Trial};
 use super::page::is_test;
 use super::shrink::{Case, Failure};
-use super::{Scene, Small, Sweep, regressions};
+use super::{Scene, Small, Sweep, regressions, replay};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
-use crate::simulation::Engine;
 use std::fmt;
 use std::path::PathBuf;
 
 /// The result of a sweep.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// The number of seeds in the range.
+    /// The number of seeds in the range, or of those that ran within the [time limit](Sweep::time).
     pub seeds: u64,
-    /// The violation of the lowest failing seed, if any.
+    /// The violation of the lowest failing seed, or one that another search strategy has found before it.
     pub violation: Option<Violation>,
     /// Reachable properties that no seed reached, and other checks that no seed
-    /// [judged](crate::judge::Checked::is_judged). Empty if there is a violation.
+    /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Empty
+    /// if there is a violation.
     pub unreached: Vec<String>,
     /// The [kinds of faults](crate::nemesis::Nemesis::kinds) that made no difference under any seed. Empty if
     /// there is a violation.
@@ -32,7 +32,7 @@ pub enum Way {
     Seed,
     /// By exhaustive search of the first events.
     Search,
-    /// By a random walk, in which links and clocks have random speeds.
+    /// By a random walk: a short run with many faults, which follow events.
     Walk,
     /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes.
     Spread,
@@ -78,19 +78,6 @@ pub struct Violation {
 }
 
 impl Sweep<'_> {
-    /// Returns what no seed does: reach a property, or judge it.
-    pub(super) fn missing(&self, name: &str) -> String {
-        let first = self.run_seed(self.seeds.start, &mut Engine::detach_all);
-        match first.ok().filter(|run| run.is_unjudged(name)).and_then(|run| run.unjudged()) {
-            None => format!("reaches `{name}`"),
-            Some(why) => {
-                format!(
-                    "checks `{name}`, which is always inconclusive: {why}; repair all faults before the end"
-                )
-            }
-        }
-    }
-
     /// Runs a failing seed or case again and describes its violation. This takes four runs: two are compared, one has the
     /// digest, and one draws the scene.
     ///
@@ -144,32 +131,42 @@ impl fmt::Display for Violation {
         }
         match case {
             None => writeln!(f, "  seed    {seed}, the lowest that fails (engine {})", crate::ENGINE)?,
-            Some(_) => writeln!(f, "  found   {way}, before any seed (engine {})", crate::ENGINE)?,
+            Some(_) => writeln!(f, "  found   {way} (engine {})", crate::ENGINE)?,
         }
         writeln!(f, "  time    {time}")?;
-        writeln!(f, "  plan    {}", planned(plan, *time))?;
+        // The shrunk case has the faults that matter.
+        writeln!(f, "  plan    {}", in_lines(&planned(plan, *time), small.is_some()))?;
         writeln!(f, "  digest  {digest}")?;
         if let Some(page) = page {
             writeln!(f, "  viewer  {}", page.display())?;
         }
-        if !is_test() {
-            return match case {
-                None => write!(f, "  replay  run this program with NETSPLIT_SEED={seed}"),
-                Some(_) => write!(f, "  replay  run this program again"),
-            };
-        }
-        if small.is_some() {
+        if small.is_some() && is_test() {
             writeln!(
                 f,
                 "  keep    {}=1 saves it in `regressions/` beside the test, to be run first",
                 regressions::KEEP
             )?;
         }
-        let test = regressions::test().unwrap_or_else(|| "NAME_OF_THIS_TEST".to_string());
-        match case {
-            None => write!(f, "  replay  NETSPLIT_SEED={seed} cargo test {test}"),
-            Some(_) => write!(f, "  replay  cargo test {test}"),
+        // The line ends here, because proptest appends its own text.
+        writeln!(f, "  replay  {}", replay::line(case.is_none().then_some(*seed)))
+    }
+}
+
+/// Breaks a plan into lines. If `is_brief`, only counts the faults after the first line.
+fn in_lines(plan: &str, is_brief: bool) -> String {
+    const LINE: usize = 90;
+    let mut lines: Vec<Vec<&str>> = Vec::new();
+    for fault in plan.split("; ") {
+        match lines.last_mut() {
+            Some(line) if line.join("; ").len() + fault.len() < LINE => line.push(fault),
+            _ => lines.push(vec![fault]),
         }
+    }
+    match &lines[..] {
+        [first, rest @ ..] if is_brief && rest.len() > 1 => {
+            format!("{}; and {} more", first.join("; "), rest.concat().len())
+        }
+        _ => lines.iter().map(|line| line.join("; ")).collect::<Vec<_>>().join(";\n          "),
     }
 }
 

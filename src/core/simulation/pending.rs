@@ -40,6 +40,8 @@ pub(super) enum Pending {
     Aim(usize),
     /// From now on, random numbers come from this seed.
     Reseed(u64),
+    /// See `Engine::add_periodic_message`. The interval is in nanoseconds.
+    Periodic(u64),
 }
 
 impl Message {
@@ -55,7 +57,7 @@ impl Pending {
             Pending::Message(message) => Some(message.address.to),
             Pending::Start(node) | Pending::Fire { node, .. } => Some(*node),
             Pending::Synced(node) | Pending::Processed(node) => Some(*node),
-            Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) => None,
+            Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) | Pending::Periodic(_) => None,
         }
     }
 }
@@ -68,6 +70,8 @@ pub(super) type Resolve = Box<dyn FnOnce(&World) -> Vec<Fault>>;
 
 /// Faults that are determined by the state of the world when they happen.
 pub(super) struct AimedFaults {
+    /// Describes the target, for the error if it never matches.
+    pub(super) target: String,
     pub(super) at: Time,
     /// When they are repaired.
     pub(super) until: Option<Time>,
@@ -80,6 +84,8 @@ type Find = Box<dyn FnMut(&World) -> Vec<Fault>>;
 
 /// Faults that happen as soon as a condition holds.
 pub(super) struct Trigger {
+    /// See [`AimedFaults::target`].
+    pub(super) target: String,
     pub(super) lasting: Option<Duration>,
     /// Called after every event until it returns faults.
     pub(super) find: Find,
