@@ -116,7 +116,8 @@ fn the_table_has_what_differs_and_names_the_rest_below() {
     // Without operations, there are no columns about them.
     let scenario = "model = \"heartbeat\"\nduration = \"2s\"\n[network]\ndelay = \"5ms\"\n";
     fs::write(folder.join("it.toml"), scenario).expect("a file");
-    let text = netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "interval=50ms,100ms"]);
+    let text =
+        netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "interval=50ms,100ms", "-v"]);
     assert!(text.contains("time until a crash is detected, ms (mean)"), "{text}");
     assert!(!text.contains("ok per second") && !text.contains("  -"), "{text}");
 }

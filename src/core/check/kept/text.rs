@@ -12,7 +12,7 @@
 //! ```
 
 use super::Kept;
-use super::ties::{Action, Event, Tie};
+use super::ties::{Action, Event, Tie, quotable};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, nanoseconds_of, parse_span};
 use crate::check::shrink::{Case, ParseCaseError, read_line};
@@ -26,14 +26,6 @@ const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 
                              (Accept)\", or a line that begins with `when`, `seed`, `delay of all`, `without` or `operations of`";
 const EXPECTED_TIE: &str =
     "expected a tie such as \"when `a` sends `Accept` #3 to `b`\" or \"when `a` writes `log` #2, 5ms later\"";
-
-/// Returns a name as it is written between backticks.
-pub(super) fn quotable(name: &str) -> impl Iterator<Item = char> {
-    name.chars().flat_map(|c| {
-        let is_plain = c != '`' && !c.is_control();
-        is_plain.then_some(c).into_iter().chain(c.escape_unicode().filter(move |_| !is_plain))
-    })
-}
 
 /// Returns a text as it is written in the rest of a line.
 pub(in crate::check) fn one_line(text: &str) -> String {

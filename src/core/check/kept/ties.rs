@@ -1,6 +1,5 @@
 //! Ties: the events that faults and edits hit, in terms that outlast a change of timing.
 
-use super::text::quotable;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::check::shrink::Spell;
@@ -180,4 +179,12 @@ impl Timeline {
             (self.of(event)[index].time, event.action == Action::Writes, Reverse(index))
         })
     }
+}
+
+/// Returns a name as it is written between backticks.
+pub(super) fn quotable(name: &str) -> impl Iterator<Item = char> {
+    name.chars().flat_map(|c| {
+        let is_plain = c != '`' && !c.is_control();
+        is_plain.then_some(c).into_iter().chain(c.escape_unicode().filter(move |_| !is_plain))
+    })
 }
