@@ -22,11 +22,11 @@ pub enum Violation<'a> {
 
 /// How a violation is reduced, and how the caller follows that.
 pub struct Reduction<'a> {
-    /// No runs turn shrinking off.
+    /// Zero runs turn shrinking off.
     pub shrink: Options,
     pub progress: &'a (dyn Fn(Progress) + Sync),
     pub interrupted: &'a (dyn Fn() -> bool + Sync),
-    /// Told if the shrunk case is left out of the file, because it does not fail again.
+    /// Called if the shrunk case is left out of the file, because it does not fail again.
     pub lost: &'a dyn Fn(&anyhow::Error),
 }
 
@@ -53,7 +53,7 @@ impl Reduction<'_> {
             Violation::Case(case, check) => ((*case).clone(), Some(*check)),
             Violation::Saved(saved, check) => (saved.case(), Some(*check)),
         };
-        // Whoever shrinks a saved failure asks for just that.
+        // `netsplit shrink` asks for it explicitly, so the model cannot refuse.
         let refusal = check.and_then(|check| runner.model.why_not_shrink(&check.name));
         let refusal = refusal.filter(|_| !matches!(violation, Violation::Saved(..)));
         let (shrunk, not_shrunk) = match check.filter(|_| self.shrink.runs > 0) {
