@@ -46,7 +46,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).expect("a readable folder") {
         let path = entry.expect("a readable folder").path();
-        if path.ends_with("target") {
+        if path.ends_with("target") || path.ends_with("node_modules") {
             continue;
         } else if path.is_dir() {
             found.extend(files(&path));
