@@ -119,7 +119,7 @@ export const ofAStudent = (fronts) => ({
     await isHandedIn();
     for (const front of fronts) {
       await page.goto(front);
-      await page.getByLabel("A link that was handed in").fill(link);
+      await page.getByLabel("A submitted link").fill(link);
       await page.keyboard.press("Enter");
       await isHandedIn();
     }
