@@ -2,3 +2,6 @@
 s/netsplit::plot::sweep::Sweep\b/netsplit::plot::sweep::SweepData/g
 # They moved to the module `models` of netsplit-scenario, and netsplit-command re-exports them.
 s/netsplit_command::\(Models\|KnownBug\)\b/netsplit_command::models::\1/g
+# The lifetime of an `impl` has a name now.
+/^impl .*spread::Spread</s/.*/impl<'e> netsplit::check::spread::Spread<'e>/
+s/^\(pub fn netsplit::check::spread::Spread\)<'_>/\1<'e>/
