@@ -48,7 +48,7 @@ const EXIT_STATUS: &str = "\
 Exit status: 0 if all checks hold, 1 if one is violated, 2 for bad input or another error, 3 if undecided, 130 after Ctrl-C.
 `netsplit COMMAND --help` describes the flags of a command and shows an example. `netsplit guide` is the manual.";
 
-/// What `netsplit` alone prints.
+/// The text that `netsplit` prints without arguments.
 const START: &str = "\
 netsplit is a deterministic simulator for distributed systems: one seed, one run.
 

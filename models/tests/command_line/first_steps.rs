@@ -1,4 +1,4 @@
-//! What a newcomer types first, in an empty directory.
+//! The first commands of a new user, in an empty directory.
 
 use super::shipped::{empty_folder, netsplit};
 use std::fs;

@@ -2,7 +2,7 @@
 //!
 //! Messages are lost and duplicated, and links and disks are slower than the timeouts of the models. Under such conditions a
 //! system may stop, but must not go wrong, so only properties are checked that must always hold. Long soaks also search as a sweep does
-//! before its seeds: exhaustively, by random walks, and with delay perturbation.
+//! beside its seeds: exhaustively, by random walks, and with delay perturbation.
 
 use super::list::scenario_files;
 use crate::Exit;

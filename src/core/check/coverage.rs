@@ -1,4 +1,4 @@
-//! What a sweep without a violation has covered, and the checks and faults that have tested nothing.
+//! The coverage of a sweep without a violation, and the checks and faults that have tested nothing.
 
 use super::{Report, Sweep, replay, terminal};
 use crate::base::sorted::{Map, Set};
@@ -7,7 +7,7 @@ use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::simulation::Engine;
 use std::sync::{Mutex, MutexGuard};
 
-/// What the runs of a sweep have shown so far, besides their verdicts.
+/// The matched targets and the remarks of a sweep so far.
 #[derive(Default)]
 pub(super) struct Coverage {
     /// The targets of aimed faults, each with whether it has matched in some run.

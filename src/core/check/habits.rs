@@ -1,4 +1,4 @@
-//! What a run without faults shows about a scenario: its timeouts, its traffic, and whether a process reads its clock.
+//! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
 use super::experiment::{Experiment, Trial};
 use super::shrink::Case;

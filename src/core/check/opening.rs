@@ -30,7 +30,7 @@ const SAMPLES: u64 = 4;
 pub struct Found {
     /// The run.
     pub case: Case,
-    /// What it violates.
+    /// The violated check.
     pub violated: Checked,
     /// How it was found.
     pub way: Way,

@@ -11,7 +11,7 @@ const SEED: &str = "NETSPLIT_SEED";
 // Environment: `NETSPLIT_PLAN` passes the faults that proptest has found to that run. The replay line of a failure sets it.
 const PLAN: &str = "NETSPLIT_PLAN";
 
-/// What the strategies for proptest have generated on this thread. The seed does not determine it.
+/// The values that the proptest strategies have generated on this thread. The seed does not determine them.
 #[derive(Default)]
 struct Generated {
     /// The faults of the latest plan, on one line.

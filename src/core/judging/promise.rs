@@ -33,7 +33,7 @@ pub struct Promise<'a> {
     /// Copies the observer.
     pub(super) copy: fn(&dyn Any) -> Box<dyn Observer>,
     pub(super) verdict: Decide<'a>,
-    /// What a history must have for the promise to check anything, such as "completed read".
+    /// The kind of operation that a history needs for the promise to check anything, such as "completed read".
     pub(crate) needs: String,
     /// Returns whether the observer has seen that.
     pub(super) has_enough: fn(&dyn Any) -> bool,

@@ -45,7 +45,7 @@ pub(super) enum Ending {
     Failure,
 }
 
-/// What a running sweep says on stderr.
+/// The progress log of a running sweep, on stderr.
 struct Log {
     began: Instant,
     /// When the next line of progress is due.

@@ -55,7 +55,7 @@ pub struct Again {
 pub struct Misfit {
     /// The name that no longer exists, as it is in the text.
     pub name: Option<String>,
-    /// What is wrong.
+    /// The error message.
     pub problem: String,
 }
 
