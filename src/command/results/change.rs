@@ -10,7 +10,7 @@ use netsplit::shrink::{Case, Failure};
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::Models;
-use netsplit_scenario::page::{page as page_of, run, rust_test, tasks, whole};
+use netsplit_scenario::page::{changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Observe, Runner};
 use serde::Deserialize;
 
@@ -53,7 +53,8 @@ impl Change {
         let judged = finished.checks.iter().find(|check| check.is_judged());
         let failure = finished.violated().map(Failure::of).or_else(|| judged.map(holds));
         let test = failure.and_then(|failure| rust_test::test(runner, &case, &failure));
-        let tasks = tasks(&runner.scenario, &finished)?;
+        let trial = if self.case.is_some() { Trial::case(&case) } else { Trial::of(case.seed) };
+        let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
         let recording = std::mem::take(&mut finished.recording);
         let changed = Run { test: test.unwrap_or_default(), tasks, recording, ..run("", &case, &finished) };
         Ok(changed.to_json())

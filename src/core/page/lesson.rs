@@ -1,4 +1,4 @@
-//! The teaching parts of a page: its point, questions to a class, costs that break no promise, and tasks.
+//! The teaching parts of a page: its point, captions, questions to a class, costs that break no promise, and tasks.
 
 use super::json::Json;
 use crate::base::node::NodeId;
@@ -19,6 +19,20 @@ pub struct Point {
     pub slow: Option<Duration>,
     /// The gauge to show first.
     pub gauge: Option<String>,
+}
+
+/// A caption for some consecutive events of a recording.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Caption {
+    /// The number of events that have happened when it is shown.
+    pub events: usize,
+    pub text: String,
+    /// The states that have changed since the caption before, in words.
+    pub states: Vec<(NodeId, String)>,
+    /// A question that the next caption answers, or an empty text.
+    pub question: String,
+    pub choices: Vec<String>,
 }
 
 /// A question to a class. The page stops at its time, and shows the answer after a click.
@@ -46,7 +60,7 @@ pub struct Price {
 /// A task for the reader: to change the run until it has a property.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Task {
-    /// The task in a sentence.
+    /// The task in a sentence. A second line names the controls that may change.
     pub text: String,
     /// Hints, from the smallest to the largest.
     pub hints: Vec<String>,

@@ -21,6 +21,7 @@
 //! ```text
 //! { name, seed, case, digest, command, test,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
+//!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, hints, solution, most, reached, now }],
@@ -34,7 +35,7 @@
 //! Times are nanoseconds. The last six lists are the columns of a table with one row for each record, in order. `time` is
 //! the time since the row before, `kind` an index into `kinds`, `node` into `nodes`, and `text` into `texts`, where text 0 is
 //! empty. `of` is -1 if there is nothing to refer to. `full` is when the recording reached its bounds, or null: later rows are
-//! missing. A check that is not `judged` holds, and `how` says why there is no verdict.
+//! missing. A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
 //!
 //! | kind | `of` | `text` | `number` |
 //! |---|---|---|---|
@@ -59,6 +60,7 @@
 //! A step begins with `started`, `delivered`, `fired`, `synced`, `fault`, `waits`, or a `dropped` that does not follow its
 //! own `sent`. The rows up to the next one are its effects.
 
+mod captions;
 mod export;
 mod json;
 mod lesson;
@@ -67,7 +69,7 @@ mod recording;
 use crate::judging::judge::{CUT, Checked};
 pub use export::Format;
 use json::Json;
-pub use lesson::{Moment, Point, Price, Task};
+pub use lesson::{Caption, Moment, Point, Price, Task};
 pub use recording::Recording;
 
 /// A run and what is known about it.
@@ -164,6 +166,7 @@ impl Run {
                 Some(point) => Point::write(json, point),
                 None => json.plain("null"),
             }),
+            ("captions", &|json| self.recording.write_captions(json)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
             ("tasks", &|json| json.list(&self.tasks, Task::write)),
@@ -218,7 +221,7 @@ fn write_engine(json: &mut Json, engine: &Engine) {
 }
 
 /// The modules of the page's script. Each imports only those before it.
-const MODULES: [&str; 61] = [
+const MODULES: [&str; 63] = [
     include_str!("web/view/dom.js"),
     include_str!("web/run/format.js"),
     include_str!("web/run/debug.js"),
@@ -228,13 +231,14 @@ const MODULES: [&str; 61] = [
     include_str!("web/run/kinds.js"),
     include_str!("web/run/words.js"),
     include_str!("web/run/story.js"),
-    include_str!("web/controls/captions.js"),
+    include_str!("web/controls/story.js"),
     include_str!("web/run/states.js"),
     include_str!("web/run/causes.js"),
     include_str!("web/run/hues.js"),
     include_str!("web/run/messages.js"),
     include_str!("web/run/gauges.js"),
     include_str!("web/run/prices.js"),
+    include_str!("web/run/captions.js"),
     include_str!("web/run/run.js"),
     include_str!("web/controls/case.js"),
     include_str!("web/controls/changes.js"),
@@ -273,6 +277,7 @@ const MODULES: [&str; 61] = [
     include_str!("web/diagram/overview.js"),
     include_str!("web/controls/panel.js"),
     include_str!("web/controls/question.js"),
+    include_str!("web/controls/steps.js"),
     include_str!("web/controls/player.js"),
     include_str!("web/controls/results.js"),
     include_str!("web/controls/values.js"),

@@ -1,6 +1,7 @@
 //! An observer that keeps a whole run, with the state of each node after each event.
 
 use super::json::Json;
+use super::lesson::Caption;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
@@ -24,6 +25,7 @@ pub struct Recording {
     pub(super) nodes: Vec<Watched>,
     pub(super) rows: Vec<Row>,
     pub(super) texts: Texts,
+    pub(super) captions: Vec<Caption>,
     /// The rows of messages that were sent.
     sent: BTreeMap<Address, usize>,
     /// The rows of operations that were invoked.

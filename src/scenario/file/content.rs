@@ -6,6 +6,7 @@ use super::grade::GradeEntry;
 use super::keys::{Key, section, some_span};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
 use super::requests::RequestsEntry;
+use super::steps::StepEntry;
 use super::tasks::TaskEntry;
 use netsplit::distribution::Distribution;
 use netsplit::network::{Link, Probability};
@@ -15,7 +16,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 18] = [
+pub const SECTIONS: [(&str, &[Key]); 19] = [
     ("", Content::KEYS),
     ("[network]", NETWORK),
     ("[[links]]", LinksEntry::KEYS),
@@ -31,6 +32,7 @@ pub const SECTIONS: [(&str, &[Key]); 18] = [
     ("[[files]]", FileEntry::KEYS),
     ("[figures]", FiguresEntry::KEYS),
     ("[point]", PointEntry::KEYS),
+    ("[[steps]]", StepEntry::KEYS),
     ("[[moments]]", MomentEntry::KEYS),
     ("[[tasks]]", TaskEntry::KEYS),
     ("[grade]", GradeEntry::KEYS),
@@ -107,6 +109,9 @@ section! {
         pub(super) figures: FiguresEntry,
         /// The headline and the first view of the trace viewer.
         pub point: Option<PointEntry>,
+        /// Captions for the first events of the run, which the trace viewer steps through.
+        #[serde(default)]
+        pub steps: Vec<StepEntry>,
         /// Questions to a class, at which the trace viewer stops.
         #[serde(default)]
         pub moments: Vec<Spanned<MomentEntry>>,

@@ -12,6 +12,7 @@ pub mod nodes;
 pub mod overrides;
 mod requests;
 pub mod shipped;
+pub mod steps;
 pub mod tasks;
 
 pub use content::{Content, SECTIONS};

@@ -35,7 +35,7 @@ pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> 
     };
     let metrics = &finished.metrics;
     let names = finished.recording.names();
-    let roles = names.iter().filter_map(|name| Some(name.rsplit_once('-')?.0));
+    let roles = names.iter().map(|name| role_of(name));
     let nodes: Vec<&str> = names.iter().copied().chain(roles).collect();
     let kinds: Vec<&str> = metrics.sent_by_kind().keys().map(String::as_str).collect();
     let gauges: Vec<&str> = metrics.totals().into_keys().collect();
@@ -47,6 +47,11 @@ pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> 
         slow: span(&entry.slow)?,
         gauge: entry.gauge.as_ref().map(|name| known("gauge", name, &gauges)).transpose()?,
     }))
+}
+
+/// Returns the name of a node without its number.
+pub(super) fn role_of(node: &str) -> &str {
+    node.rsplit_once('-').filter(|(_, number)| number.parse::<usize>().is_ok()).map_or(node, |(role, _)| role)
 }
 
 /// Returns what a run costs although it breaks no promise. For a run that violates a check, this is only what the scenario does not
@@ -197,8 +202,12 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             reached &= is_true;
             now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0)));
         }
-        let TaskEntry { text, hints, solution, max_changes, .. } = entry;
-        let (text, hints, solution) = (text.clone(), hints.clone(), solution.clone());
+        let TaskEntry { text, controls, hints, solution, max_changes, .. } = entry;
+        let (mut text, hints, solution) = (text.clone(), hints.clone(), solution.clone());
+        if let Some(controls) = controls {
+            let controls: Vec<&str> = controls.iter().map(|control| &**control.get_ref()).collect();
+            text += &format!("\nYou may change: {}", controls.join(", "));
+        }
         Ok(Task { text, hints, solution, most_changes: *max_changes, reached, now: now.join(", ") })
     };
     scenario.content.tasks.iter().map(task).collect()
@@ -222,24 +231,28 @@ fn measures(finished: &Finished) -> BTreeMap<&str, f64> {
         measures.insert(name, most as f64);
     }
     measures.extend(finished.counts.iter().map(|(name, count)| (*name, *count as f64)));
-    let latencies = metrics.latencies();
+    // A client also waits for an operation that fails, times out or never ends.
+    let mut waits: Vec<Duration> = metrics.operations().iter().map(|it| metrics.waited(it)).collect();
+    waits.sort_unstable();
     let latency = |rank| {
-        let latency = percentile(&latencies, rank).unwrap_or_default();
+        let latency = percentile(&waits, rank).unwrap_or_default();
         (latency.as_secs_f64() * 1e4).round() / 10.0
     };
     let stale = finished.staleness.reads().iter().filter(|read| read.stale.is_some()).count();
     let overall = metrics.overall();
     let share = overall.availability().unwrap_or_default();
-    let ended = metrics.operations().len() - latencies.len();
+    let ended = metrics.operations().len() - metrics.latencies().len();
     let violated = finished.checks.iter().filter(|check| !check.holds()).count();
     measures.extend([
         ("stale reads", stale as f64),
         ("violated checks", violated as f64),
+        ("operations", waits.len() as f64),
         ("successful", (share * 1000.0).round() / 10.0),
         ("unsuccessful", ended as f64),
         ("median latency", latency(0.5)),
         ("longest latency", latency(1.0)),
         ("messages", metrics.sent() as f64),
+        ("delivered messages", metrics.delivered() as f64),
         ("lost messages", metrics.dropped() as f64),
     ]);
     measures.entry("leaders").or_insert_with(|| most_at_once(finished) as f64);

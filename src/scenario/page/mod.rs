@@ -1,8 +1,12 @@
 //! The page of a run: `index.html` in the directory of `--out`.
 
+mod captions;
+mod controls;
 mod lesson;
 pub mod rust_test;
 
+pub use captions::captions;
+pub use controls::changed_tasks;
 pub use lesson::tasks;
 
 use crate::file::Scenario;
@@ -28,7 +32,7 @@ pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     Ok(Run { test, ..run("Shrunk", case, &finished) })
 }
 
-/// Describes the whole run of a seed. The point of a scenario and the answers to its questions are true only of its own run.
+/// Describes the whole run of a seed. The point of a scenario, its captions and the answers to its questions are true only of its own run.
 pub fn whole(
     runner: &Runner,
     finished: &Finished,
@@ -51,13 +55,21 @@ pub fn whole(
         None
     });
     warn_if_cut("the page", &finished.recording, warn);
+    let mut run = run("The whole run", &finished.case(seed), finished);
+    if is_own {
+        controls::check(runner, finished)?;
+        match captions(scenario, &finished.recording) {
+            Ok(captions) => run.recording.set_captions(captions),
+            Err(error) => warn(&format!("the page leaves out the steps: {error}")),
+        }
+    }
     Ok(Run {
         command,
         figures: shown(scenario.figures(&finished.metrics)?),
         point,
         moments: moments.iter().map(|moment| moment.get_ref().moment()).collect(),
         tasks: tasks(scenario, finished)?,
-        ..run("The whole run", &finished.case(seed), finished)
+        ..run
     })
 }
 

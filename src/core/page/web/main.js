@@ -1,6 +1,5 @@
 // The page of a run: puts its parts together, and draws them when something has changed.
 
-import { createCaptions } from "./controls/captions.js";
 import { Changes } from "./controls/changes.js";
 import { button, byId, element, fill, icon } from "./view/dom.js";
 import { Comparison } from "./controls/comparison.js";
@@ -20,11 +19,13 @@ import { drawResults } from "./controls/results.js";
 import { readRun } from "./run/run.js";
 import { createSetup } from "./controls/setup.js";
 import { sourceOf } from "./controls/source.js";
+import { createSteps, isUntold } from "./controls/steps.js";
+import { createStory } from "./controls/story.js";
 import { Tasks } from "./controls/tasks.js";
 import { Stage } from "./diagram/stage.js";
 import { readColours } from "./view/theme.js";
 import { between, limited, showing, whole, zoomed } from "./view/time.js";
-import { atStep, atTime, beyondThePoint, causesTrace, changed, firstWindow, homeOf, inWindow, near, opened, stepped, withOrder } from "./view/view.js";
+import { atStep, atTime, beyondThePoint, captionOf, causesTrace, changed, firstWindow, homeOf, inWindow, near, opened, stepped, withOrder } from "./view/view.js";
 import { spoken, whatHappened } from "./run/words.js";
 /** @import { Figure, Run, RunJson } from "./run/run.js" */
 /** @import { Lab } from "./controls/source.js" */
@@ -58,7 +59,8 @@ const menu = createMenu(byId("menu"), change, (text) => changes.edit(text));
 const stage = new Stage(byId("stage"), change, menu);
 const comparison = new Comparison(byId("other"), stage, change, menu);
 const drawLegend = createLegend(byId("legend"), change);
-const drawCaptions = createCaptions(byId("story"), (step, time) => glideTo(step, time));
+const drawCaption = createSteps(byId("steps"), change);
+const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
 const question = new Question(byId("question"), () => change((now) => changed(now, {})));
 const player = new Player(byId("controls"), change);
 const drawOverview = createOverview(byId("overview"), (time) =>
@@ -119,7 +121,9 @@ function showChanged(run, isNew) {
   });
   // The part that a point shows says little about a changed run.
   const isAtPoint = view.run.json.point && String(window) === String(firstWindow(view.run));
-  change(() => (isNew || isAtPoint || run.json.point ? fresh : atTime(kept, now)));
+  const told = run.captions.at(-1)?.step;
+  if (told !== undefined) change(({ step }) => atStep(kept, Math.min(step, told)));
+  else change(() => (isNew || isAtPoint || run.json.point ? fresh : atTime(kept, now)));
   drawHeader();
 }
 
@@ -269,17 +273,22 @@ const LOW_PAGE = 620;
 
 function draw() {
   isDrawn = true;
+  const caption = captionOf(view);
+  // A caption describes the nodes after all of its events.
+  if (caption && caption.step !== view.step) view = atStep(view, caption.step);
   const width = innerWidth / view.zoom;
-  const hasRoom = width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside);
+  const hasRoom = !caption && (width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside));
   byId("panel").hidden = !(wantsPanel ?? hasRoom);
   document.body.classList.toggle("low", width > 760 && innerHeight / view.zoom < LOW_PAGE);
   details.setAttribute("aria-pressed", String(!byId("panel").hidden));
   drawLegend(view);
-  drawCaptions(view);
+  drawCaption(view);
+  drawStory(view);
   question.draw(view);
   // A question can be about nodes that the point leaves out.
   if (question.isWaiting && !view.isVeiled) view = beyondThePoint(view);
-  view = view.isVeiled === question.isWaiting ? view : changed(view, { isVeiled: question.isWaiting });
+  const isVeiled = question.isWaiting || isUntold(view);
+  view = view.isVeiled === isVeiled ? view : changed(view, { isVeiled });
   document.body.classList.toggle("veiled", view.isVeiled);
   stage.draw(view);
   comparison.draw(view);
@@ -344,7 +353,7 @@ const zoom = (factor) => change((now) => inWindow(now, zoomed(now.window, factor
 const keys = [
   { keys: ["ArrowRight", "ArrowDown", "j"], does: "next event", act: () => change((now) => stepped(now, 1)) },
   { keys: ["ArrowLeft", "ArrowUp", "k"], does: "previous event", act: () => change((now) => stepped(now, -1)) },
-  { keys: [" "], does: "play", act: () => player.toggle() },
+  { keys: [" "], does: "play", act: () => (captionOf(view) ? change((now) => stepped(now, 1)) : player.toggle()) },
   {
     keys: ["v"],
     does: "violation",

@@ -1,6 +1,7 @@
 // Changing a run: each change gives a new case, and its source gives the run that follows from it.
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
+import { withCaptions } from "../run/captions.js";
 import { moment } from "../run/format.js";
 import { readRun } from "../run/run.js";
 import { lineInWords } from "../run/words.js";
@@ -148,7 +149,7 @@ export class Changes {
     this.error = "";
     if (this.source) {
       try {
-        const run = readRun(await this.source.run(request));
+        const run = withCaptions(readRun(await this.source.run(request)), this.versions[0].run);
         const drawn = "seed" in request ? run.json.case : this.current.drawn;
         this.versions.push({ run, settings: request.settings, drawn });
         this.pending = "";

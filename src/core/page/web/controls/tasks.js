@@ -7,7 +7,7 @@ import { counted } from "../run/format.js";
 /**
  * A task as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} Task
- * @property {string} text
+ * @property {string} text A second line names the controls that may change.
  * @property {string[]} hints
  * @property {string[]} solution
  * @property {number | null} most the largest number of changes that solves it
@@ -72,6 +72,7 @@ export class Tasks {
     parent.hidden = !task;
     if (!task) return;
     const { count } = changes;
+    const [goal, controls] = task.text.split(/\n(?=You may change)/);
     const isReached = task.reached && count > 0;
     // A solution only adds to the faults of the scenario, so to leave one out evades the task.
     const isEvaded = task.solution.length > 0 && changes.lacksFault;
@@ -113,7 +114,7 @@ export class Tasks {
             }),
           ),
         ),
-        element("div", {}, element("strong", {}, task.text), " ", status),
+        element("div", {}, element("strong", {}, goal), " ", status, controls && element("small", {}, controls)),
         isSolved || this.isHandedIn
           ? this.expected && element("span", {}, "Expected: ", element("q", {}, this.expected))
           : expectation,

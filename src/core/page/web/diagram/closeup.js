@@ -9,7 +9,7 @@ import { COLUMN, drawColumns, drawKey, sidesOf } from "./columns.js";
 import { drawNames } from "./names.js";
 import { Labels } from "../view/pen.js";
 import { ROW, upTo } from "../run/recording.js";
-import { isHit } from "../view/view.js";
+import { captionOf, isHit } from "../view/view.js";
 import { NARROW } from "./plot.js";
 import { placeOf, rowsFor } from "./rows.js";
 /** @import { Arrow } from "./arrows.js" */
@@ -168,6 +168,8 @@ function arrowsOf(closeup) {
   const [from, until] = closeup.times;
   const [low, high] = inFlight(messages, from, until);
   const bottom = closeup.origin + closeup.rows.height;
+  // A message that is still in flight belongs to the next caption.
+  const told = view.isVeiled && captionOf(view) ? view.step : Infinity;
   /** @type {Arrow[]} */
   const arrows = [];
   for (let message = low; message < high; message++) {
@@ -175,6 +177,7 @@ function arrowsOf(closeup) {
     const sent = messages.row[message];
     const last = messages.end[message];
     const arrived = recording.waited.get(last) ?? last;
+    if (step[arrived] > told) continue;
     const side = Math.sign(x[messages.to[message]] - x[messages.from[message]]) || 1;
     const x0 = x[messages.from[message]] + side * (COLUMN + 2);
     const y0 = y(sent);
@@ -253,7 +256,7 @@ function drawSteps(closeup, labels) {
     if (kind[row] === ROW.fired) {
       const operation = upTo(operations.row, first[step + 1] - 1) - 1;
       const invokes = operation >= 0 && operations.row[operation] > row;
-      const whole = invokes ? labelOf(recording, operations, operation).split(":")[0] : texts[text[row]];
+      const whole = invokes ? labelOf(recording, operations, operation).split(":")[0] : captionOf(view) ? "timer" : texts[text[row]];
       const name = pen.shortened(whole, closeup.each * 0.72, 13);
       // The name is on the side to which the step sends nothing, or else above.
       const sent = arrows
@@ -347,13 +350,14 @@ function drawParting({ pen, view, left, right, y }) {
  * Fades what happens after the cursor. While a question waits for its answer, hides it.
  * @param {Closeup} closeup
  */
-function drawFuture({ pen, view, y }) {
+function drawFuture({ pen, view, x, y }) {
   const { run, step, colours, isVeiled } = view;
   const { recording } = run;
   const top = y(recording.first[step]) + 9;
   pen.context.globalAlpha = isVeiled ? 1 : 0.66;
   pen.box(0, top, pen.width, Math.max(0, pen.height - top), colours.ground);
   pen.context.globalAlpha = 1;
+  for (const node of isVeiled ? view.shown.lanes : []) pen.line([x[node], top, x[node], pen.height], colours.rule, 2.5);
 }
 
 /**

@@ -7,6 +7,7 @@ import { OUTCOME, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
 import { spanAt, valueAt } from "../run/states.js";
 import { inShort } from "../run/words.js";
+import { captionOf } from "../view/view.js";
 /** @import { Child } from "../view/dom.js" */
 /** @import { View } from "../view/view.js" */
 
@@ -95,6 +96,8 @@ export function linesOfValues({ run, shown }, zoom) {
  * @param {boolean} isBrief whether there is only room for one line
  */
 function detailsOf(view, node, isBrief) {
+  const told = captionOf(view)?.states[node];
+  if (told) return [element("div", { class: `told${told.isNew ? " new" : ""}` }, told.text)];
   const what = doing(view, node);
   const lines = [];
   const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);

@@ -1,6 +1,6 @@
 // The diagram with what is around it: the heads of its lanes, and the verdict.
 
-import { changed } from "../view/view.js";
+import { captionOf, changed } from "../view/view.js";
 import { element, fill } from "../view/dom.js";
 import { Pen } from "../view/pen.js";
 import { closeupOf, drawCloseup, scrollable } from "./closeup.js";
@@ -24,6 +24,9 @@ import { createVerdict } from "./verdict.js";
 const NAME = 40;
 
 const LINE = 21;
+
+/** Up to this width, `style.css` shows the states of a caption as a list. */
+const PHONE = 760;
 
 /** Draws a view into an element, and lets the pointer change it. */
 export class Stage {
@@ -114,7 +117,7 @@ export class Stage {
     this.headBox.style.height = `${head * view.zoom}px`;
     this.drawHeads(view, (node) => {
       const { x, each } = closeup;
-      const left = x[node] - Math.min(each / 2 - 6, 78);
+      const left = x[node] - Math.min(each / 2 - 6, captionOf(view) ? Infinity : 78);
       return scaled({ left, top: 9, width: each - 10, height: head - 10 }, view.zoom);
     });
     this.drawVerdict(closeup);
@@ -174,6 +177,7 @@ export class Stage {
  * @param {View} view
  */
 function headHeight({ width }, view) {
+  if (captionOf(view)) return NAME + (innerWidth > PHONE ? LINE * 2.4 : 0);
   const { run, shown, beside } = view;
   const { states, operations, spells } = run;
   const hasStatus =

@@ -1,5 +1,6 @@
 // A run, with everything that the page derives from its records.
 
+import { captionsOf } from "./captions.js";
 import { causesOf, doneBefore } from "./causes.js";
 import { bandsOf, spellsOf } from "./faults.js";
 import { unitOf } from "./format.js";
@@ -11,6 +12,7 @@ import { answeredAt, missedBy, operationsOf } from "./operations.js";
 import { pricesOf } from "./prices.js";
 import { decode, stepAt } from "./recording.js";
 import { statesOf } from "./states.js";
+/** @import { Caption, CaptionJson } from "./captions.js" */
 /** @import { Unit } from "./format.js" */
 /** @import { Recording, RecordingJson } from "./recording.js" */
 /** @import { Messages } from "./messages.js" */
@@ -63,6 +65,7 @@ import { statesOf } from "./states.js";
  * @property {Check[]} checks
  * @property {Figure[]} figures
  * @property {Point | null} [point]
+ * @property {CaptionJson[]} [captions]
  * @property {Moment[]} [moments]
  * @property {Price[]} [prices]
  * @property {Task[]} [tasks]
@@ -94,6 +97,8 @@ import { statesOf } from "./states.js";
  * @property {Hues} hues
  * @property {Gauge[]} gauges
  * @property {Prices} prices
+ * @property {Caption[]} captions
+ * @property {boolean} lacksCaptions whether it is a changed run that some captions of the original do not fit
  * @property {Violation | null} violation the first one
  */
 
@@ -124,6 +129,8 @@ export function readRun(json) {
     operations,
     gauges: gaugesOf(recording, json.point?.gauge),
     prices: pricesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
+    captions: captionsOf(json.captions ?? [], recording),
+    lacksCaptions: false,
     kinds,
     hues,
   };

@@ -29,7 +29,7 @@ import { messageLabel } from "../run/words.js";
  * @property {Int32Array} hits the steps that contain it, in order
  * @property {number} zoom the magnification of everything
  * @property {Beside | null} beside the run that this one is compared with
- * @property {boolean} isVeiled whether a question waits for its answer, so that nothing after the cursor is shown
+ * @property {boolean} isVeiled whether nothing after the cursor is shown, as while a question waits for its answer
  * @property {Colours} colours
  */
 
@@ -51,9 +51,9 @@ const SHORT = 150;
  */
 export function opened(run, page, earlier = null) {
   const { recording, violation, kinds, spells } = run;
-  const { steps, end, time, first } = recording;
+  const { steps, time, first } = recording;
   const { point, moments } = run.json;
-  const isLesson = Boolean(point || moments?.length);
+  const isLesson = Boolean(point || moments?.length || run.captions.length);
   const causes = isLesson ? null : causesTrace(run);
   const folded = new Set(kinds.all.flatMap(({ isNoise, name }, which) => (isNoise && !point?.messages.includes(name) ? [which] : [])));
   const hidden = new Set([...absentNodes(run), ...besideThePoint(run)]);
@@ -66,7 +66,7 @@ export function opened(run, page, earlier = null) {
     ...filter,
     run,
     step,
-    layout: isShort && !point ? "closeup" : "timeline",
+    layout: run.captions.length || (isShort && !point) ? "closeup" : "timeline",
     now: from ?? time[first[step]],
     window: causes ? homeOf(run) : firstWindow(run),
     shown: shownOf(run, filter, page.most),
@@ -213,12 +213,21 @@ export function inWindow(view, window) {
 }
 
 /**
- * Moves the cursor to the next or previous step that is shown.
+ * Returns the caption that tells the step at the cursor, if the view has room for one.
+ * @param {View} view
+ */
+export function captionOf({ run, step, layout, beside }) {
+  return (layout === "closeup" && !beside && run.captions.find((caption) => caption.step >= step)) || null;
+}
+
+/**
+ * Moves the cursor to the next or previous caption, or else to the next or previous step that is shown.
  * @param {View} view
  * @param {1 | -1} direction
  */
 export function stepped(view, direction) {
-  const { steps } = view.shown;
+  const told = captionOf({ ...view, step: view.step + Math.min(0, direction) }) ? view.run.captions.map(({ step }) => step) : [];
+  const steps = told.length ? [...told, ...view.shown.steps.filter((step) => step > told[told.length - 1])] : view.shown.steps;
   const place = upTo(steps, view.step) - 1;
   // Between two steps, going back leads to the step before.
   const isBetween =

@@ -1,4 +1,4 @@
-// The captions above the timeline. Each shows its moment.
+// The story above the timeline: a few captions, each of which shows its moment.
 
 import { button, element, fill, keepingFocus } from "../view/dom.js";
 import { moment } from "../run/format.js";
@@ -11,7 +11,7 @@ import { storyOf } from "../run/story.js";
  * @param {HTMLElement} parent
  * @param {(step: number, time: number) => void} show
  */
-export function createCaptions(parent, show) {
+export function createStory(parent, show) {
   let captions = /** @type {ReturnType<typeof storyOf>} */ ([]);
   let of = /** @type {Run | null} */ (null);
   let place = -1;

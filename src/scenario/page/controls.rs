@@ -1,0 +1,113 @@
+//! The controls of a page, and whether a reader has used only those that a task allows.
+
+use super::lesson::role_of;
+use crate::did_you_mean::unknown;
+use crate::runner::{Finished, Observe, Runner};
+use anyhow::Result;
+use netsplit::check::experiment::Trial;
+use netsplit::check::shrink::{Case, Spell};
+use netsplit::fault::Fault;
+use netsplit::page::Task;
+use std::collections::BTreeSet;
+
+const DURATIONS: &str = "fault durations";
+const MESSAGES: &str = "single messages";
+const SEED: &str = "seed";
+
+/// Checks that the controls of all tasks exist.
+pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
+    let scenario = &*runner.scenario;
+    for control in scenario.content.tasks.iter().flat_map(|task| task.controls.iter().flatten()) {
+        let parameters = runner.model.parameters(Some(scenario))?.into_iter().map(|parameter| parameter.name);
+        let others =
+            ["network.delay", "network.loss_probability", DURATIONS, MESSAGES, SEED].map(String::from);
+        let faults = finished.recording.names().into_iter().map(faults_of).collect::<BTreeSet<_>>();
+        let known: Vec<String> = parameters.chain(others).chain(faults).collect();
+        if !known.contains(control.get_ref()) {
+            return Err(scenario.error(control.span(), unknown("control", control.get_ref(), &known)));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.
+///
+/// # Errors
+/// If a goal names an unknown check.
+pub fn changed_tasks(
+    runner: &Runner,
+    finished: &Finished,
+    settings: &[String],
+    trial: &Trial<'_>,
+) -> Result<Vec<Task>> {
+    let entries = &runner.scenario.content.tasks;
+    let mut tasks = super::lesson::tasks(&runner.scenario, finished)?;
+    if entries.iter().all(|entry| entry.controls.is_none()) {
+        return Ok(tasks);
+    }
+    let mut used: BTreeSet<String> = settings.iter().map(|setting| of_setting(setting)).collect();
+    used.extend((trial.seed != runner.scenario.content.seed).then(|| SEED.to_string()));
+    if let Some(case) = trial.as_case() {
+        // Which node a fault such as `crash = "@leader"` hits is only known after a run.
+        let own = runner.run(&Trial::of(case.seed), &Observe::METRICS)?.case(case.seed);
+        used.extend(of_case(case, &own, &finished.recording.names()));
+    }
+    for (task, entry) in tasks.iter_mut().zip(entries) {
+        let Some(allowed) = &entry.controls else { continue };
+        let is_forbidden = |control: &&str| !allowed.iter().any(|allowed| allowed.get_ref() == control);
+        let forbidden: Vec<&str> = used.iter().map(String::as_str).filter(is_forbidden).collect();
+        if !forbidden.is_empty() {
+            task.reached = false;
+            task.now = format!("not allowed in this task: {}", forbidden.join(", "));
+        }
+    }
+    Ok(tasks)
+}
+
+/// Returns the control that makes a setting. A table of parameters is one control.
+fn of_setting(setting: &str) -> String {
+    let key = setting.split('=').next().unwrap_or_default().trim();
+    match key.split('.').collect::<Vec<_>>()[..] {
+        ["faults", _, "for"] => DURATIONS,
+        ["network" | "faults", ..] => key,
+        ["parameters", name, ..] | [name, ..] => name,
+        [] => key,
+    }
+    .to_string()
+}
+
+/// Returns the controls that turn the scenario's `own` case into `case`.
+fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
+    let begins_in = |other: &Case, spell: &Spell| {
+        other.faults.iter().any(|known| (known.at, &known.fault) == (spell.at, &spell.fault))
+    };
+    let mut used = Vec::new();
+    for spell in case.faults.iter().filter(|spell| !own.faults.contains(spell)) {
+        let hit = match &spell.fault {
+            _ if begins_in(own, spell) => {
+                used.push(DURATIONS.to_string());
+                continue;
+            }
+            Fault::Partition(links) | Fault::SlowLinks { links, .. } => {
+                if links.from.len() <= links.to.len() { links.from.clone() } else { links.to.clone() }
+            }
+            fault => fault.nodes(),
+        };
+        used.extend(hit.iter().filter_map(|node| names.get(node.index())).map(|name| faults_of(name)));
+    }
+    let plain =
+        Case { seed: case.seed, faults: case.faults.clone(), edits: case.edits.clone(), ..Case::default() };
+    let others = [
+        (!case.edits.is_empty(), MESSAGES),
+        (!own.faults.iter().all(|spell| begins_in(case, spell)), "removing a fault"),
+        (*case != plain, "other lines of a case"),
+    ];
+    used.extend(others.iter().filter(|(is_used, _)| *is_used).map(|(_, control)| control.to_string()));
+    used
+}
+
+/// Returns the control that adds a fault to a node: `faults of replicas`, or `faults of broker` for a node without a number.
+fn faults_of(node: &str) -> String {
+    let role = role_of(node);
+    format!("faults of {role}{}", if role == node { "" } else { "s" })
+}
