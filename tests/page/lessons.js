@@ -88,6 +88,26 @@ export const OF_A_LESSON = {
   },
 };
 
+/** What each run with captions is tested for. @type {Tests} */
+export const OF_STEPS = {
+  async "each step has its caption and the states of all nodes, and a prediction comes first"(page) {
+    /** @type {{text: string, choices: string[]}[]} */
+    const captions = JSON.parse((await page.locator("#data").textContent()) ?? "").runs[0].captions;
+    assert.ok(captions.length > 1, "no captions");
+    const steps = page.locator("#steps");
+    for (const [place, { text, choices }] of captions.entries()) {
+      await steps.getByText(text).waitFor();
+      const states = await page.locator(".head .told").allTextContents();
+      assert.ok(states.length === (await page.locator(".head").count()) && states.every(Boolean), `states: ${states}`);
+      const isLast = place === captions.length - 1;
+      assert.equal(await page.locator("body.veiled").count(), isLast ? 0 : 1, "what follows is hidden");
+      await steps.getByRole("button", { name: isLast ? "Back" : (choices[0] ?? "Next"), exact: true }).click();
+      if (choices.length) await steps.getByText(`Your prediction: ${choices[0]}`).waitFor();
+    }
+    await steps.getByText(captions[captions.length - 2].text).waitFor();
+  },
+};
+
 /**
  * Returns the tests of the lesson `election_partition`, which use the controls.
  * @param {string[]} fronts the front pages of all servers, on each of which a link that was handed in must open
@@ -137,6 +157,22 @@ export const ofAStudent = (fronts) => ({
     await page.locator("#point").waitFor({ state: "hidden" });
   },
 
+  async "captions end where a changed run differs, and come back with the run"(page) {
+    await openLesson(page, "paxos_crash");
+    const steps = page.locator("#steps");
+    await page.getByRole("button", { name: "Change", exact: true }).click();
+    await page.locator("#parameter-mistake").selectOption('"ignores_accepted_values"');
+    await steps.getByText("Step 1").waitFor();
+    for (const name of ["Next", "Next", "Show the rest"]) await steps.getByRole("button", { name }).click();
+    await steps.getByText("the captions no longer fit").waitFor();
+    assert.equal(await page.locator(".told").count(), 0);
+    await page.getByRole("button", { name: "Undo" }).click();
+    await steps.getByText("6 of 6").waitFor();
+    await enter(page, "acceptors", "5");
+    await steps.getByText("the captions no longer fit").waitFor();
+    assert.equal(await steps.locator(".caption").count(), 0);
+  },
+
   async "a question shows the nodes that the point leaves out"(page) {
     await openLesson(page, "serverless_keep_alive");
     const database = page.locator("#stage .head .name", { hasText: "database" });
@@ -165,7 +201,8 @@ export const ofAStudent = (fronts) => ({
     await enter(page, "timeout", "600");
     assert.match((await page.getByRole("alert").textContent()) ?? "", /^timeout: check_interval is 500ms/);
     await enter(page, "check_interval", "30000");
-    await page.getByText("✓ Solved with 2 changes").waitFor();
+    await page.getByText("not allowed in this task: timeout").waitFor();
+    assert.deepEqual(await page.locator("#changes code").allTextContents(), ["timeout=600ms", "check_interval=30000ms"]);
   },
 
   async "changes that are made while a run is under way all count"(page) {
@@ -182,20 +219,21 @@ export const ofAStudent = (fronts) => ({
     assert.deepEqual(await page.locator("#changes code").allTextContents(), ["timeout=50ms", "network.delay=5.5ms"]);
   },
 
-  async "a fault can end earlier, but leaving it out solves nothing"(page) {
+  async "a fault can end earlier or be left out, but that solves no task that does not allow it"(page) {
     await press(page, "2");
     await press(page, "Change the run");
     await page.locator(".until input").fill("20.1");
     await page.keyboard.press("Enter");
-    await page.getByText("✓ Solved with 1 change").waitFor();
+    await page.getByText("You may change: check_interval").waitFor();
+    await page.getByText("not allowed in this task: fault durations").waitFor();
     await page.getByRole("checkbox").click();
-    await page.getByText("only because a fault was removed").waitFor();
+    await page.getByText("not allowed in this task: removing a fault").waitFor();
   },
 });
 
 /**
  * Returns the tests of the front page of the site or of the lab.
- * @param {string[]} solved the names of the scenarios whose tasks are tested
+ * @param {string[]} solved the names of the scenarios whose tasks or steps are tested
  * @returns {Tests}
  */
 export const ofASite = (solved) => ({
@@ -203,7 +241,7 @@ export const ofASite = (solved) => ({
     const addresses = await page
       .locator("table a")
       .evaluateAll((all) => all.map((link) => /** @type {HTMLAnchorElement} */ (link).href));
-    const lessons = addresses.filter((address) => !/\/(zoo|growth|real)\.html$/.test(address));
+    const lessons = [...new Set(addresses)].filter((address) => !/\/(zoo|growth|real)\.html$/.test(address));
     assert.ok(lessons.length > 0, "no lessons");
     await page.route(/\/scenarios\/|\w\/(#.*)?$/, (route) => route.fulfill({ body: "" }));
     for (const lesson of lessons) {

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { start } from "./browser.js";
-import { OF_A_LESSON, ofASite, ofAStudent, tabTo } from "./lessons.js";
+import { OF_A_LESSON, OF_STEPS, ofASite, ofAStudent, tabTo } from "./lessons.js";
 
 /** @import { Browser, Page } from "playwright-core" */
 
@@ -366,8 +366,9 @@ const ending = (/** @type {string} */ hash) => targets.filter((target) => target
 /** @type {Record<string, Tests>} */
 const BY_HASH = {
   "#tasks": OF_A_LESSON,
+  "#steps": OF_STEPS,
   "#student": ofAStudent(ending("#student").map((target) => new URL("/", target).href)),
-  "#lessons": ofASite(ending("#tasks").map((target) => /(\w+)(\/|\.html)#/.exec(target)?.[1] ?? "")),
+  "#lessons": ofASite([...ending("#tasks"), ...ending("#steps")].map((target) => /(\w+)(\/|\.html)#/.exec(target)?.[1] ?? "")),
 };
 
 /**

@@ -35,6 +35,8 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "three_phase_commit_nemesis.toml",
     "two_phase.toml",
     "two_phase_commit_blocking.toml",
+    "two_phase_commit_crash.toml",
     "two_phase_commit_lossy.toml",
     "two_phase_commit_nemesis.toml",
+    "two_phase_commit_transaction.toml",
 ];

@@ -44,5 +44,8 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "sharding_maintenance.toml",
     "sharding_nemesis.toml",
     "store_nemesis.toml",
+    "store_no_answer.toml",
     "store_partition.toml",
+    "store_stale_read.toml",
+    "store_write.toml",
 ];
