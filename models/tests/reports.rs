@@ -1,9 +1,9 @@
-//! The pages under `reports/` are up to date: running the commands on a page gives the figures, the seed and the digest
-//! that it shows. Debug builds skip the sweeps and the zoo. To regenerate everything:
+//! The pages under `reports/` are up to date: running the commands on a page gives the figures that it shows. A command writes its
+//! directory below `reports/`. Debug builds skip the sweeps and the zoo. To regenerate everything:
 //! `NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports`. With another value, only the
 //! directories are regenerated whose names contain it.
 //!
-//! Git has only the files that a page links. `reports/hashes.txt` pins the others.
+//! Git has only the files that a page links. `reports/hashes.txt` pins the others, and with `summary.json` the digest of a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -37,13 +37,13 @@ fn pages() -> Vec<(PathBuf, String)> {
 
 /// Returns the commands of a page: lines that are indented as code.
 fn commands(page: &str) -> Vec<Written> {
-    let lines = page.lines().filter_map(|line| line.strip_prefix("    cargo run --release -- "));
+    let lines = page.lines().filter_map(|line| line.strip_prefix("    netsplit "));
     lines
         .map(|line| {
             let words = words(line);
             let [arguments @ .., out, directory] = &words[..] else { panic!("{line}: too short") };
             assert_eq!(out, "--out", "{line}: writes nothing");
-            Written { arguments: arguments.to_vec(), directory: directory.clone() }
+            Written { arguments: arguments.to_vec(), directory: format!("reports/{directory}") }
         })
         .collect()
 }
@@ -125,20 +125,6 @@ fn differing<T: PartialEq>(old: &Files<T>, new: &Files<T>) -> BTreeSet<String> {
     old.keys().chain(new.keys()).filter(|file| old.get(*file) != new.get(*file)).cloned().collect()
 }
 
-/// Returns the line that a page shows below the command of a single run.
-fn digest_line(summary: &[u8]) -> Option<String> {
-    let summary: serde_json::Value = serde_json::from_slice(summary).expect("a summary");
-    Some(format!("Seed {}, digest `{}`.", summary["seed"].as_u64()?, summary["digest"].as_str()?))
-}
-
-/// Replaces the first seed and digest below the command that writes `directory`.
-fn with_digest_line(page: &str, directory: &str, line: &str) -> Option<String> {
-    let command = page.find(&format!("--out {directory}\n"))?;
-    let start = command + page[command..].find("Seed ")?;
-    let end = start + page[start..].lines().next()?.find("`.")? + "`.".len();
-    Some([&page[..start], line, &page[end..]].concat())
-}
-
 #[test]
 fn the_reports_are_what_their_commands_write() {
     let chosen = std::env::var("NETSPLIT_REGENERATE").ok();
@@ -149,28 +135,20 @@ fn the_reports_are_what_their_commands_write() {
     };
     let linked: BTreeSet<String> = pages().iter().flat_map(|(_, page)| links(page)).collect();
     let mut stale = BTreeSet::new();
-    for (path, mut page) in pages() {
+    for (_, page) in pages() {
         for written in commands(&page).into_iter().filter(is_chosen) {
             let (directory, fresh) = (&written.directory, run(&written));
-            let line = fresh.get(&format!("{directory}/summary.json")).and_then(|json| digest_line(json));
             let (kept, rest): (Files<_>, Files<_>) =
                 fresh.into_iter().partition(|(file, _)| linked.contains(file));
             let hashes = rest.into_iter().map(|(file, content)| (file, hash(&content))).collect();
             if regenerate {
                 replace_files(directory, &kept);
                 replace_hashes(|other| other == directory, &hashes);
-                if let Some(new) = line.as_ref().and_then(|line| with_digest_line(&page, directory, line)) {
-                    page = new;
-                    fs::write(&path, &page).expect("the page can be written");
-                }
             }
             let mut pinned = read_hashes();
             pinned.retain(|file, _| parent(file) == directory);
             stale.extend(differing(&files(&root(), directory), &kept));
             stale.extend(differing(&pinned, &hashes).iter().map(|file| format!("{file} in {HASHES}")));
-            if let Some(line) = line.filter(|line| !page.contains(line)) {
-                stale.insert(format!("{}: does not say \"{line}\"", path.display()));
-            }
         }
     }
     let named: Vec<String> =
@@ -217,4 +195,23 @@ fn every_figure_of_a_page_is_there() {
             );
         }
     }
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "searches for dozens of bugs")]
+fn each_command_for_a_known_bug_finds_it() {
+    let pages = pages().into_iter().filter(|(path, _)| !path.ends_with("zoo.md"));
+    let quoted = |page: &str| page.split('`').skip(1).step_by(2).map(words).collect::<Vec<_>>();
+    let commands: BTreeSet<Vec<String>> = pages.flat_map(|(_, page)| quoted(&page)).collect();
+    let mut found = 0;
+    for words in commands.iter().filter(|words| words.len() > 2 && words[0] == "netsplit") {
+        if words[2].starts_with("zoo/") && words[2] != "zoo/NAME" {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+            command.args(&words[1..]).arg("--no-shrink").args((words[1] == "sweep").then_some("--fail-fast"));
+            let output = command.current_dir(env!("CARGO_TARGET_TMPDIR")).output().expect("the command runs");
+            assert_eq!(output.status.code(), Some(1), "{}: expected a violation", words.join(" "));
+            found += 1;
+        }
+    }
+    assert!(found > 0, "no commands");
 }

@@ -36,10 +36,11 @@ impl Lesson {
         self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
     }
 
-    /// Returns whether one of the commands that draw its figures runs a scenario.
+    /// Returns whether it shows a run of a scenario, or figures.
     pub(crate) fn uses(&self, scenario: &str) -> bool {
-        let commands = self.text.lines().filter_map(|line| line.strip_prefix("    "));
-        commands.flat_map(str::split_whitespace).any(|word| word == scenario)
+        let commands =
+            self.text.lines().filter(|line| line.starts_with("    ") || line.starts_with("**Watch**"));
+        commands.flat_map(|line| line.split([' ', '`'])).any(|word| word == scenario)
     }
 }
 

@@ -20,10 +20,7 @@ impl Course<'_> {
     /// Returns the page of the lesson `NAME.md`, and the figures and other files that it refers to. The page belongs at
     /// `NAME.html`, and that of `README.md` at `index.html`.
     pub fn page(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
-        // Readers here have the command, and may have no repository.
-        let text = with_runs(markdown, self)
-            .replace("    cargo run --release -- ", "    netsplit ")
-            .replace("--out reports/", "--out ");
+        let text = with_runs(markdown, self);
         let (mut body, used) = to_html(&text, "reports", &|code| address(code, self));
         if name == "README" {
             body += &format!("<h2>Runs to watch and to change</h2>\n{}", self.contents);
@@ -102,7 +99,7 @@ fn with_runs(text: &str, course: &Course) -> String {
             if let Some(address) = commands.filter_map(|code| address(code, course)).next() {
                 run = format!(
                     "\n<figure class=\"run\"><iframe src=\"{address}\" loading=\"lazy\" title=\"The run\"></iframe>\n\
-                     <figcaption><a href=\"{address}\">Open the run and its tasks on a page of their own</a></figcaption></figure>\n"
+                     <figcaption><a href=\"{address}\">Open this run on a page of its own</a></figcaption></figure>\n"
                 );
             }
         }
