@@ -37,14 +37,15 @@ export function createSteps(parent, change) {
     const place = run.captions.indexOf(caption);
     const isLast = place === run.captions.length - 1;
     const predicted = predictions.get(run.captions[place - 1]);
-    const choices = isLast ? [] : caption.choices;
+    const isCut = isLast && run.lacksCaptions;
+    const choices = isCut ? [] : caption.choices;
     const choose = (/** @type {string} */ choice) => () => {
       predictions.set(caption, choice);
       move(1);
     };
     const next = !isLast
       ? button(choices.length ? "Skip" : "Next", () => move(1), { class: choices.length ? undefined : "go" })
-      : run.lacksCaptions
+      : isCut || caption.step < run.recording.steps - 1
         ? button("Show the rest", goTo(run.recording.steps - 1), { class: "go" })
         : button("Start again", goTo(run.captions[0].step));
     return [
@@ -53,8 +54,8 @@ export function createSteps(parent, change) {
         { class: "caption", "aria-live": "polite" },
         predicted && element("p", { class: "aside" }, "Your prediction: ", element("q", {}, predicted)),
         element("p", {}, caption.text),
-        isLast && run.lacksCaptions && element("p", { class: "aside" }, "Your change takes effect next, so the captions end here."),
-        !isLast && caption.question && element("strong", {}, caption.question),
+        isCut && element("p", { class: "aside" }, "Your change takes effect next, so the captions end here."),
+        !isCut && caption.question && element("strong", {}, caption.question),
         ...choices.map((choice) => button(choice, choose(choice), { class: "go" })),
       ),
       element(
