@@ -2,6 +2,7 @@
 
 import { OUTCOME } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
+import { captionOf } from "../view/view.js";
 /** @import { Closeup } from "./closeup.js" */
 /** @import { Labels } from "../view/pen.js" */
 /** @import { Run } from "../run/run.js" */
@@ -55,7 +56,8 @@ export function drawColumns(closeup, labels) {
   for (const spell of partitions) drawPartition(closeup, spell, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
-    drawHeard(closeup, node, bottom);
+    // Beside states in words, the colour of a refused message would look like a change of state.
+    if (!captionOf(view)) drawHeard(closeup, node, bottom);
     for (const span of run.states.spans[node]) {
       const begin = Math.max(top, y(span.row));
       const end = span.last < run.recording.count ? Math.min(bottom, y(span.last)) : bottom;
