@@ -124,3 +124,76 @@ fn all_faults_outlast_the_timeouts_of_the_nodes_and_need_not_all_have_an_effect(
     let short = sweep().faults(nemesis::partitions().and(nemesis::pauses()));
     assert_eq!(short.report().unreached, ["one gives up"]);
 }
+
+#[test]
+fn a_nemesis_can_do_without_some_kinds() {
+    let rest =
+        nemesis::all().without(nemesis::partitions().and(nemesis::clock_jumps()).and(nemesis::kills()));
+    assert_eq!(
+        Vec::from_iter(rest.kinds()),
+        ["clock_drifts", "crashes", "pauses", "slow_disks", "slow_links"]
+    );
+    assert!(mover(false).faults(nemesis::all()).report().violation.is_some());
+    assert_eq!(mover(false).faults(nemesis::all().without(nemesis::crashes())).report().violation, None);
+}
+
+#[test]
+#[should_panic(expected = "without: the nemesis has no pauses")]
+fn a_kind_that_is_not_there_cannot_be_left_out() {
+    let _ = nemesis::crashes().without(nemesis::pauses());
+}
+
+#[derive(Clone, Copy, Debug, Hash, PartialEq)]
+enum Letter {
+    Odd,
+    Even,
+}
+
+/// Sends eight messages at once every second, and is confused if it gets only all the even ones.
+#[derive(Clone, Debug, Default, Hash)]
+struct Sender {
+    received: Vec<Letter>,
+    is_confused: bool,
+}
+
+impl Process for Sender {
+    type Message = Letter;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.is_confused |= std::mem::take(&mut self.received) == [Letter::Even; 4];
+        for letter in [Letter::Odd, Letter::Even].repeat(4) {
+            ctx.send(NodeId::new(1 - ctx.id().index()), letter);
+        }
+        // Reading the clock rules out exhaustive search.
+        ctx.set_timer((), seconds(1 + ctx.now().as_nanoseconds() / u64::MAX));
+    }
+
+    fn on_message(&mut self, _: NodeId, letter: Letter, _: &mut Context<Self>) {
+        self.received.push(letter);
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        self.on_start(ctx);
+    }
+}
+
+#[test]
+fn walks_lose_the_messages_of_one_kind_if_partitions_can_be_short() {
+    let way = |nemesis| {
+        let senders = |seed| {
+            let mut sim = Simulation::new(seed);
+            sim.add_group("sender", 2, |_, _| Sender::default());
+            sim
+        };
+        let sweep = netsplit::check(senders).faults(nemesis);
+        sweep
+            .always_of_each("nobody is confused", |it: &Sender| !it.is_confused)
+            .report()
+            .violation
+            .map(|it| it.way)
+    };
+    assert_eq!(way(nemesis::partitions()), Some(Way::Walk));
+    assert_eq!(way(nemesis::partitions().lasting(seconds(1)..=seconds(2))), None);
+    assert_eq!(way(nemesis::crashes()), None);
+}

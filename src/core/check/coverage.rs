@@ -1,5 +1,6 @@
 //! The coverage of a sweep without a violation, and the checks and faults that have tested nothing.
 
+use super::experiment::Experiment;
 use super::{Report, Sweep, replay, terminal};
 use crate::base::sorted::{Map, Set};
 use crate::faults::nemesis::Nemesis;
@@ -52,16 +53,17 @@ impl Observer for Invoked {
     }
 }
 
-impl Sweep<'_> {
+impl Experiment<'_> {
     /// Returns the names of the checks that have had nothing to check in any run.
-    pub(super) fn vacuous(&self) -> impl Iterator<Item = String> {
-        let properties = self.experiment.properties.iter().filter(|property| property.is_vacuous());
+    pub fn vacuous(&self) -> impl Iterator<Item = String> {
+        let properties = self.properties.iter().filter(|property| property.is_vacuous());
         // Under proptest, a sweep is one of many cases, and the others may have operations.
-        let promises =
-            self.experiment.promises.iter().filter(|it| it.is_vacuous() && !replay::is_generated());
+        let promises = self.promises.iter().filter(|it| it.is_vacuous() && !replay::is_generated());
         properties.map(|it| it.name.clone()).chain(promises.map(|it| it.name().to_string()))
     }
+}
 
+impl Sweep<'_> {
     /// Returns why a sweep without a violation fails all the same.
     pub(super) fn gap(&self, report: &Report) -> Option<String> {
         let seeds = &self.seeds;
@@ -78,7 +80,10 @@ impl Sweep<'_> {
                  call allow_inert_faults()"
             ));
         }
-        report.inert.first().map(|kind| {
+        let nemesis = self.experiment.faults.nemesis.as_ref()?;
+        let optional = nemesis.optional_kinds();
+        let is_all_inert = report.inert.len() == nemesis.kinds().len();
+        report.inert.iter().find(|kind| is_all_inert || !optional.contains(*kind)).map(|kind| {
             format!(
                 "{kind} have no effect under any seed of {seeds:?}, so they test nothing; choose other faults, or \
                  call allow_inert_faults()"

@@ -30,11 +30,14 @@ const BUDGETS: [Budget; 4] = [
     Budget { timers: 3, crashes: 0, drops: 1 },
 ];
 
-/// Later searches, which have more states. The first finds a vote that a crash has erased.
+/// Later searches, which have more states. The first finds a vote that a crash has erased. Each gets one more timer whenever it has
+/// visited all its states.
 const DEEPER: [Budget; 2] =
     [Budget { timers: 2, crashes: 1, drops: 0 }, Budget { timers: 4, crashes: 0, drops: 0 }];
 /// A state takes about as long as so many events of a timed run.
-const EVENTS_PER_STATE: u64 = 24;
+const EVENTS_PER_STATE: u64 = 12;
+/// The max number of timers of a search.
+const MAX_TIMERS: u32 = 32;
 /// The most states of a search. They take about 140 bytes each.
 const MAX_STATES: u64 = 2_000_000;
 
@@ -46,6 +49,8 @@ pub(super) struct Exhaustive<'e> {
     /// The states of the last search, and of all.
     last: u64,
     spent: u64,
+    /// The budgets of the later searches.
+    deeper: [Budget; 2],
     is_impossible: bool,
     /// The properties whose violation was described.
     remarked: Set<String>,
@@ -54,7 +59,15 @@ pub(super) struct Exhaustive<'e> {
 impl<'e> Exhaustive<'e> {
     pub(super) fn new(experiment: &'e Experiment<'e>, states: usize) -> Self {
         let (first, last) = (Some(states), states as u64);
-        Exhaustive { experiment, first, last, spent: last, is_impossible: false, remarked: Set::new() }
+        Exhaustive {
+            experiment,
+            first,
+            last,
+            spent: last,
+            deeper: DEEPER,
+            is_impossible: false,
+            remarked: Set::new(),
+        }
     }
 
     /// Runs the searches that are due after seeds with so many `events` in all.
@@ -65,19 +78,26 @@ impl<'e> Exhaustive<'e> {
         goes_on: &dyn Fn() -> bool,
         say: &dyn Fn(&str),
     ) -> Option<(Case, Checked)> {
-        let first = self.first.take().and_then(|states| self.within(&BUDGETS, states, threads, goes_on, say));
+        let first = self
+            .first
+            .take()
+            .and_then(|states| self.within(&mut { BUDGETS }, 0, states, threads, goes_on, say));
         let states = (events / EVENTS_PER_STATE).saturating_sub(self.spent).min(MAX_STATES);
         if first.is_some() || states / 2 < self.last {
             return first;
         }
         (self.last, self.spent) = (states, self.spent + states);
-        self.within(&DEEPER, states as usize, threads, goes_on, say)
+        let mut deeper = self.deeper;
+        let found = self.within(&mut deeper, MAX_TIMERS, states as usize, threads, goes_on, say);
+        self.deeper = deeper;
+        found
     }
 
-    /// Searches within each budget for its share of the states.
+    /// Searches within each budget for its share of the states. Raises the budgets that need fewer, up to `max_timers`.
     fn within(
         &mut self,
-        budgets: &[Budget],
+        budgets: &mut [Budget],
+        max_timers: u32,
         states: usize,
         threads: usize,
         goes_on: &dyn Fn() -> bool,
@@ -86,16 +106,26 @@ impl<'e> Exhaustive<'e> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
         let kinds = experiment.faults.kinds();
-        let is_possible = |Budget { crashes, drops, .. }: &&Budget| {
+        let is_possible = |Budget { crashes, drops, .. }: &&mut Budget| {
             (*crashes == 0 || kinds.contains(&FaultKind::Crash)) && (*drops == 0 || sim.loses_messages())
         };
-        let budgets: Vec<&Budget> = budgets.iter().filter(is_possible).collect();
-        for budget in budgets.iter().take_while(|_| goes_on()) {
+        let budgets: Vec<&mut Budget> = budgets.iter_mut().filter(is_possible).collect();
+        let share = states / budgets.len();
+        for budget in budgets.into_iter().take_while(|_| goes_on()) {
             // A scenario that cannot be searched panics.
-            let explored =
-                caught(|| experiment.search(**budget, &sim, states / budgets.len(), threads, goes_on));
-            self.is_impossible = explored.is_err();
-            let Verdict::Violated(path) = explored.ok()?.verdict else { continue };
+            let verdict = caught(|| {
+                let mut left = share;
+                loop {
+                    let Explored { verdict, distinct, .. } =
+                        experiment.search(*budget, &sim, left, threads, goes_on);
+                    if !matches!(verdict, Verdict::Holds) || budget.timers >= max_timers {
+                        return verdict;
+                    }
+                    (budget.timers, left) = (budget.timers + 1, left.saturating_sub(distinct));
+                }
+            });
+            self.is_impossible = verdict.is_err();
+            let Verdict::Violated(path) = verdict.ok()? else { continue };
             if path.reads_clock() {
                 say("no exhaustive search, because a process reads its clock");
             }

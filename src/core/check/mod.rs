@@ -446,7 +446,8 @@ impl<'a> Sweep<'a> {
             None => open.into_inner().expect("a panic ends the sweep"),
             Some(_) => Default::default(),
         };
-        let vacuous = self.vacuous().filter(|name| violation.is_none() && !unreached.contains(name));
+        let vacuous =
+            self.experiment.vacuous().filter(|name| violation.is_none() && !unreached.contains(name));
         unreached.extend(vacuous.collect::<Vec<_>>());
         // Each seed uses a part of the kinds, and three seeds in succession use all of them.
         let inert = if seeds < 3 { Vec::new() } else { inert };

@@ -1,8 +1,8 @@
 //! Random walks: short runs in which the nemesis reacts to events; see [`Reactive`].
 //!
 //! Under a seed, most of a run is quiet, and a fault rarely falls between two steps of a protocol. A walk has several faults for
-//! each timeout, and most follow rare events. If the nemesis has slow links, some walks also have late messages. A walk is an ordinary
-//! timed run, so its faults and edits are the case that shows a violation.
+//! each timeout, and most follow rare events. Most walks also lose or delay single messages, as far as the nemesis
+//! could; see [`Mishaps`]. A walk is an ordinary timed run, so its faults and edits are the case that shows a violation.
 
 use super::experiment::{Experiment, Stop, Trial};
 use super::habits::Habits;
@@ -12,22 +12,20 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, Edit, FaultKind};
-use crate::faults::nemesis::{Nemesis, Occasion, Reactive, magnitude};
+use crate::faults::fault::FaultKind;
+use crate::faults::nemesis::{Mishaps, Nemesis, Occasion, Reactive, magnitude};
 use crate::judging::judge::{Checked, Judge};
 use crate::judging::property::When;
-use crate::network::{Address, Fate};
 use crate::observe::record::{Observer, Record, What, write_kind};
 use crate::protocol::process::AnyValue;
 use crate::simulation::Engine;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 /// Setting up a run takes about as long as so many events for each node.
 const EVENTS_PER_NODE: u64 = 16;
 /// The shortest and the longest walk, in timeouts.
-const LENGTHS: (u64, u64) = (4, 31);
+const LENGTHS: (u64, u64) = (4, 63);
 /// Further kinds of events count as one. Messages that are numbers would each be a kind.
 const MAX_KINDS: usize = 64;
 
@@ -42,8 +40,6 @@ struct Occasions {
     handled: Vec<usize>,
     /// The number of events, and the latest.
     latest: Option<(u64, Occasion)>,
-    /// All messages so far.
-    sent: Vec<Address>,
     buffer: String,
 }
 
@@ -76,7 +72,6 @@ impl Observer for Occasions {
         match record.what {
             What::Delivered { address, message, .. } => self.handle(address.to, address.from, message),
             What::Fired { node, timer } => self.handle(node, node, timer),
-            What::Sent { address, .. } => self.sent.push(address),
             What::Synced { node } => self.count(node, node, 1),
             _ => {}
         }
@@ -173,24 +168,17 @@ impl<'e> Walks<'e> {
         let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
         let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(healed));
         let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
-        // One of so many messages is late.
-        let lateness = (self.may_be_late && stream.below(3) == 0).then(|| magnitude(stream, 2, 31));
+        let lossy = if self.nemesis.loses_single_messages() { nodes.clone() } else { Vec::new() };
+        if (self.may_be_late || !lossy.is_empty()) && stream.below(4) > 0 {
+            sim.mishaps = Some(Box::new(Mishaps::new(lossy, self.may_be_late, timeout, stream)));
+        }
         let mut judge = Judge::new(&experiment.properties, healed);
-        let (mut events, mut answered, mut sent) = (EVENTS_PER_NODE * sim.world().count() as u64, 0, 0);
+        let (mut events, mut answered) = (EVENTS_PER_NODE * sim.world().count() as u64, 0);
         let is_violated = caught(|| {
             while sim.step_before(end) {
                 events += 1;
                 if judge.ask(sim.world(), sim.now()) {
                     return true;
-                }
-                while let Some((one_in, &last)) = lateness.zip(sim.observer(occasions).sent.get(sent)) {
-                    sent += 1;
-                    let is_same_link = |other: &Address| (other.from, other.to) == (last.from, last.to);
-                    let is_last = !sim.observer(occasions).sent[sent..].iter().any(is_same_link);
-                    if is_last && stream.below(one_in) == 0 {
-                        let by = magnitude(stream, timeout / 8 + 1, 3 * timeout);
-                        case.edits.extend(delay_next(&mut sim, last, by));
-                    }
                 }
                 let latest = sim.observer(occasions).latest.filter(|(number, _)| *number > answered);
                 let Some((number, occasion)) = latest else { continue };
@@ -221,17 +209,7 @@ impl<'e> Walks<'e> {
         if is_violated == Ok(false) && !ends_badly() {
             return None;
         }
-        case.edits.retain(|edit| sim.observer(occasions).sent.contains(&edit.address));
+        case.edits = sim.mishaps.take().map(|mishaps| mishaps.edits).unwrap_or_default();
         Some(case)
     }
-}
-
-/// Makes the message that follows `last` on its link late `by` so many nanoseconds, unless it is lost.
-fn delay_next(sim: &mut Engine, last: Address, by: u64) -> Option<Edit> {
-    let address = Address { number: last.number + 1, ..last };
-    let Fate::Arrives { after, .. } = sim.drawn_fate(address) else { return None };
-    let edit =
-        Edit { address, kind: None, change: Change::Delay(Duration::from_nanos(after.saturating_add(by))) };
-    sim.edit(edit.clone());
-    Some(edit)
 }

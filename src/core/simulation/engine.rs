@@ -11,6 +11,7 @@ use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault};
+use crate::faults::nemesis::Mishaps;
 use crate::network::{Address, Counters, Link, Network, Probability};
 use crate::observe::record::Observer;
 use crate::observe::story::Story;
@@ -38,6 +39,8 @@ pub struct Engine {
     /// The number of timers that were set.
     pub(super) timers_set: u64,
     pub(super) edits: BTreeMap<Address, Edit>,
+    /// Makes further edits during a random walk. Only asked if there are observers, so that other runs pay nothing.
+    pub(crate) mishaps: Option<Box<Mishaps>>,
     /// Edits that changed nothing.
     pub(super) inert_edits: Vec<Edit>,
     /// All faults that were ever scheduled.
@@ -81,6 +84,7 @@ impl Engine {
             counters: Counters::default(),
             timers_set: 0,
             edits: BTreeMap::new(),
+            mishaps: None,
             inert_edits: Vec::new(),
             planned: Vec::new(),
             aimed: Vec::new(),

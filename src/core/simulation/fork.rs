@@ -25,6 +25,7 @@ impl Engine {
             counters: self.counters.clone(),
             timers_set: self.timers_set,
             edits: self.edits.clone(),
+            mishaps: None,
             inert_edits: self.inert_edits.clone(),
             planned: self.planned.clone(),
             aimed,

@@ -34,6 +34,9 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Sent { address, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
+            if self.mishaps.is_some() {
+                self.draw_mishap(address, letter);
+            }
         }
         let message = Message::new(address, letter);
         if !self.world.connected(from, to) {
@@ -54,6 +57,20 @@ impl Engine {
         let sent = &mut self.world.counters_mut(from).sent;
         let (number, first) = self.counters.next(from, to, sent, &self.random, link);
         (number, link, first)
+    }
+
+    /// Adds an edit for a message that is about to be transmitted, if it has a mishap.
+    #[inline(never)]
+    fn draw_mishap(&mut self, address: Address, letter: Letter) {
+        let Some(mut mishaps) = self.mishaps.take_if(|_| self.world.connected(address.from, address.to))
+        else {
+            return;
+        };
+        let kind = kind_of(self.mail.message(letter));
+        if let Some(edit) = mishaps.draw(self.now, address, kind, || self.drawn_fate(address)) {
+            self.replace_edit(edit);
+        }
+        self.mishaps = Some(mishaps);
     }
 
     // ---- In the network ----

@@ -230,6 +230,9 @@ section! {
     pub struct NemesisEntry {
         /// The kinds of fault, such as `["partitions", "crashes@leader"]`. `netsplit template` lists all. Required.
         pub kinds: Vec<Spanned<DrawnKind>>,
+        /// The kinds to leave out of `"all"`, such as `["pauses"]`. `"partitions"` stands for all kinds of partitions.
+        #[serde(default)]
+        pub without: Vec<Spanned<DrawnKind>>,
         /// The time by which all faults are repaired. Required.
         pub until: Spanned<String>,
         /// The min and max duration of a fault. Default: from 1 ms to a seventh of `until`.
@@ -304,19 +307,17 @@ impl<'de> Deserialize<'de> for DrawnKind {
             Some((kind, target)) => (kind, Some(target.to_string())),
             None => (text.as_str(), None),
         };
-        if kind == "all" && target.is_some() {
-            return Err(de::Error::custom(format!(
-                "\"{text}\": some of these faults do not hit one node, so they have no target"
-            )));
+        if kind == "all" {
+            let problem =
+                format!("\"{text}\": some of these faults do not hit one node, so they have no target");
+            return match target {
+                None => Ok(DrawnKind { untargeted: nemesis::all(), target }),
+                Some(_) => Err(de::Error::custom(problem)),
+            };
         }
-        let unlisted = [
-            nemesis::slow_disks,
-            nemesis::write_errors,
-            nemesis::sync_errors,
-            nemesis::full_disks,
-            nemesis::all,
-        ]
-        .map(|new| new());
+        let unlisted =
+            [nemesis::slow_disks, nemesis::write_errors, nemesis::sync_errors, nemesis::full_disks]
+                .map(|new| new());
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
             return Ok(DrawnKind { untargeted: untargeted.clone(), target });
         }
@@ -324,7 +325,7 @@ impl<'de> Deserialize<'de> for DrawnKind {
             // The error ends with a list of the known kinds.
             let others: String =
                 unlisted.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
-            de::Error::custom(format!("{error}{others}"))
+            de::Error::custom(format!("{error}{others}, `all`"))
         })?;
         if target.is_some() && !kind.hits_one_node() {
             return Err(de::Error::custom(format!(

@@ -308,21 +308,17 @@ impl Scenario {
         parsed.filter(|number| *number > 0).ok_or_else(|| self.error(names.span(), problem()))
     }
 
-    /// Returns the kinds of fault that must have an effect under some seed of a sweep: `crash` for faults of the file,
-    /// `crashes` or `crashes@leader` for the nemesis.
+    /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
     pub fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
         let written = faults.filter(|fault| !fault.may_be_inert()).filter_map(FaultEntry::kind);
-        let written = written.map(|kind| kind.to_string());
-        let nemesis = self.content.nemesis.as_ref().map(Spanned::get_ref);
-        let drawn = nemesis.into_iter().flat_map(|nemesis| nemesis.kinds.iter());
-        written.chain(drawn.flat_map(|kind| kind.get_ref().nemesis().kinds())).collect()
+        written.map(|kind| kind.to_string()).collect()
     }
 
     /// Returns the nemesis of the section `nemesis`.
     pub fn nemesis(&self, targets: &Targets) -> Result<Option<Nemesis>> {
         let Some(entry) = &self.content.nemesis else { return Ok(None) };
-        let NemesisEntry { kinds, until, lasting, every, max_drift } = entry.get_ref();
+        let NemesisEntry { kinds, without, until, lasting, every, max_drift } = entry.get_ref();
         let (end, duration) = (self.span(until)?, self.content.duration);
         if end.is_zero() || end > duration {
             let problem =
@@ -346,6 +342,10 @@ impl Scenario {
         let Some(mut nemesis) = nemesis else {
             return Err(self.error(entry.span(), "kinds: expected at least one, such as \"partitions\""));
         };
+        for kind in without {
+            let rest = nemesis.try_without(&kind.get_ref().nemesis());
+            nemesis = rest.map_err(|problem| self.error(kind.span(), format!("without: {problem}")))?;
+        }
         if let Some([shortest, longest]) = lasting {
             let spans = self.span(shortest)?..=self.span(longest)?;
             if spans.start().is_zero() || spans.is_empty() {

@@ -85,6 +85,9 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         saved.discard_old(&progress);
         return Ok(Exit::Success);
     }
+    if !resume {
+        rows.iter_mut().for_each(|row| row.mark_vacuous(plan.seeds.start));
+    }
     let mut plan = plan.clone();
     if ending == Ending::Time {
         plan.seeds.end = plan.seeds.start + rows[0].tally.seeds;

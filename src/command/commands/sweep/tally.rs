@@ -8,6 +8,7 @@ use netsplit::check::Way;
 use netsplit::check::opening::Found;
 use netsplit::check::shrink::Shrunk;
 use netsplit::judge::Checked;
+use netsplit::nemesis::Nemesis;
 use netsplit::page;
 use netsplit::plot::sweep::{Key, Runs};
 use netsplit::property::When;
@@ -17,7 +18,7 @@ use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 impl Plan {
@@ -53,7 +54,11 @@ impl Plan {
             let varied: Vec<String> = values.iter().map(|(_, value)| value.clone()).collect();
             let window = has_figures.then_some(content.availability_window);
             let runs = Runs::new(&varied, content.duration, window);
-            let tally = Tally::new(&runner.checks(), scenario.fault_kinds(), runs);
+            let nemesis = runner.experiment.faults.nemesis.as_ref();
+            let kinds =
+                scenario.fault_kinds().into_iter().chain(nemesis.into_iter().flat_map(Nemesis::kinds));
+            let optional = nemesis.map(Nemesis::optional_kinds).unwrap_or_default();
+            let tally = Tally { optional, ..Tally::new(&runner.checks(), kinds, runs) };
             Ok(Row {
                 values,
                 runner: Rc::new(runner),
@@ -112,6 +117,17 @@ impl Row {
         self.searched.is_none() && self.tally.holds()
     }
 
+    /// Marks the checks as inconclusive that have had nothing to check. All runs from seed `first` on must have been in this process.
+    pub(crate) fn mark_vacuous(&mut self, first: u64) {
+        let (names, seeds): (Vec<String>, _) = (self.runner.experiment.vacuous().collect(), self.tally.seeds);
+        let is_vacuous =
+            |check: &&mut CheckTally| seeds > 0 && check.violated == 0 && names.contains(&check.name);
+        for check in self.tally.checks.iter_mut().filter(is_vacuous) {
+            let why = "no node or operation is of a type that it checks".to_string();
+            check.unjudged = Some(Unjudged { seeds, lowest: first, why });
+        }
+    }
+
     /// Returns the shrunk failure with the fewest faults and edits, of those that `is_wanted` accepts.
     pub(crate) fn smallest(&self, is_wanted: impl Fn(&FailingCheck) -> bool) -> Option<&Shrunk> {
         let failures = self.failures.iter().chain(self.searched.iter().map(|(_, found)| found));
@@ -153,6 +169,9 @@ pub(crate) struct Tally {
     pub(crate) received: Option<Received>,
     /// For each kind of fault, in how many seeds one occurred, and in how many one had an effect.
     pub(crate) faults: BTreeMap<String, (u64, u64)>,
+    /// The kinds that are a part of the nemesis "all". It is enough that any kind has an effect.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    optional: BTreeSet<String>,
     #[serde(default, skip_serializing_if = "Caveats::is_empty")]
     pub(crate) caveats: Caveats,
 }
@@ -199,6 +218,7 @@ impl Tally {
             dropped: 0,
             received: Some(Received::default()),
             faults: kinds.into_iter().map(|kind| (kind, (0, 0))).collect(),
+            optional: BTreeSet::new(),
             caveats: Caveats::default(),
         }
     }
@@ -266,12 +286,15 @@ impl Tally {
         &mut self.checks[index]
     }
 
-    /// Returns the kinds of fault without an effect under any seed.
+    /// Returns the kinds of fault that should have an effect, but have none under any seed.
     pub(crate) fn inert_kinds(&self) -> impl Iterator<Item = &str> {
         // Each seed uses a part of the kinds, and three seeds in succession use all of them.
         let is_inert =
             |(occurred, had_effect): (u64, u64)| had_effect == 0 && (occurred > 0 || self.seeds > 2);
-        self.faults.iter().filter(move |(_, counts)| is_inert(**counts)).map(|(kind, _)| kind.as_str())
+        let has_effect = self.faults.values().any(|(_, had_effect)| *had_effect > 0);
+        let required =
+            self.faults.iter().filter(move |(kind, _)| !(has_effect && self.optional.contains(*kind)));
+        required.filter(move |(_, counts)| is_inert(**counts)).map(|(kind, _)| kind.as_str())
     }
 
     /// Returns the number of seeds in which some check is not judged.

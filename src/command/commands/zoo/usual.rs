@@ -6,62 +6,94 @@ use crate::system::interrupt;
 use crate::system::terminal::say;
 use anyhow::Result;
 use netsplit::check::Way;
+use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Rounds;
 use netsplit::check::seeds::in_parallel;
+use netsplit::check::shrink::Case;
 use netsplit::time::format_span;
 use netsplit_scenario::models::{KnownBug, Models};
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::runner::{Observe, Runner};
 use netsplit_scenario::seeds::SeedLoop;
-use std::sync::{Mutex, OnceLock};
+use std::ops::Range;
+use std::sync::Mutex;
 use std::time::Duration;
 
 const NETWORK: &str = r#"network={ delay = { uniform = ["1ms", "10ms"] }, loss_probability = 0.01 }"#;
 /// The number of seeds of the sweep of a correct model.
-const CORRECT_SEEDS: u64 = 100;
+const CORRECT_SEEDS: u64 = 200;
+/// The parts of the nemesis "all".
+const KINDS: [&str; 8] =
+    ["partitions", "crashes", "kills", "slow_links", "pauses", "slow_disks", "clock_drifts", "clock_jumps"];
 
 const HEAD: &str = "\
-| bug | CPU seconds | found | the correct model |
+| bug | CPU seconds | found | without |
 |---|--:|---|---|";
 
-/// Returns the runner of a bug with the usual network, and all faults for two thirds of its run.
-fn runner(models: &Models, bug: &KnownBug, is_correct: bool) -> Result<Runner> {
+/// Returns the runner of a bug with the usual network, and all faults but `without` for two thirds of its run.
+fn runner(models: &Models, bug: &KnownBug, without: &[&str], is_correct: bool) -> Result<Runner> {
     let own = bug.parse(&[])?;
     let until = format_span(Duration::from_millis(own.content.duration.as_millis() as u64 * 2 / 3));
-    let mut settings =
-        vec![NETWORK.to_string(), format!(r#"nemesis={{ kinds = ["all"], until = "{until}" }}"#)];
+    let nemesis = format!(r#"nemesis={{ kinds = ["all"], without = {without:?}, until = "{until}" }}"#);
+    let mut settings = vec![NETWORK.to_string(), nemesis];
     settings.extend(is_correct.then(|| bug.correct.to_string()));
     let mut scenario = bug.parse(&settings)?;
     scenario.content.faults.clear();
     Runner::new(models, scenario)
 }
 
-/// Runs a sweep on this thread, and returns how it has found a violation.
-fn sweep(runner: &Runner, first: u64, count: u64, goes_on: &(dyn Fn() -> bool + Sync)) -> Option<Way> {
-    let mut rounds = Rounds::new(&runner.experiment, STATES, first..first + count, 1);
+/// Runs a sweep on this thread. Returns a failing run, and how it was found.
+fn sweep(runner: &Runner, seeds: Range<u64>, goes_on: &(dyn Fn() -> bool + Sync)) -> Option<(Case, Way)> {
+    let mut rounds = Rounds::new(&runner.experiment, STATES, seeds, 1);
     while let Some(seeds) = rounds.seeds().filter(|_| goes_on()) {
-        if !SeedLoop::new(vec![(runner, seeds)], 1, goes_on).run().is_ok_and(|swept| swept.failing == [None])
-        {
-            return Some(Way::Seed);
+        if let Some(seed) = SeedLoop::new(vec![(runner, seeds)], 1, goes_on).run().ok()?.failing[0] {
+            return Some((runner.run(&Trial::of(seed), &Observe::METRICS).ok()?.case(seed), Way::Seed));
         }
         if let Some(found) = rounds.search(goes_on, &|_| {}) {
-            return Some(found.way);
+            return Some((found.case, found.way));
         }
     }
     None
 }
 
+/// Returns the kinds of faults that the correct model does not tolerate. If these are all, the network alone violates its check.
+fn intolerable(models: &Models, bug: &KnownBug) -> Result<Vec<&'static str>> {
+    let holds = |without: &[&str]| -> Result<bool> {
+        Ok(sweep(&runner(models, bug, without, true)?, 0..CORRECT_SEEDS, &interrupt::goes_on).is_none())
+    };
+    if holds(&[])? {
+        return Ok(Vec::new());
+    }
+    let mut without = KINDS.to_vec();
+    for kind in KINDS {
+        let fewer: Vec<&str> = without.iter().copied().filter(|other| *other != kind).collect();
+        if holds(&fewer)? {
+            without = fewer;
+        }
+    }
+    Ok(without)
+}
+
 /// Returns the row of a bug, with the sweep of median time.
 fn row(models: &Models, bug: &KnownBug, starts: u64, threads: usize) -> Result<String> {
-    let (broken, correct) = (runner(models, bug, false)?, runner(models, bug, true)?);
+    let without = intolerable(models, bug)?;
+    if without == KINDS {
+        return Ok(format!("| {} | | the correct model fails on this network | |", bug.name));
+    }
+    let (broken, correct) = (runner(models, bug, &without, false)?, runner(models, bug, &without, true)?);
     let sweeps = Mutex::new(Vec::new());
     let lock = || sweeps.lock().expect("a panic ends the command");
     let is_open = |_| lock().iter().filter(|(time, _)| *time == Duration::MAX).count() as u64 * 2 < starts;
     in_parallel(starts, threads, &is_open, &|start| {
-        let way = OnceLock::new();
+        let (seeds, mut found) = (start * SEEDS_APART..(start + 1) * SEEDS_APART, None);
         let time = measured(|is_over| {
-            way.get_or_init(|| sweep(&broken, start * SEEDS_APART, SEEDS_APART, &|| !is_over())).is_some()
+            found = sweep(&broken, seeds, &|| !is_over());
+            found.is_some()
         });
-        lock().push((time.unwrap_or(Duration::MAX), way.into_inner().flatten()));
+        // A run that the correct model fails, too, does not show the bug.
+        let holds =
+            |case: &Case| correct.run(&Trial::case(case), &Observe::METRICS).is_ok_and(|run| run.all_hold());
+        let way = found.filter(|(case, _)| holds(case)).map(|(_, way)| way);
+        lock().push((time.filter(|_| way.is_some()).unwrap_or(Duration::MAX), way));
     });
     let mut sweeps = lock().clone();
     sweeps.sort_by_key(|(time, _)| *time);
@@ -69,9 +101,7 @@ fn row(models: &Models, bug: &KnownBug, starts: u64, threads: usize) -> Result<S
         Some((time, Some(way))) => format!("{:.2} | {way}", time.as_secs_f64()),
         _ => " | not found".to_string(),
     };
-    // If it fails as well, a finding may be due to faults that the protocol does not claim to tolerate.
-    let verdict = sweep(&correct, 0, CORRECT_SEEDS, &|| !interrupt::happened());
-    Ok(format!("| {} | {found} | {} |", bug.name, if verdict.is_some() { "fails, too" } else { "holds" }))
+    Ok(format!("| {} | {found} | {} |", bug.name, without.join(", ")))
 }
 
 /// Prints a table with a row for each bug.

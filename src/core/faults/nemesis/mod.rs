@@ -10,10 +10,12 @@
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
 mod kind;
+mod mishaps;
 mod reactive;
 
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
+pub(crate) use mishaps::Mishaps;
 pub(crate) use reactive::{Occasion, Reactive};
 
 use crate::base::node::NodeId;
@@ -54,8 +56,9 @@ struct Action {
 /// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
 ///
 /// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`crashes`], [`kills`], [`pauses`],
-/// [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. They count as one kind, `all`, so a sweep accepts that some have no effect.
-/// Errors of disks are left out, since a correct program may exit on them.
+/// [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. A sweep accepts that some of them have no effect.
+/// Errors of disks are left out, since a correct program may exit on them. [`Nemesis::without`] removes the faults that a protocol
+/// does not claim to tolerate.
 ///
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
 /// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
@@ -211,7 +214,6 @@ impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Action { kind, target, .. } = self;
         match target {
-            _ if self.timeout.is_some() => f.write_str("all"),
             Some(target) => write!(f, "{kind}@{target}"),
             None => write!(f, "{kind}"),
         }
@@ -236,6 +238,36 @@ impl Nemesis {
         self.until = self.until.max(other.until);
         self.has_end |= other.has_end;
         self
+    }
+
+    /// Removes the kinds of faults that `other` has. [`partitions`] stands for all kinds of partitions.
+    ///
+    /// `nemesis::all().without(nemesis::pauses().and(nemesis::clock_jumps()))`
+    ///
+    /// # Panics
+    /// Panics if the nemesis has no such faults, or no others.
+    #[must_use]
+    #[track_caller]
+    pub fn without(self, other: Nemesis) -> Self {
+        match self.try_without(&other) {
+            Ok(rest) => rest,
+            Err(problem) => panic!("without: {problem}"),
+        }
+    }
+
+    /// Like [`without`](Self::without), but returns the problem.
+    #[doc(hidden)]
+    pub fn try_without(mut self, other: &Nemesis) -> Result<Self, String> {
+        let covers = |unwanted: &Action, action: &Action| match unwanted.kind {
+            AnyKind::Listed(Kind::Partitions) => action.kind.fault() == FaultKind::Partition,
+            kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
+        };
+        if let Some(absent) = other.actions.iter().find(|it| !self.actions.iter().any(|own| covers(it, own)))
+        {
+            return Err(format!("the nemesis has no {absent}"));
+        }
+        self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
+        if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
     }
 
     /// Sets the time at which the nemesis ends. The default is ten seconds.
@@ -319,6 +351,20 @@ impl Nemesis {
     /// Returns the names of the kinds of faults, as in a scenario: `crashes`, `crashes@leader`.
     pub fn kinds(&self) -> BTreeSet<String> {
         self.actions.iter().map(Action::to_string).collect()
+    }
+
+    /// Returns those [`kinds`](Self::kinds) that it has only as a part of [`all`]. They need not have an effect.
+    #[doc(hidden)]
+    pub fn optional_kinds(&self) -> BTreeSet<String> {
+        let named = self.actions.iter().filter(|action| action.timeout.is_none());
+        &self.kinds() - &named.map(Action::to_string).collect()
+    }
+
+    /// Returns whether its partitions can be so short and so narrow that they lose any single message between two nodes.
+    pub(crate) fn loses_single_messages(&self) -> bool {
+        let is_short =
+            |action: &Action| action.spans(nanoseconds_of(self.until)).0 <= nanoseconds_of(milliseconds(1));
+        self.actions.iter().any(|action| action.kind == AnyKind::Listed(Kind::Partitions) && is_short(action))
     }
 
     /// Returns the kinds of the faults without a target. Those of one kind follow each other, unless the kind is there twice.
