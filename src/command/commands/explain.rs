@@ -4,7 +4,7 @@ use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{progress_bar, report, say, say_heading};
+use crate::system::terminal::{progress_bar, report, say_fitted, say_heading};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::experiment::{End, Trial};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
@@ -74,23 +74,23 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
     if interrupt::happened() {
         // Whatever was not tried would count as no cause.
-        say(&format!("interrupted after {} runs, before there was an answer", bar.position()));
+        say_fitted(&format!("interrupted after {} runs, before there was an answer", bar.position()));
         return Ok(Exit::Interrupted);
     }
     let Some(explanation) = explanation else {
         bail!("the run is not reproduced by its faults and messages");
     };
     for check in finished.checks.iter().filter(|check| !check.is_judged()) {
-        say(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
+        say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
-    say(&explanation.to_string());
+    say_fitted(&explanation.to_string());
     if !options.against.is_empty() {
         let small = match &explanation {
             Explanation::Fails(explained) => explained.shrunk.as_ref().map(|shrunk| &shrunk.case),
             Explanation::Passes(_) => None,
         };
         let difference = difference(models, options, &runner, small.unwrap_or(&case))?;
-        say(&format!("\nas it is (-) and with {} (+)\n{difference}", options.against.join(", ")));
+        say_fitted(&format!("\nas it is (-) and with {} (+)\n{difference}", options.against.join(", ")));
     }
     if let (Some(mut directory), Explanation::Fails(explained)) = (directory, &explanation) {
         let figure = plot::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;

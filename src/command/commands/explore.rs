@@ -11,7 +11,7 @@ use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{progress_bar, report, report_lost, say, say_under, warn};
+use crate::system::terminal::{progress_bar, report, report_lost, say, say_fitted, say_under, warn};
 use anyhow::{Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Case;
@@ -129,7 +129,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         Some(Err(obstacle)) => {
             json["not_replayed"] = json!(obstacle.to_string());
             if !options.json {
-                say(&format!("\n  timed    no simulated run takes these steps: {obstacle}"));
+                say_fitted(&format!("\n  timed    no simulated run takes these steps: {obstacle}"));
             }
         }
         Some(Ok((case, check))) => {
@@ -139,14 +139,21 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             let shrunk = found.as_ref().and_then(|found| found.shrunk.as_ref());
             let lines = shrunk.map_or(case, |shrunk| &shrunk.case).to_string();
             if !options.json {
-                say(&format!("\n  timed    a simulated run violates \"{}\": {}", check.name, reason(check)));
-                lines.lines().filter(|_| shrunk.is_none()).for_each(|line| say(&format!("    {line}")));
+                say_fitted(&format!(
+                    "\n  timed    a simulated run violates \"{}\": {}",
+                    check.name,
+                    reason(check)
+                ));
+                lines
+                    .lines()
+                    .filter(|_| shrunk.is_none())
+                    .for_each(|line| say_fitted(&format!("    {line}")));
                 found.iter().for_each(|found| say_shrunk(&runner, found));
             }
             let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
             shown = found.filter(|_| directory.is_some()).map_or(shown, |found| found.runs(&warn));
             if let (Some(path), false) = (&saved, options.json) {
-                say(&format!("\n  replay  {}", replay_line(path)));
+                say_fitted(&format!("\n  replay  {}", replay_line(path)));
             }
             json["case"] = json!(lines.lines().collect::<Vec<&str>>());
             json["failure_file"] = json!(saved);
@@ -334,7 +341,11 @@ impl Searched {
 
     fn print(&self, scenario: &Scenario) {
         let Explored { distinct, generated, depth, verdict, unreached, bytes, .. } = &self.explored;
-        say(&format!("{}  ({}, exhaustive search)\n", scenario.name, scenario.content.model.get_ref()));
+        say_fitted(&format!(
+            "{}  ({}, exhaustive search)\n",
+            scenario.name,
+            scenario.content.model.get_ref()
+        ));
         say_under("distinct", [format!("{distinct} states, {} bytes each", bytes / (*distinct).max(1))]);
         say_under("generated", [generated.to_string()]);
         say_under("depth", [depth.to_string()]);
@@ -349,7 +360,7 @@ impl Searched {
         };
         say_under("verdict", [verdict_text]);
         if let Verdict::Violated(path) = verdict {
-            say(&format!("\n{}", path.to_string().trim_end()));
+            say_fitted(&format!("\n{}", path.to_string().trim_end()));
         }
     }
 }

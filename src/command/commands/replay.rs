@@ -37,14 +37,14 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
-    say(&match same_digest {
+    say_fitted(&match same_digest {
         true => format!("  same     digest {}", finished.digest),
         false => format!("  differs  digest {}, was {digest}", finished.digest),
     });
     if let Some(case) = &saved.case {
-        case.to_string().lines().for_each(|line| say(&format!("    {line}")));
+        case.to_string().lines().for_each(|line| say_fitted(&format!("    {line}")));
         for (old, new) in edits.iter().zip(&case.edits).filter(|(old, new)| old != new) {
-            say(&format!("  moved    {old}: the message is now {}", new.address));
+            say_fitted(&format!("  moved    {old}: the message is now {}", new.address));
         }
     }
     // A change of the model may change the digest of a shrunk case without fixing its violation.
@@ -57,7 +57,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     if !story.is_empty() {
         say_fitted(&format!("\n{story}"));
     }
-    say(match (reproduced, same_digest) {
+    say_fitted(match (reproduced, same_digest) {
         (true, true) => "\nreproduced",
         (true, false) => "\nreproduced, with another digest",
         _ => "\nnot reproduced",

@@ -99,7 +99,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say_shrunk(&runner, found);
         say("\nThe whole run:");
         print_summary(&runner, &finished, options.verbose);
-        say(&format!("\n  replay  {command}"));
+        say_fitted(&format!("\n  replay  {command}"));
     }
     let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
     let summary = summary_json(scenario, seed, &finished);
@@ -110,7 +110,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         }
         say(&summary.to_string());
     } else if let Some(path) = &saved {
-        say(&format!("  replay  {}", replay_line(path)));
+        say_fitted(&format!("  replay  {}", replay_line(path)));
     }
     if let Some(mut directory) = directory {
         let written = add_figures(&mut directory, scenario, &finished).and_then(|skipped| {
@@ -341,7 +341,7 @@ fn print_verdicts(finished: &Finished) {
     for check in &finished.checks {
         let reason = Some(finished.reason(check)).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
-        say(&format!("  {:<9} {}: {}{reason}", verdict(check), check.when, check.name));
+        say_fitted(&format!("  {:<9} {}: {}{reason}", verdict(check), check.when, check.name));
     }
 }
 

@@ -10,7 +10,7 @@ use crate::arguments::{Jobs, ShrinkOptions, run_line};
 use crate::commands::sweep::plan::seeds;
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::system::interrupt;
-use crate::system::terminal::{progress_bar, say};
+use crate::system::terminal::{progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::experiment::Trial;
 use netsplit::check::seeds::first_failing;
@@ -99,7 +99,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     bar.finish_and_clear();
 
     let Some(task) = failing else {
-        say(&format!("  holds     {runs}"));
+        say_fitted(&format!("  holds     {runs}"));
         return Ok(if interrupt::happened() { Exit::Interrupted } else { Exit::Success });
     };
     let (file, seeds) = of(task);
@@ -119,10 +119,12 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
         let how = format!("{}, after {runs}", searched.way);
         (Violation::Case(&searched.case, &searched.violated), &searched.violated, how)
     };
-    say(&format!("  violated  {}: {} ({})\n            {how}", check.when, check.name, reason(check)));
+    say_fitted(&format!("  violated  {}: {} ({})\n            {how}", check.when, check.name, reason(check)));
     let found = reduce(&runner, &violation, options.shrink.search(&options.jobs))?;
     say_shrunk(&runner, &found);
-    save(&found.file, None).iter().for_each(|saved| say(&format!("\n  replay  {}", replay_line(saved))));
+    save(&found.file, None)
+        .iter()
+        .for_each(|saved| say_fitted(&format!("\n  replay  {}", replay_line(saved))));
     Ok(Exit::Violated)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{program, progress_bar, quoted, report_lost, say, say_fitted, warn};
+use crate::system::terminal::{program, progress_bar, quoted, report_lost, say_fitted, warn};
 use anyhow::Result;
 use netsplit::check::experiment::{Stop, Trial};
 use netsplit::check::scene::Scene;
@@ -80,21 +80,21 @@ pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
 
 /// Prints a shrunk failure, what led to it, and its case, or else why it is not shrunk.
 pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample<'_>) {
-    found.not_shrunk.iter().for_each(|why| say(&format!("\n  not shrunk: {why}")));
+    found.not_shrunk.iter().for_each(|why| say_fitted(&format!("\n  not shrunk: {why}")));
     let Some(shrunk) = &found.shrunk else { return };
     let Shrunk { case, before, after, runs, is_minimal, .. } = shrunk;
     if let Some(cause) = cause(runner, shrunk) {
         say_fitted(&format!("\n{cause}"));
     }
-    say(&format!("\n  shrunk   in {runs} runs, from {}", describe_size(before)));
-    say(&format!("           to {}", describe_size(after)));
+    say_fitted(&format!("\n  shrunk   in {runs} runs, from {}", describe_size(before)));
+    say_fitted(&format!("           to {}", describe_size(after)));
     if !is_minimal {
-        say("           stopped early; `netsplit shrink --shrink-runs N` continues");
+        say_fitted("           stopped early; `netsplit shrink --shrink-runs N` continues");
     }
     if !matches!(case.base, Base::Constant(_)) {
-        say("           does not reproduce with a constant delay");
+        say_fitted("           does not reproduce with a constant delay");
     }
-    case.to_string().lines().for_each(|line| say(&format!("    {}", folded(line))));
+    case.to_string().lines().for_each(|line| say_fitted(&format!("    {}", folded(line))));
 }
 
 /// The largest number of entries that are printed of a list.

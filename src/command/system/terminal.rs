@@ -10,6 +10,7 @@ use netsplit_scenario::file::Scenario;
 pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;
 use std::io::{self, Write};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 #[cfg(target_family = "wasm")]
@@ -34,9 +35,13 @@ pub(crate) fn say(line: &str) {
     }
 }
 
-/// Prints the report of a violation to stdout, fitted to the terminal if that is one.
+/// Prints a report to stdout, fitted to the terminal if that is one.
 pub(crate) fn say_fitted(report: &str) {
-    say(&terminal::fitted(report, io::stdout()));
+    static WIDTH: OnceLock<Option<usize>> = OnceLock::new();
+    match WIDTH.get_or_init(|| terminal::width(io::stdout())) {
+        Some(width) => say(&terminal::fit(report, *width)),
+        None => say(report),
+    }
 }
 
 /// Prints a line to stderr.
@@ -53,9 +58,9 @@ pub(crate) fn warn(problem: &str) {
 /// Prints the first lines of a summary.
 pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
     let duration = format_span(scenario.content.duration);
-    say(&format!("{}  ({models}, {seeds}, engine {}, {duration})", scenario.name, netsplit::ENGINE));
+    say_fitted(&format!("{}  ({models}, {seeds}, engine {}, {duration})", scenario.name, netsplit::ENGINE));
     if !scenario.content.description.is_empty() {
-        say(&format!("  {}", scenario.content.description));
+        say_fitted(&format!("  {}", scenario.content.description));
     }
     say("");
 }
@@ -64,7 +69,7 @@ pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
 pub(crate) fn say_caveats<'c>(runs: impl IntoIterator<Item = &'c Caveats>) {
     let mut all = Caveats::default();
     runs.into_iter().for_each(|caveats| all.merge(caveats));
-    all.to_string().lines().for_each(say);
+    all.to_string().lines().for_each(say_fitted);
 }
 
 /// Reports that an output could not be written. The command goes on, and its exit status is 2 instead of 0.
@@ -128,7 +133,7 @@ pub(crate) fn say_under(heading: &str, lines: impl IntoIterator<Item = String>) 
         lines.push(format!("... and {more} more"));
     }
     for (index, line) in lines.into_iter().enumerate() {
-        say(&format!("  {:<12} {line}", if index == 0 { heading } else { "" }));
+        say_fitted(&format!("  {:<12} {line}", if index == 0 { heading } else { "" }));
     }
 }
 

@@ -16,7 +16,7 @@ const NARROW: usize = 4;
 
 // Environment: `COLUMNS=N` sets the width of reports on a terminal.
 /// Returns the width of the terminal that `stream` writes to, or `None` if it is not a terminal. `COLUMNS` overrides it.
-fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
+pub fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
     if !stream.is_terminal() {
         return None;
     }
@@ -28,14 +28,9 @@ fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
     Some(std::env::var("COLUMNS").ok().and_then(|columns| number(&columns)).or_else(measured).unwrap_or(80))
 }
 
-/// Returns a report as it is to be written to `stream`.
-pub fn fitted(report: &str, stream: impl IsTerminal + Into<Stdio>) -> String {
-    width(stream).map_or_else(|| report.to_string(), |width| fit(report, width))
-}
-
 /// Prints a report to stderr.
 pub(super) fn say(report: &str) {
-    eprintln!("{}", fitted(report, stderr()));
+    eprintln!("{}", width(stderr()).map_or_else(|| report.to_string(), |width| fit(report, width)));
 }
 
 /// Panics with a report, which a terminal shows fitted to its width.
@@ -108,11 +103,7 @@ fn narrow(lane: &[char]) -> [char; NARROW] {
 fn wrap(line: &str, indent: usize, width: usize, lines: &mut Vec<String>) {
     let content = line.trim_start();
     let is_code = content.starts_with("sim.") || content.starts_with('.') && content.contains('(');
-    let is_command = content.starts_with("replay ") && content.contains("cargo ");
-    if is_command && content.contains(['\'', '#']) {
-        // A shell would not join the pieces of a quoted word or of a comment.
-        return lines.push(line.to_string());
-    }
+    let is_command = content.starts_with("replay ");
     let start = match content.split(' ').next().filter(|word| word.starts_with("//")) {
         Some(slashes) => format!("{}{slashes} ", &line[..line.len() - content.len()]),
         None => " ".repeat(indent.min(width / 2)),
@@ -125,6 +116,7 @@ fn wrap(line: &str, indent: usize, width: usize, lines: &mut Vec<String>) {
             .char_indices()
             .enumerate()
             .filter(|(_, (at, letter))| *letter == ' ' && *at > text)
+            .filter(|(_, (at, _))| !is_command || is_between_words(&rest[..*at]))
             .map(|(column, (at, _))| (column, at))
             .collect();
         let Some(&(_, at)) = spaces.iter().rfind(|(column, _)| *column <= room).or(spaces.first()) else {
@@ -135,6 +127,20 @@ fn wrap(line: &str, indent: usize, width: usize, lines: &mut Vec<String>) {
         rest = format!("{start}{}", rest[at..].trim_start());
     }
     lines.push(rest);
+}
+
+/// Returns whether a shell is outside of quotes and comments at the end of `command`, so that it would join the next line to it.
+fn is_between_words(command: &str) -> bool {
+    let (mut is_quoted, mut previous) = (false, ' ');
+    for letter in command.chars() {
+        match letter {
+            '\'' if is_quoted || previous != '\\' => is_quoted = !is_quoted,
+            '#' if !is_quoted && previous == ' ' => return false,
+            _ => {}
+        }
+        previous = letter;
+    }
+    !is_quoted
 }
 
 #[cfg(test)]
@@ -169,5 +175,16 @@ mod tests {
         assert_eq!(call, ".always(\"one two three four five six \\\n    seven eight nine ten\", holds)");
         let replay = fit("  replay  NETSPLIT_SEED=7 cargo test a_long_name_of_a_test", 40);
         assert_eq!(replay, "  replay  NETSPLIT_SEED=7 cargo test \\\n      a_long_name_of_a_test");
+        let quoted = fit(
+            r"  replay  netsplit run x --set 'title=it'\''s one two three' --seed 1 # a b c d e f g h i j k l m n o",
+            40,
+        );
+        let lines = [
+            r"  replay  netsplit run x --set \",
+            r"      'title=it'\''s one two three' \",
+            r"      --seed 1 \",
+            "      # a b c d e f g h i j k l m n o",
+        ];
+        assert_eq!(quoted, lines.join("\n"));
     }
 }

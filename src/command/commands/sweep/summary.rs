@@ -436,5 +436,5 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
         let values: Vec<String> = row.values.iter().map(|(key, value)| format!("{key}={value}")).collect();
         say(&format!("  {}", values.join(" ")));
     }
-    lines.iter().for_each(|line| say(line));
+    lines.iter().for_each(|line| say_fitted(line));
 }
