@@ -292,6 +292,8 @@ fn netsplit_part_shares_the_seeds_between_machines() {
         assert!(passed, "{text}");
         let mut seeds: Vec<u64> =
             text.lines().filter_map(|line| line.strip_prefix("ran ")?.parse().ok()).collect();
+        // Every sweep sets up seed 0, for the checks of parts.
+        seeds.retain(|seed| *seed != 0);
         seeds.sort_unstable();
         seeds.dedup();
         seeds

@@ -1,68 +1,35 @@
 //! The test that the README shows, and its output.
 
-use netsplit::prelude::*;
+use netsplit::{prelude::*, service::*};
 
-#[derive(Clone, Debug, Hash, PartialEq)]
-enum Message {
-    Add,
-    Added,
+#[derive(Clone, Debug, Hash)]
+struct Add;
+impl Request for Add {
+    type Response = ();
 }
 
-/// Counts requests.
 #[derive(Clone, Debug, Default, Hash)]
 struct Counter {
     total: u64,
 }
 
-impl Process for Counter {
-    type Message = Message;
-    type Timer = ();
-
-    fn on_message(&mut self, from: NodeId, _: Message, ctx: &mut Context<Self>) {
-        self.total += 1;
-        ctx.send(from, Message::Added);
-    }
+async fn counter(node: Node<Counter>) {
+    node.serve(async move |Add| node.state(|counter| counter.total += 1)).await
 }
 
-/// Sends one request, and retries until it is acknowledged.
-#[derive(Clone, Debug, Hash)]
-struct Caller {
-    counter: NodeId,
-}
-
-impl Process for Caller {
-    type Message = Message;
-    type Timer = ();
-
-    fn on_start(&mut self, ctx: &mut Context<Self>) {
-        ctx.send(self.counter, Message::Add);
-        ctx.set_timer((), milliseconds(100));
-    }
-
-    fn on_message(&mut self, _: NodeId, _: Message, ctx: &mut Context<Self>) {
-        ctx.cancel_timer(&());
-    }
-
-    fn on_timer(&mut self, _: (), ctx: &mut Context<Self>) {
-        self.on_start(ctx);
-    }
-}
-
-fn cluster(seed: u64) -> Simulation<Message> {
+fn cluster(seed: u64) -> Simulation {
     let mut sim = Simulation::new(seed);
     sim.set_loss(0.1);
-    let counter = sim.add("counter", Counter::default()).id();
-    sim.add("caller", Caller { counter });
+    let counter = sim.add("counter", Async::with_state(Counter::default(), counter));
+    sim.add("caller", Async::new(async move |node| _ = node.call(counter, Add).attempts(3).await));
     sim
 }
 
 #[test]
 #[should_panic(expected = "`the total is at most 1` is violated")]
 fn a_request_is_counted_once() {
-    netsplit::check(cluster)
-        .seeds(0..1_000)
-        .always("the total is at most 1", |world| world.each::<Counter>().all(|counter| counter.total <= 1))
-        .run();
+    let at_most_one = |counter: &Async<Counter>| counter.total <= 1;
+    netsplit::check(cluster).seeds(0..1_000).always_of_each("the total is at most 1", at_most_one).run();
 }
 
 #[test]
@@ -83,7 +50,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     }
     let check = netsplit::check(cluster)
         .seeds(0..1_000)
-        .always("the total is at most 1", |world| world.each::<Counter>().all(|counter| counter.total <= 1));
+        .always_of_each("the total is at most 1", |counter: &Async<Counter>| counter.total <= 1);
     let mut violation = check.report().violation.expect("it fails");
     violation.small = check.shrink(violation.seed);
     let printed = violation

@@ -2,7 +2,8 @@
 //! counts are stable on a busy machine, so they reveal small regressions; they say nothing about cache misses.
 //!
 //! `cargo bench -p netsplit-instructions` prints `NAME netsplit_instructions floor_instructions ratio`, for one
-//! message. Each workload runs with N and with 2 N messages, and the difference excludes the setup.
+//! message. Each workload runs with N and with 2 N messages, and the difference excludes the setup. The names that
+//! end in `-async` have async nodes in place of processes.
 //!
 //! `--check` fails if a count is more than 5 % above the one in `pinned.txt`, and `--pin` updates that file. Counts
 //! depend on the compiler: pin them with the stable toolchain. Without valgrind the benchmark prints a note and
@@ -14,6 +15,7 @@
 #[allow(dead_code)]
 #[path = "../ratio/floor.rs"]
 mod floor;
+mod tasks;
 #[allow(dead_code)]
 #[path = "../ratio/workloads.rs"]
 mod workloads;
@@ -35,6 +37,7 @@ fn run(words: &[String]) {
     let (nodes, each, messages) = (number(1) as u32, number(2) as u32, number(3));
     match words[0].as_str() {
         "netsplit" => workloads::messages(nodes, each, messages),
+        "async" => tasks::messages(nodes, each, messages),
         _ => floor::messages(nodes, each, messages),
     };
 }
@@ -75,10 +78,10 @@ fn pinned() -> BTreeMap<String, f64> {
 }
 
 /// Returns a message for each count that rose too much or is not pinned.
-fn risen(figures: &[(&str, f64)]) -> Vec<String> {
+fn risen(figures: &[(String, f64)]) -> Vec<String> {
     let pinned = pinned();
-    let judge = |(name, count): &(&str, f64)| {
-        let Some(before) = pinned.get(*name) else { return Some(format!("{name} is not pinned")) };
+    let judge = |(name, count): &(String, f64)| {
+        let Some(before) = pinned.get(name) else { return Some(format!("{name} is not pinned")) };
         let change = count / before - 1.0;
         if change < -TOLERANCE {
             println!("{name} fell by {:.1} %: `--pin` keeps it there", -100.0 * change);
@@ -103,7 +106,9 @@ fn main() -> ExitCode {
         let netsplit = per_message("netsplit", nodes, each, messages);
         let floor = per_message("floor", nodes, each, messages);
         println!("{name} {netsplit:.0} {floor:.0} {:.3}", netsplit / floor);
-        figures.push((name, netsplit));
+        let tasks = per_message("async", nodes, each, messages);
+        println!("{name}-async {tasks:.0} {floor:.0} {:.3}", tasks / floor);
+        figures.extend([(name.to_string(), netsplit), (format!("{name}-async"), tasks)]);
     }
     if words.iter().any(|word| word == "--pin") {
         let lines: String = figures.iter().map(|(name, count)| format!("{name} {count:.0}\n")).collect();

@@ -5,7 +5,7 @@ use netsplit::prelude::*;
 
 /// A message of the size that a small protocol has.
 #[derive(Clone, Debug, Hash)]
-pub struct Token([u64; 3]);
+pub struct Token(pub [u64; 3]);
 
 /// Forwards each message to another node at random.
 #[derive(Clone, Debug, Hash)]
@@ -42,7 +42,7 @@ impl Process for Forwarder {
     }
 }
 
-const LOSS: f64 = 0.001;
+pub const LOSS: f64 = 0.001;
 
 /// Returns a simulation of `nodes` forwarders with `each` messages each, before its first step.
 pub fn forwarders(nodes: u32, each: u32, seed: u64) -> Simulation<Token> {

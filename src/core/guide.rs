@@ -1,4 +1,4 @@
-//! The manual, with a module for each page. Begin with [`protocol`], or with [`start`] for the command.
+//! The manual, with a module for each page. Begin with [`services`] or [`protocol`], or with [`start`] for the command.
 //!
 //! `netsplit guide` prints the same pages, and also the references of commands, scenario keys, models and environment
 //! variables.
@@ -39,6 +39,7 @@ pages! {
     replay "replay",
     #[cfg(feature = "explorer")]
     search "search",
+    services "services",
     start "start",
     sweep "sweep",
     syscalls "syscalls",

@@ -1,6 +1,6 @@
 //! A deterministic simulator for distributed systems.
 //!
-//! A protocol is written as a state machine. netsplit runs it over a simulated network with delay, loss, partitions and
+//! A node is a state machine, or an [`async fn`](service). netsplit runs it over a simulated network with delay, loss, partitions and
 //! crashes, and every run is reproduced from its seed.
 //!
 //! ```
@@ -94,7 +94,7 @@ pub use faults::{fault, nemesis};
 pub use judging::{judge, promise, property};
 pub use network::{links, topology};
 pub use observe::{digest, impact, metrics, record, staleness, story};
-pub use protocol::{client, driver, foreign, process, storage};
+pub use protocol::{client, driver, foreign, process, service, storage};
 pub use simulation::Simulation;
 
 /// The usual imports of a model or a test: `use netsplit::prelude::*;`.

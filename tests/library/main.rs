@@ -23,6 +23,7 @@ mod recorded_histories;
 mod released;
 mod scene;
 mod search;
+mod services;
 mod slow_links;
 mod specifications;
 mod strategies;

@@ -130,6 +130,33 @@ impl<P> Nodes for Handle<P> {
     }
 }
 
+/// Nodes that were added one after another, such as the replicas of a store. Unlike a `Vec`, it is `Copy`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Group {
+    first: u32,
+    count: u32,
+}
+
+impl Group {
+    /// Returns the group of these nodes.
+    ///
+    /// # Panics
+    /// Panics if their ids are not consecutive.
+    #[track_caller]
+    pub fn new(nodes: impl Nodes) -> Self {
+        let ids = nodes.ids();
+        let group = Group { first: ids.first().map_or(0, |first| first.0), count: ids.len() as u32 };
+        assert!(group.ids() == ids, "Group::new({ids:?}): expected consecutive nodes");
+        group
+    }
+}
+
+impl Nodes for Group {
+    fn ids(&self) -> Vec<NodeId> {
+        (self.first..self.first + self.count).map(NodeId).collect()
+    }
+}
+
 impl<N: Nodes + ?Sized> Nodes for &N {
     fn ids(&self) -> Vec<NodeId> {
         (**self).ids()

@@ -115,6 +115,23 @@ impl Random {
         self.source(Domain::Process, place, count).at(Domain::Process, place, count)[0]
     }
 
+    /// Returns all numbers of the process at `place`, as a value of their own.
+    #[cold]
+    pub(crate) fn all_of_process(&self, place: u64) -> ProcessNumbers {
+        let mut redrawn = Vec::new();
+        if !self.redrawn.is_empty() {
+            let own = self.redrawn.range((Domain::Process, place, 0)..=(Domain::Process, place, u64::MAX));
+            redrawn.extend(own.map(|(&(.., count), _)| (count, self.of_process(place, count))));
+        }
+        ProcessNumbers { keys: self.keys[Domain::Process as usize], place, redrawn }
+    }
+
+    /// Returns true only if [`all_of_process`](Self::all_of_process) would return these numbers again.
+    #[inline]
+    pub(crate) fn still_has(&self, numbers: &ProcessNumbers) -> bool {
+        self.redrawn.is_empty() && self.keys[Domain::Process as usize][0] == numbers.keys[0]
+    }
+
     /// Takes a number of a process, or all numbers of an operation of a client, from another seed.
     pub(crate) fn redraw(&mut self, domain: Domain, place: u64, count: u64, seed: u64) {
         self.redrawn.insert((domain, place, count), Random::new(seed));
@@ -142,6 +159,24 @@ impl Random {
     #[inline(always)]
     pub(crate) fn at(&self, domain: Domain, place: u64, count: u64) -> [u64; 2] {
         philox([place, count], &self.keys[domain as usize])
+    }
+}
+
+/// The random numbers of one process.
+#[derive(Clone, Debug)]
+pub(crate) struct ProcessNumbers {
+    keys: [u64; ROUNDS],
+    place: u64,
+    /// The numbers from other seeds, by their counts.
+    redrawn: Vec<(u64, u64)>,
+}
+
+impl ProcessNumbers {
+    /// Returns the same number as [`Random::of_process`].
+    #[inline]
+    pub(crate) fn at(&self, count: u64) -> u64 {
+        let redrawn = self.redrawn.iter().find(|(other, _)| *other == count);
+        redrawn.map_or_else(|| philox([self.place, count], &self.keys)[0], |(_, number)| *number)
     }
 }
 

@@ -7,7 +7,7 @@ use super::shrink::{Base, Case};
 use super::timed::{self, Obstacle};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::explorer::{Counterexample, Explored, Verdict, explore};
+use crate::explorer::{Counterexample, Exploration, Explored, Verdict};
 use crate::faults::fault::{Change, Edit, Fault, FaultKind};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
@@ -170,7 +170,7 @@ impl Experiment<'_> {
         threads: usize,
         goes_on: &dyn Fn() -> bool,
     ) -> Explored {
-        explore(&self.scenario)
+        Exploration::new((self.scenario)(0))
             .timers(timers)
             .crashes(crashes)
             .drops(drops)

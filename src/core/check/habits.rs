@@ -67,7 +67,7 @@ impl Experiment<'_> {
             observed = Some(sim.observe(Habits { limit, nodes: nodes.clone(), ..Habits::default() }));
         });
         let sim = run.ok()?.sim;
-        Some(Habits { has_programs: !sim.world().is_copyable(), ..sim.observer(observed?).clone() })
+        Some(Habits { has_programs: sim.world().has_programs(), ..sim.observer(observed?).clone() })
     }
 
     /// Fits the faults of [`nemesis::all`](crate::nemesis::all) to the timeouts of seed 0. Does nothing for other nemeses.

@@ -49,6 +49,7 @@ pub use report::{Report, Violation, Way};
 pub use scene::Scene;
 pub use small::Small;
 
+use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
@@ -57,7 +58,7 @@ use crate::judging::property::{Answer, Property, When};
 use crate::observe::impact::Impact;
 use crate::observe::story::Story;
 use crate::protocol::process::{Process, Value};
-use crate::simulation::{Engine, Target};
+use crate::simulation::{Checks, Engine, Target};
 use crate::world::World;
 use experiment::{End, Experiment, Run, Stop, Trial};
 use faults::FaultSchedule;
@@ -126,11 +127,13 @@ pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sw
 
 impl<'a> Sweep<'a> {
     fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+        // If the scenario panics, its runs report that.
+        let Checks { properties, promises, targets } = caught(|| scenario(0).checks()).unwrap_or_default();
         let experiment = Experiment {
             scenario,
-            faults: FaultSchedule::default(),
-            properties: Vec::new(),
-            promises: Vec::new(),
+            faults: FaultSchedule { targets, ..FaultSchedule::default() },
+            properties,
+            promises,
             end: End::At(Time::ZERO),
         };
         let sweep = Sweep {

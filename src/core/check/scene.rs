@@ -206,7 +206,10 @@ impl Experiment<'_> {
             Moment { how: &how, lines: moment, ends, changed: follower.changed(), changes: &changes };
         let rows = LINES.saturating_sub(state.lines().count()).max(ROWS);
         let story = match violated.must_hold(When::EventuallyAfterHeal) {
-            true => events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows),
+            true => {
+                events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows)
+                    + &world.waiting_tasks()
+            }
             false => events.story.draw_past(&moment, rows),
         };
         Scene { state, story }

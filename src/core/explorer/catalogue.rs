@@ -180,14 +180,14 @@ impl<'s> Catalogue<'s> {
     /// Returns the number of a message from `from` to `to`, and notes that `from` sends to `to`.
     pub(super) fn envelope(&mut self, from: usize, to: usize, letter: Letter) -> u32 {
         self.receivers[from] |= 1u64.checked_shl(to as u32).unwrap_or(0);
-        let fingerprint = envelope_fingerprint(from, to, self.mail.message(letter));
+        let fingerprint = envelope_fingerprint(from, to, self.mail.stored(letter));
         let known = self.envelopes.find(fingerprint);
         known
             .unwrap_or_else(|| self.envelopes.insert(fingerprint, Envelope { from, to, letter, fingerprint }))
     }
 
     pub(super) fn message(&self, envelope: u32) -> &dyn AnyValue {
-        self.mail.message(self.envelopes[envelope].letter)
+        self.mail.stored(self.envelopes[envelope].letter)
     }
 
     /// Returns the results of an event: the arrival of the message with this number, or the local event with this

@@ -3,6 +3,7 @@
 use crate::base::distribution::Distribution;
 use crate::base::time::Time;
 use crate::protocol::effect::Environment;
+use crate::protocol::forecast::{Forecast, Numbers};
 use std::time::Duration;
 
 /// So many random outcomes of an event are tried even if the bound on states is lower.
@@ -43,6 +44,10 @@ impl Environment for Choices {
     }
     fn observed(&self) -> bool {
         false
+    }
+    fn forecast(&self, forecast: &mut Forecast) {
+        let numbers = Numbers::Script(self.script[self.bounds.len()..].to_vec(), 0);
+        *forecast = Forecast { numbers, is_search: true, ..Forecast::default() };
     }
 }
 

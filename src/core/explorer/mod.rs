@@ -121,7 +121,7 @@ pub struct Exploration<'a> {
 ///
 /// By default no faults happen, and timers fire without a limit.
 pub fn explore<'a, S: Into<Engine>>(scenario: impl FnOnce(u64) -> S) -> Exploration<'a> {
-    Exploration::new(scenario(0).into())
+    explore_from(scenario(0))
 }
 
 /// Creates a search that starts from the current state of a run, which may be rare or hard to construct. (Feature
@@ -131,10 +131,12 @@ pub fn explore<'a, S: Into<Engine>>(scenario: impl FnOnce(u64) -> S) -> Explorat
 /// heal: call [`heal`](Engine::heal) first to remove them. Scheduled faults do not happen: set budgets instead.
 ///
 /// # Panics
-/// Panics if a node has not started yet or is paused.
+/// Panics if a node has not started yet or is paused, or if an async node is not [replayable](crate::service::Async::replayable).
 #[track_caller]
 pub fn explore_from<'a>(sim: impl Into<Engine>) -> Exploration<'a> {
-    Exploration::new(sim.into())
+    let sim = sim.into();
+    let checks = sim.checks();
+    Exploration::new(sim).properties(checks.properties).promises(checks.promises)
 }
 
 impl<'a> Exploration<'a> {

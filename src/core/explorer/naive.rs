@@ -53,7 +53,7 @@ impl NaiveState {
     }
 
     fn envelope_key(&self, (from, to, letter): &(NodeId, NodeId, Letter)) -> (NodeId, NodeId, u128) {
-        (*from, *to, self.mail.message(*letter).fingerprint())
+        (*from, *to, self.mail.stored(*letter).fingerprint())
     }
 
     fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
@@ -134,7 +134,7 @@ fn successors(options: &Exploration<'_>, state: &NaiveState) -> Vec<NaiveState> 
     for (at, (from, to, message)) in state.in_flight.iter().enumerate() {
         let class = match rules.messages {
             Messages::Ordered => 0,
-            _ => state.mail.message(*message).fingerprint(),
+            _ => state.mail.stored(*message).fingerprint(),
         };
         if !done.insert((*from, *to, class)) {
             continue;

@@ -111,7 +111,7 @@ impl Symmetry {
 }
 
 fn rename_message<M: Value + Rename>(message: &dyn AnyValue, renaming: &Renaming) -> u128 {
-    let message: &M = message.downcast_ref().expect("all messages of a simulation have one type");
+    let message: &M = message.downcast_ref().expect("symmetric: all messages must be of one type");
     fingerprint(&message.rename(renaming))
 }
 

@@ -12,7 +12,7 @@ pub(crate) fn function(path: &str) -> Option<&str> {
 #[cfg(feature = "checker")]
 pub(super) fn specification<S>() -> String {
     let path = std::any::type_name::<S>();
-    let name = without_modules(path);
+    let name = crate::protocol::value::without_modules(path);
     let library = if path.starts_with("netsplit::") { "netsplit::checker::specifications::" } else { "" };
     match name.split_once('<') {
         _ if size_of::<S>() > 0 => format!("todo!(\"as in the check: {name}\")"),
@@ -20,16 +20,6 @@ pub(super) fn specification<S>() -> String {
         Some((name, types)) => format!("{library}{name}::<{types}::default()"),
         None => format!("{library}{name}"),
     }
-}
-
-/// Removes the modules from the path of a type and of its parameters.
-#[cfg(feature = "checker")]
-fn without_modules(path: &str) -> String {
-    let mut name = String::new();
-    for part in path.split_inclusive(|c: char| !c.is_alphanumeric() && c != '_' && c != ':') {
-        name += part.rsplit("::").next().unwrap_or(part);
-    }
-    name
 }
 
 #[cfg(all(test, feature = "checker"))]

@@ -37,7 +37,9 @@
 //!
 //! `examples/replicated_log_over_tcp.rs` is a complete program.
 
+use super::calls::Calls;
 use super::effect::{self, Core, Environment, Nameless, Other, Outcome};
+use super::forecast::Forecast;
 use super::mail::Mail;
 use super::process::{AnyValue, Context, Process};
 use super::storage::{Storage, Write};
@@ -174,7 +176,8 @@ impl<P: Process> Driver<P> {
             names: &Nameless,
             stores,
         };
-        let ctx = &mut Context { core, timers: &mut self.timers, mail: &mut self.mail };
+        let mut calls = Calls::default();
+        let ctx = &mut Context { core, timers: &mut self.timers, mail: &mut self.mail, calls: &mut calls };
         match (event, timer) {
             (Event::Start, _) => self.process.on_start(ctx),
             (Event::Restart, _) => self.process.on_restart(ctx),
@@ -182,6 +185,7 @@ impl<P: Process> Driver<P> {
             (Event::Timeout, Some(timer)) => self.process.on_timer(timer, ctx),
             (Event::Timeout, None) => unreachable!("a timer that is due is set"),
         }
+        assert!(!calls.is_active(), "a `Driver` cannot make calls: they need the simulator");
         effects.into_iter().filter_map(|effect| self.translate(effect, now)).collect()
     }
 
@@ -207,7 +211,9 @@ impl<P: Process> Driver<P> {
                 Other::Respond { operation, outcome, value } => {
                     Some(Effect::Respond { operation, outcome, value })
                 }
-                Other::Note(_) | Other::Gauge { .. } | Other::Disk(_) | Other::Caveat(..) => None,
+                Other::Note(_) | Other::Gauge { .. } | Other::Disk(_) | Other::Caveat(..) | Other::Resume => {
+                    None
+                }
             },
         }
     }
@@ -245,6 +251,9 @@ impl Environment for Surroundings<'_> {
     }
     fn observed(&self) -> bool {
         false
+    }
+    fn forecast(&self, _: &mut Forecast) {
+        panic!("a `Driver` cannot run an async node: it needs the simulator")
     }
 }
 

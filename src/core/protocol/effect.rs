@@ -1,6 +1,7 @@
 //! The effects that handlers request, and the environment that answers them during a call.
 
 use super::disk::{Disk, DiskEvent};
+use super::forecast::Forecast;
 use super::mail::Letter;
 use super::storage::{Storage, Write};
 use super::value::AnyValue;
@@ -72,12 +73,28 @@ pub(crate) enum Effect {
 pub(crate) enum Other {
     Write(Write),
     Note(String),
-    Invoke { operation: u64, value: Arc<dyn AnyValue> },
-    Respond { operation: u64, outcome: Outcome, value: Arc<dyn AnyValue> },
-    Gauge { name: &'static str, value: u64 },
+    Invoke {
+        operation: u64,
+        value: Arc<dyn AnyValue>,
+    },
+    Respond {
+        operation: u64,
+        outcome: Outcome,
+        value: Arc<dyn AnyValue>,
+    },
+    Gauge {
+        name: &'static str,
+        value: u64,
+    },
     Disk(DiskEvent),
     Caveat(Caveat, String),
+    /// The last effect, after a sync. When the sync is complete, the world hands the process the message [`Synced`].
+    Resume,
 }
+
+/// See [`Other::Resume`].
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Synced;
 
 /// Clocks and random numbers for a running handler.
 pub(crate) trait Environment {
@@ -113,6 +130,10 @@ pub(crate) trait Environment {
     fn compared(&self) -> bool {
         false
     }
+    /// Updates the forecast of an earlier event to the answers that this environment is going to give.
+    fn forecast(&self, _: &mut Forecast) {
+        unreachable!("only async nodes ask, and they run in no other process")
+    }
 }
 
 /// The names of all nodes.
@@ -144,4 +165,24 @@ pub(crate) struct Core<'a> {
     pub(crate) names: &'a dyn Names,
     /// Whether the handler has written or requested a sync.
     pub(crate) stores: &'a Cell<bool>,
+}
+
+impl Core<'_> {
+    /// Returns a core to lend to a handler, which keeps it for its whole lifetime.
+    pub(crate) fn reborrow(&mut self) -> Core<'_> {
+        let Core { id, environment, storage, effects, count, names, stores } = self;
+        Core {
+            id: *id,
+            environment: &mut **environment,
+            storage,
+            effects,
+            count: *count,
+            names: *names,
+            stores,
+        }
+    }
+
+    pub(crate) fn request(&mut self, other: Other) {
+        self.effects.push(Effect::Other(Box::new(other)));
+    }
 }

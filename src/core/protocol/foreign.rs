@@ -3,6 +3,7 @@
 //!
 //! [`guide::crates`](crate::guide::crates) shows how, and lists what a crate must offer.
 
+use super::calls::Calls;
 use super::disk::Disk;
 use super::effect::{Core, Environment, Names};
 use super::mail::Mail;
@@ -116,7 +117,7 @@ impl<F: Foreign> Replayed<F> {
         });
         let mut recorder = Recorder { environment: &mut **environment, answers: RefCell::default() };
         let core = &mut Core { id, environment: &mut recorder, storage, effects, count, names, stores };
-        self.apply(&event, &mut Context { core, timers: ctx.timers, mail: ctx.mail });
+        self.apply(&event, &mut Context { core, timers: ctx.timers, mail: ctx.mail, calls: ctx.calls });
         self.handled.push(Arc::new(Handled { event, answers: recorder.answers.into_inner() }));
     }
 
@@ -200,7 +201,8 @@ impl<F: Foreign> Clone for Replayed<F> {
             let (effects, stores) = (&mut Vec::new(), &Cell::new(false));
             let core =
                 &mut Core { id, environment, storage: &mut storage, effects, count, names: &*names, stores };
-            let ctx = &mut Context { core, timers: &mut Timers::new(), mail: &mut Mail::new() };
+            let calls = &mut Calls::default();
+            let ctx = &mut Context { core, timers: &mut Timers::new(), mail: &mut Mail::new(), calls };
             clone.apply(&handled.event, ctx);
         }
         assert!(

@@ -1,19 +1,23 @@
 //! Messages in flight, stored apart so that only handlers need to know their type.
 
-use super::value::{AnyValue, Value};
-use std::any::Any;
+use super::value::{AnyMessage, AnyValue, Value};
+use std::any::{Any, type_name};
 use std::fmt::Debug;
 
 /// The key of a message in a [`Mail`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Letter(u32);
 
-/// The messages of type `M` that were sent and not yet handled.
+/// Marks the letter of a message that is not of its mail's type. Such a letter is beyond all places, so a bounds check finds it.
+const OTHER: u32 = 1 << 31;
+
+/// The messages that were sent and not yet handled. Those of type `M` need no allocation.
 #[derive(Clone, Debug)]
 pub(crate) struct Mail<M> {
     places: Vec<Place<M>>,
     /// The first free place, or the length if there is none.
     free: u32,
+    others: Option<Box<Mail<AnyMessage>>>,
 }
 
 #[derive(Clone, Debug)]
@@ -25,16 +29,16 @@ enum Place<M> {
 
 impl<M: Value> Mail<M> {
     pub(crate) fn new() -> Self {
-        Mail { places: Vec::new(), free: 0 }
+        Mail { places: Vec::new(), free: 0, others: None }
     }
 
     /// Downcasts `mail`.
     ///
     /// # Panics
-    /// Panics if its messages are of another type, which the types of `Simulation` rule out.
+    /// Panics if it is the mail of another type.
     #[inline(always)]
     pub(crate) fn of(mail: &mut dyn AnyMail) -> &mut Self {
-        (mail as &mut dyn Any).downcast_mut().expect("all processes of a simulation share a message type")
+        (mail as &mut dyn Any).downcast_mut().expect("a process gets a mail of its message type")
     }
 
     #[inline(always)]
@@ -54,18 +58,24 @@ impl<M: Value> Mail<M> {
     #[cold]
     fn add(&mut self, message: M) {
         self.places.push(Place::Taken(message));
-        self.free = u32::try_from(self.places.len()).expect("fewer than 2^32 messages are in flight");
+        assert!(self.places.len() < OTHER as usize, "fewer than 2^31 messages are in flight");
+        self.free = self.places.len() as u32;
     }
 
+    /// # Panics
+    /// Panics if the message is of another type.
     #[inline(always)]
     pub(crate) fn take(&mut self, Letter(letter): Letter) -> M {
-        let place = std::mem::replace(&mut self.places[letter as usize], Place::Free(self.free));
+        let Some(place) = self.places.get_mut(letter as usize) else {
+            unexpected(self, Letter(letter), type_name::<M>())
+        };
+        let place = std::mem::replace(place, Place::Free(self.free));
         self.free = letter;
         let Place::Taken(message) = place else { unreachable!("{TAKEN}") };
         message
     }
 
-    pub(crate) fn get(&self, Letter(letter): Letter) -> &M {
+    fn get(&self, Letter(letter): Letter) -> &M {
         let Place::Taken(message) = &self.places[letter as usize] else { unreachable!("{TAKEN}") };
         message
     }
@@ -73,9 +83,31 @@ impl<M: Value> Mail<M> {
 
 const TAKEN: &str = "a message is there until it is handled or discarded";
 
+#[cold]
+fn unexpected(mail: &dyn AnyMail, letter: Letter, expected: &str) -> ! {
+    let message = mail.message(letter);
+    panic!(
+        "a process with messages of type `{expected}` got {message:?}, of type `{}`",
+        message.path_of_type()
+    )
+}
+
+impl Letter {
+    /// Returns the key among the messages of other types, if the message is one of them.
+    #[inline]
+    fn among_others(self) -> Option<Letter> {
+        self.0.checked_sub(OTHER).map(Letter)
+    }
+}
+
 /// A [`Mail`] whose message type is not known.
 pub(crate) trait AnyMail: Any + Debug + Send + Sync {
+    /// Returns a message as observers see it: never in an [`AnyMessage`].
     fn message(&self, letter: Letter) -> &dyn AnyValue;
+    /// Returns a message as it is stored. Its fingerprint differs from those of messages of other types.
+    fn stored(&self, letter: Letter) -> &dyn AnyValue;
+    fn put_any(&mut self, message: AnyMessage) -> Letter;
+    fn take_any(&mut self, letter: Letter) -> AnyMessage;
     fn copy(&mut self, letter: Letter) -> Letter;
     fn discard(&mut self, letter: Letter);
     fn clone_mail(&self) -> Box<dyn AnyMail>;
@@ -83,16 +115,48 @@ pub(crate) trait AnyMail: Any + Debug + Send + Sync {
 
 impl<M: Value> AnyMail for Mail<M> {
     fn message(&self, letter: Letter) -> &dyn AnyValue {
-        self.get(letter)
+        let stored = self.stored(letter);
+        stored.downcast_ref::<AnyMessage>().map_or(stored, |message| &*message.0)
+    }
+    fn stored(&self, letter: Letter) -> &dyn AnyValue {
+        match letter.among_others() {
+            None => self.get(letter),
+            Some(letter) => self.others.as_ref().expect(TAKEN).get(letter),
+        }
+    }
+    fn put_any(&mut self, message: AnyMessage) -> Letter {
+        match message.downcast() {
+            Ok(message) => self.put(message),
+            Err(message) => put_other(&mut self.others, message),
+        }
+    }
+    fn take_any(&mut self, letter: Letter) -> AnyMessage {
+        match letter.among_others() {
+            None => AnyMessage::new(self.take(letter)),
+            Some(letter) => take_other(&mut self.others, letter),
+        }
     }
     fn copy(&mut self, letter: Letter) -> Letter {
-        let message = self.get(letter).clone();
-        self.put(message)
+        match letter.among_others() {
+            None => self.put(self.get(letter).clone()),
+            Some(letter) => Letter(self.others.as_mut().expect(TAKEN).copy(letter).0 + OTHER),
+        }
     }
     fn discard(&mut self, letter: Letter) {
-        self.take(letter);
+        match letter.among_others() {
+            None => drop(self.take(letter)),
+            Some(letter) => drop(take_other(&mut self.others, letter)),
+        }
     }
     fn clone_mail(&self) -> Box<dyn AnyMail> {
         Box::new(self.clone())
     }
+}
+
+fn put_other(others: &mut Option<Box<Mail<AnyMessage>>>, message: AnyMessage) -> Letter {
+    Letter(others.get_or_insert_with(|| Box::new(Mail::new())).put(message).0 + OTHER)
+}
+
+fn take_other(others: &mut Option<Box<Mail<AnyMessage>>>, letter: Letter) -> AnyMessage {
+    others.as_mut().expect(TAKEN).take(letter)
 }

@@ -1,12 +1,17 @@
 //! The interface that protocols are written against, with storage and clients.
 
+pub(crate) mod calls;
 pub mod client;
 pub(crate) mod disk;
 pub mod driver;
 pub(crate) mod effect;
+pub(crate) mod exchange;
+pub(crate) mod forecast;
 pub mod foreign;
 pub(crate) mod mail;
 pub mod process;
+mod request;
+pub mod service;
 pub mod storage;
 pub(crate) mod timers;
 pub(crate) mod value;

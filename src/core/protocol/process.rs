@@ -3,13 +3,14 @@
 //! A process does no I/O and reads no clock of its own. It sees its surroundings only through [`Context`], so
 //! the same process runs in timed simulation and under exhaustive search.
 
+use super::calls::Calls;
 pub use super::disk::{Disk, DiskEvent};
 pub use super::effect::{Caveat, Outcome};
 use super::effect::{Core, Effect, Other};
 use super::mail::Mail;
 use super::storage::{StorageError, Write, encode};
 use super::timers::Timers;
-pub use super::value::{AnyValue, Value};
+pub use super::value::{AnyMessage, AnyValue, Value};
 use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
@@ -23,7 +24,8 @@ use std::time::Duration;
 /// A process is a plain [`Value`]. Its handlers run to completion and act on the outside world only through their
 /// [`Context`]. See the [crate documentation](crate) for an example.
 pub trait Process: Value {
-    /// The type of the messages. All processes of a simulation share one message type.
+    /// The type of the messages. Processes of another type are added as a [part](crate::Simulation::add_part), and a process
+    /// with [`AnyMessage`] can talk to all of them.
     type Message: Value;
 
     /// The type of the timers, often an enum; `()` if there are none. A timer is identified by its value:
@@ -79,6 +81,12 @@ pub trait Process: Value {
     fn status(&self) -> Option<Status> {
         None
     }
+
+    /// Returns a line for each place where tasks of an async node wait.
+    #[doc(hidden)]
+    fn waiting_tasks(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// A short description of what a node is doing. See [`Process::status`].
@@ -104,6 +112,7 @@ pub struct Context<'a, P: Process> {
     pub(crate) core: &'a mut Core<'a>,
     pub(crate) timers: &'a mut Timers<P::Timer>,
     pub(crate) mail: &'a mut Mail<P::Message>,
+    pub(crate) calls: &'a mut Calls,
 }
 
 impl<P: Process> Context<'_, P> {
@@ -267,7 +276,7 @@ impl<P: Process> Context<'_, P> {
     /// The text is formatted only if an observer is attached.
     pub fn note(&mut self, text: impl Display) {
         if self.core.environment.observed() {
-            self.request(Other::Note(text.to_string()));
+            self.core.request(Other::Note(text.to_string()));
         }
     }
 
@@ -276,7 +285,7 @@ impl<P: Process> Context<'_, P> {
     /// Summaries and failure reports [list](crate::simulation::Caveats) each text once, with its nodes. Caveats outlast
     /// crashes, need no observer, and are not part of a run's digest.
     pub fn caveat(&mut self, kind: Caveat, what: impl Display) {
-        self.request(Other::Caveat(kind, what.to_string()));
+        self.core.request(Other::Caveat(kind, what.to_string()));
     }
 
     /// Ends the run, and the sweep that it belongs to, because the simulator cannot go on: a real program cannot be started, for
@@ -308,7 +317,7 @@ impl<P: Process> Context<'_, P> {
     /// crash should set it in [`on_restart`](Process::on_restart).
     pub fn gauge(&mut self, name: &'static str, value: u64) {
         if self.core.environment.observed() {
-            self.request(Other::Gauge { name, value });
+            self.core.request(Other::Gauge { name, value });
         }
     }
 
@@ -325,11 +334,7 @@ impl<P: Process> Context<'_, P> {
     fn store(&mut self, write: Write) {
         self.core.stores.set(true);
         Arc::make_mut(self.core.storage).show(write.clone());
-        self.request(Other::Write(write));
-    }
-
-    fn request(&mut self, other: Other) {
-        self.core.effects.push(Effect::Other(Box::new(other)));
+        self.core.request(Other::Write(write));
     }
 
     /// Waits until all earlier writes are durable.
@@ -352,7 +357,7 @@ impl<P: Process> Context<'_, P> {
     /// such an event is reported as having [no effect](crate::impact).
     pub fn report_disk(&mut self, event: DiskEvent) {
         if self.core.environment.observed() {
-            self.request(Other::Disk(event));
+            self.core.request(Other::Disk(event));
         }
     }
 
@@ -375,7 +380,7 @@ impl<P: Process> Context<'_, P> {
     ///
     /// Metrics and histories are made from these records and those of [`respond`](Context::respond).
     pub fn invoke<T: Value>(&mut self, operation: u64, value: T) {
-        self.request(Other::Invoke { operation, value: Arc::new(value) });
+        self.core.request(Other::Invoke { operation, value: Arc::new(value) });
     }
 
     /// Records the outcome of operation number `operation`.
@@ -383,6 +388,6 @@ impl<P: Process> Context<'_, P> {
     /// The first response decides the outcome. A client may record a second one if it hears of an operation
     /// whose outcome was unknown.
     pub fn respond<T: Value>(&mut self, operation: u64, outcome: Outcome, value: T) {
-        self.request(Other::Respond { operation, outcome, value: Arc::new(value) });
+        self.core.request(Other::Respond { operation, outcome, value: Arc::new(value) });
     }
 }

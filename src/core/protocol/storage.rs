@@ -8,8 +8,10 @@
 //! rename. An appended entry can be *torn*: it is in the log and reads as an error (Pillai et al., "All file
 //! systems are not created equal", OSDI 2014).
 
+use super::value::AnyMessage;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::any::TypeId;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -80,12 +82,26 @@ pub struct Storage {
     unsynced: Vec<Write>,
     /// The state that the process reads: all its writes, durable or not.
     view: Snapshot,
+    pub(crate) past_calls: PastCalls,
 }
+
+/// The library's record of a node's calls. No crash loses it, so it stands for ids that are unique, such as random ones.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PastCalls {
+    pub(crate) count: u64,
+    /// For each type of request, the function that recognises its replies.
+    pub(crate) replies: Vec<(TypeId, IsReply)>,
+}
+
+pub(crate) type IsReply = fn(&AnyMessage) -> bool;
 
 /// `view` is left out: it follows from the other fields and the effects held back by a sync.
 impl Hash for Storage {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.durable, &self.unsynced).hash(state);
+        if self.past_calls.count > 0 {
+            self.past_calls.count.hash(state);
+        }
     }
 }
 
@@ -128,7 +144,7 @@ impl Storage {
     /// Returns whether nothing was ever written.
     #[cfg(feature = "explorer")]
     pub(crate) fn is_empty(&self) -> bool {
-        self.unsynced.is_empty() && self.view == Snapshot::default()
+        self.unsynced.is_empty() && self.view == Snapshot::default() && self.past_calls.count == 0
     }
 
     /// Returns whether a crash that keeps `kept` unsynced writes can tear the next one.

@@ -1,9 +1,9 @@
 //! Plain values, and type-erased values.
 
 use crate::base::fingerprint::Fingerprinter;
-use std::any::Any;
-use std::fmt::Debug;
-use std::hash::Hash;
+use std::any::{Any, TypeId};
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 /// A plain value: the bound on processes, messages and timers. It is implemented for every type that qualifies.
@@ -21,6 +21,10 @@ pub trait AnyValue: Any + Debug + Send + Sync {
     fn feed(&self, hasher: &mut Fingerprinter);
     /// Returns a copy.
     fn to_shared(&self) -> Arc<dyn AnyValue>;
+    #[doc(hidden)]
+    fn path_of_type(&self) -> &'static str {
+        std::any::type_name::<Self>()
+    }
 }
 
 impl<T: Value> AnyValue for T {
@@ -51,4 +55,74 @@ impl dyn AnyValue {
     pub fn downcast_ref<T: 'static>(&self) -> Option<&T> {
         (self as &dyn Any).downcast_ref()
     }
+}
+
+/// A message of any type. A [`Process`](super::process::Process) with this message type can talk to all other processes.
+///
+/// It prints like the message inside, and observers see only that message.
+#[derive(Clone)]
+pub struct AnyMessage(pub(crate) Arc<dyn AnyValue>);
+
+impl AnyMessage {
+    /// Wraps a message, unless it is an `AnyMessage` already.
+    #[inline]
+    pub fn new<T: Value>(message: T) -> Self {
+        cast(message).unwrap_or_else(|message| AnyMessage(Arc::new(message)))
+    }
+
+    /// Returns the message if it is of type `T`.
+    #[inline]
+    pub fn downcast_ref<T: Value>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref().or_else(|| self.0.downcast_ref())
+    }
+
+    /// Returns the message if it is of type `T`.
+    ///
+    /// # Errors
+    /// Returns `self` if it is of another type.
+    #[inline]
+    pub fn downcast<T: Value>(self) -> Result<T, Self> {
+        cast(self).or_else(|message: Self| {
+            if message.inner_type() != TypeId::of::<T>() {
+                return Err(message);
+            }
+            let any: Arc<dyn Any + Send + Sync> = message.0;
+            Ok(Arc::unwrap_or_clone(any.downcast().expect("the types are equal")))
+        })
+    }
+
+    #[inline]
+    pub(crate) fn inner_type(&self) -> TypeId {
+        (&*self.0 as &dyn Any).type_id()
+    }
+}
+
+impl Debug for AnyMessage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// Includes the type: two unit structs hash alike.
+impl Hash for AnyMessage {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.0.path_of_type(), self.0.fingerprint()).hash(state);
+    }
+}
+
+/// Returns `value` as a `B` if the two types are the same.
+#[inline(always)]
+fn cast<A: 'static, B: 'static>(value: A) -> Result<B, A> {
+    let mut value = Some(value);
+    let same = (&mut value as &mut dyn Any).downcast_mut::<Option<B>>().and_then(Option::take);
+    same.ok_or_else(|| value.expect("it was not taken"))
+}
+
+/// Removes the modules from the path of a type and of its parameters.
+pub(crate) fn without_modules(path: &str) -> String {
+    let mut name = String::new();
+    for part in path.split_inclusive(|c: char| !c.is_alphanumeric() && c != '_' && c != ':') {
+        name += part.rsplit("::").next().unwrap_or(part);
+    }
+    name
 }

@@ -99,6 +99,7 @@ impl Engine {
                         .for_each(|observer| observer.observe_write(self.now, node, record));
                 }
                 Other::Caveat(kind, what) => self.caveats.add(kind, what, self.world.name(node)),
+                Other::Resume => unreachable!("the world resumes processes"),
                 Other::Disk(event) => self.record_disk(node, event),
                 Other::Note(text) => self.record(What::Noted { node, text: &text }),
                 Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),

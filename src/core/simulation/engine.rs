@@ -4,6 +4,7 @@ use super::backlog::Backlogs;
 use super::bounds::Bounds;
 use super::caveats::Caveats;
 use super::disks::Disks;
+use super::parts::CheckedPart;
 use super::pending::{AimedFaults, Pending, Trigger};
 use super::scheduler::Scheduler;
 use crate::base::distribution::Distribution;
@@ -47,6 +48,7 @@ pub struct Engine {
     pub(super) planned: Vec<Fault>,
     pub(super) aimed: Vec<AimedFaults>,
     pub(super) triggers: Vec<Trigger>,
+    pub(super) parts: Vec<CheckedPart>,
     /// The processing times of roles, for nodes that are added later.
     pub(super) processing: BTreeMap<String, Distribution>,
     /// Copies of the messages that were sent before the first step.
@@ -89,6 +91,7 @@ impl Engine {
             planned: Vec::new(),
             aimed: Vec::new(),
             triggers: Vec::new(),
+            parts: Vec::new(),
             processing: BTreeMap::new(),
             sent_before: Vec::new(),
             now: Time::ZERO,
@@ -138,6 +141,7 @@ impl Engine {
         self.scheduler.reserve(processes.count());
         self.backlogs.reserve(processes.count());
         for (index, id) in (before..).zip(self.world.add(role, client, single, processes)) {
+            self.world.prepare(id, &*self.mail);
             self.network.add(id, role, index);
             self.counters.add();
             let start = self.scheduler.schedule(self.now, Pending::Start(id));
@@ -297,14 +301,19 @@ impl Engine {
                 return found;
             }
             if !self.step() {
-                panic!("run_until: nothing is pending at {}, and the condition does not hold", self.now);
+                panic!(
+                    "run_until: nothing is pending at {}, and the condition does not hold{}",
+                    self.now,
+                    self.world.waiting_tasks()
+                );
             }
         }
         panic!(
-            "run_until: the condition does not hold after {} events, at {}; pending: {}",
+            "run_until: the condition does not hold after {} events, at {}; pending: {}{}",
             self.step_limit,
             self.now,
-            self.describe_pending()
+            self.describe_pending(),
+            self.world.waiting_tasks()
         );
     }
 

@@ -8,6 +8,7 @@ use crate::base::random::{Domain, Random, scale};
 use crate::base::time::Time;
 use crate::protocol::disk::Disk;
 use crate::protocol::effect::Environment;
+use crate::protocol::forecast::{Forecast, Numbers};
 use crate::world::World;
 use std::cell::Cell;
 use std::time::Duration;
@@ -31,6 +32,8 @@ pub(super) struct NodeEnvironment<'a> {
     next_draw: NextDraw,
     observed: bool,
     pub(super) compared: bool,
+    /// Whether the node follows a path of the explorer.
+    pub(super) is_rehearsal: bool,
 }
 
 /// A random number of a node, drawn before it is needed. It depends only on its address, and drawing it early
@@ -70,6 +73,7 @@ impl<'a> NodeEnvironment<'a> {
             next_draw,
             observed,
             compared: false,
+            is_rehearsal: false,
         }
     }
 
@@ -90,6 +94,7 @@ impl<'a> NodeEnvironment<'a> {
             next_draw,
             observed: false,
             compared: false,
+            is_rehearsal: false,
         }
     }
 
@@ -161,5 +166,13 @@ impl Environment for NodeEnvironment<'_> {
     }
     fn compared(&self) -> bool {
         self.compared
+    }
+    fn forecast(&self, forecast: &mut Forecast) {
+        forecast.clocks = Some((self.monotonic_clock, [self.wall_offset, self.gain]));
+        (forecast.is_observed, forecast.is_search) = (self.observed, self.is_rehearsal);
+        match &mut forecast.numbers {
+            Numbers::Seeded(numbers, used) if self.random.still_has(numbers) => *used = self.draws,
+            numbers => *numbers = Numbers::Seeded(self.random.all_of_process(self.key.place()), self.draws),
+        }
     }
 }

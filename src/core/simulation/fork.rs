@@ -30,6 +30,7 @@ impl Engine {
             planned: self.planned.clone(),
             aimed,
             triggers: Vec::new(),
+            parts: self.parts.clone(),
             processing: self.processing.clone(),
             sent_before: self.sent_before.clone(),
             now: self.now,

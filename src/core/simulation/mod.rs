@@ -39,6 +39,7 @@ mod explicit;
 mod faults;
 mod fork;
 mod observers;
+mod parts;
 mod pending;
 #[cfg(feature = "explorer")]
 mod rehearsal;
@@ -51,14 +52,16 @@ pub use caller::{Caller, Unanswered};
 pub use caveats::Caveats;
 pub use engine::Engine;
 pub use observers::Observed;
+pub use parts::Checks;
 pub use pending::Target;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;
 
 use crate::base::node::{Handle, NodeId};
 use crate::protocol::mail::Mail;
-use crate::protocol::process::{Context, Process, Value};
+use crate::protocol::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
+use std::any::Any;
 use std::marker::PhantomData;
 use std::ops::{Deref, DerefMut};
 
@@ -69,7 +72,7 @@ use std::ops::{Deref, DerefMut};
 ///
 /// `Simulation` dereferences to [`Engine`], which has the methods that [run](Engine::run) the simulation,
 /// configure its network, inject [faults](Engine::crash) and attach [observers](Engine::observe).
-pub struct Simulation<M: Value> {
+pub struct Simulation<M: Value = AnyMessage> {
     engine: Engine,
     messages: PhantomData<fn(M) -> M>,
 }
@@ -173,7 +176,10 @@ impl<M: Value> Simulation<M> {
     /// Panics if there is no such node.
     #[track_caller]
     pub fn send(&mut self, from: impl Into<NodeId>, to: impl Into<NodeId>, message: M) {
-        let letter = Mail::of(&mut *self.mail).put(message);
+        let letter = match (&mut *self.mail as &mut dyn Any).downcast_mut::<Mail<M>>() {
+            Some(mail) => mail.put(message),
+            None => self.mail.put_any(AnyMessage::new(message)),
+        };
         self.send_letter(from.into(), to.into(), letter);
     }
 

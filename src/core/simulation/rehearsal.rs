@@ -54,13 +54,14 @@ impl Engine {
             Default::default(),
             false,
         );
+        environment.is_rehearsal = true;
         let happened = caught(|| self.world.apply(event, &mut *self.mail, &mut environment, &mut effects));
         self.world.counters_mut(node).draws = environment.draws;
         happened.map(|()| effects)
     }
 
     pub(crate) fn message(&self, letter: Letter) -> &dyn AnyValue {
-        self.mail.message(letter)
+        self.mail.stored(letter)
     }
 
     pub(crate) fn copy_letter(&mut self, letter: Letter) -> Letter {

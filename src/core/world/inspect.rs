@@ -91,6 +91,21 @@ impl World {
         Some((process.process(), process.status()))
     }
 
+    /// Lists where the tasks of async nodes wait, in lines that each begin with a line break. Empty if there are none.
+    pub(crate) fn waiting_tasks(&self) -> String {
+        const SHOWN: usize = 12;
+        let mut lines = self.nodes.iter().zip(self.ids()).flat_map(|(node, id)| {
+            let waits = node.process.iter().flat_map(|process| process.get().waiting_tasks());
+            waits.map(move |wait| format!("\n    {id} {}  {wait}", self.name(id)))
+        });
+        let shown: String = lines.by_ref().take(SHOWN).collect();
+        match lines.count() {
+            _ if shown.is_empty() => shown,
+            0 => format!("\n  tasks that still wait:{shown}"),
+            more => format!("\n  tasks that still wait:{shown}\n    and {more} more"),
+        }
+    }
+
     /// Returns the names of the types of processes that nodes run.
     pub(crate) fn types(&self) -> impl Iterator<Item = &'static str> {
         self.roster.types()

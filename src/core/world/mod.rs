@@ -21,9 +21,9 @@ use crate::base::node::{Handle, NodeId, NodeKey};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::network::links::Links;
-use crate::protocol::effect::{Core, Effect, Environment};
+use crate::protocol::effect::{Core, Effect, Environment, Other, Synced};
 use crate::protocol::mail::{AnyMail, Letter};
-use crate::protocol::process::{AnyValue, Process};
+use crate::protocol::process::{AnyMessage, AnyValue, Process};
 use crate::protocol::storage::Storage;
 use crate::protocol::timers::Alarm;
 use changes::Changes;
@@ -197,9 +197,21 @@ impl World {
         added.map(NodeId::new)
     }
 
+    /// Prepares the new process of a node for a simulation with this mail.
+    pub(crate) fn prepare(&mut self, id: NodeId, mail: &dyn AnyMail) {
+        let Node { process, storage, .. } = &mut self.nodes[id.index()];
+        process.iter_mut().for_each(|process| process.get_mut().prepare(mail, storage.past_calls.count > 0));
+    }
+
     /// Returns whether a copy of the world goes on like the original.
     pub(crate) fn is_copyable(&self) -> bool {
         self.nodes.iter().flat_map(|node| &node.process).all(|process| process.get().is_copyable())
+    }
+
+    /// Returns whether a real program runs. Async nodes cannot be copied either, but only while they have tasks.
+    pub(crate) fn has_programs(&self) -> bool {
+        let mut processes = self.nodes.iter().flat_map(|node| &node.process).map(CowProcess::get);
+        processes.any(|process| !process.is_copyable() && process.waiting_tasks().is_empty())
     }
 
     pub(crate) fn count(&self) -> usize {
@@ -334,7 +346,7 @@ impl World {
                 let held = node.synced().expect("a sync completes on a node that waits for it");
                 let first = effects.len();
                 effects.extend(held);
-                node.apply_writes(effects, first, self.ignores_syncs);
+                self.apply_writes(id, first, mail, environment, effects);
             }
             Event::Crash { node: id, kept, torn } => {
                 self.crash(id, kept, torn);
@@ -352,6 +364,7 @@ impl World {
                 let successor = self.successors.remove(&id);
                 let process = successor.unwrap_or_else(|| CowProcess::Owned(self.roster.process(id.index())));
                 self.nodes[id.index()].process = Some(process);
+                self.prepare(id, mail);
                 self.run_handler(id, Input::Restart, mail, environment, effects);
             }
             Event::Pause(id) => self.nodes[id.index()].set_paused(true),
@@ -402,24 +415,53 @@ impl World {
         environment: &mut dyn Environment,
         effects: &mut Vec<Effect>,
     ) {
+        let first = effects.len();
+        if self.call_handler(id, input, mail, environment, effects) {
+            self.apply_writes(id, first, mail, environment, effects);
+        }
+    }
+
+    /// Applies the writes among the effects from `first` on. Resumes a process whose sync is complete.
+    #[inline(never)]
+    fn apply_writes(
+        &mut self,
+        id: NodeId,
+        mut first: usize,
+        mail: &mut dyn AnyMail,
+        environment: &mut dyn Environment,
+        effects: &mut Vec<Effect>,
+    ) {
+        loop {
+            self.nodes[id.index()].apply_writes(effects, first, self.ignores_syncs);
+            let resumes =
+                |last: &mut Effect| matches!(last, Effect::Other(it) if matches!(**it, Other::Resume));
+            if effects.pop_if(resumes).is_none() {
+                return;
+            }
+            first = effects.len();
+            let letter = mail.put_any(AnyMessage::new(Synced));
+            self.call_handler(id, Input::Message { from: id, letter }, mail, environment, effects);
+        }
+    }
+
+    /// Returns whether the handler has written or requested a sync.
+    #[inline(always)]
+    fn call_handler(
+        &mut self,
+        id: NodeId,
+        input: Input,
+        mail: &mut dyn AnyMail,
+        environment: &mut dyn Environment,
+        effects: &mut Vec<Effect>,
+    ) -> bool {
         self.changes.note(id);
         let count = self.nodes.len();
         let node = &mut self.nodes[id.index()];
         let process = node.process.as_mut().expect("only a node that is up handles an event");
-        let (first, storage, stores) = (effects.len(), &mut node.storage, &Cell::new(false));
-        let core = &mut Core {
-            id,
-            environment,
-            storage,
-            effects: &mut *effects,
-            count,
-            names: &self.roster,
-            stores,
-        };
+        let (storage, stores) = (&mut node.storage, &Cell::new(false));
+        let core = &mut Core { id, environment, storage, effects, count, names: &self.roster, stores };
         process.get_mut().handle(input, mail, core);
-        if stores.get() {
-            node.apply_writes(effects, first, self.ignores_syncs);
-        }
+        stores.get()
     }
 
     #[track_caller]

@@ -2,7 +2,8 @@
 
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::protocol::effect::Core;
+use crate::protocol::calls::{Calls, FIRST_SLOT};
+use crate::protocol::effect::{Core, Effect};
 use crate::protocol::mail::{AnyMail, Letter, Mail};
 use crate::protocol::process::{AnyValue, Context, Process, Status};
 use crate::protocol::timers::{Alarm, Timers};
@@ -23,6 +24,9 @@ pub(crate) enum Input {
 pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     /// Calls the handler for `input`.
     fn handle<'a>(&'a mut self, input: Input, mail: &'a mut dyn AnyMail, core: &'a mut Core<'a>);
+    /// Returns an empty mail of the process's message type, unless `mail` is of this type.
+    fn own_mail(&self, mail: &dyn AnyMail) -> Option<Box<dyn AnyMail>>;
+    fn calls(&mut self) -> &mut Calls;
     fn clone_process(&self) -> Box<dyn AnyProcess>;
     /// Returns the process without its timers, to print it.
     fn process(&self) -> &dyn Debug;
@@ -31,6 +35,7 @@ pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     #[cfg(feature = "explorer")]
     fn timers(&self) -> Vec<usize>;
     fn status(&self) -> Option<Status>;
+    fn waiting_tasks(&self) -> Vec<String>;
     fn after_crash(&self) -> Option<Box<dyn AnyProcess>>;
     fn is_copyable(&self) -> bool;
     /// Returns the simulation's entry for the timer in `slot`.
@@ -47,27 +52,66 @@ impl dyn AnyProcess {
     pub(crate) fn downcast<P: Process>(&self) -> Option<&P> {
         Some(&(self as &dyn Any).downcast_ref::<TypedProcess<P>>()?.process)
     }
+
+    /// Decides before the start of the process whether its events are [routed](Self::route).
+    pub(super) fn prepare(&mut self, mail: &dyn AnyMail, has_called: bool) {
+        if has_called || self.own_mail(mail).is_some() {
+            self.calls().activate();
+        }
+    }
+
+    /// Handles an event of a process that makes calls, or whose message type is not that of the simulation.
+    #[cold]
+    fn route(&mut self, input: Input, mail: &mut dyn AnyMail, core: &mut Core<'_>) {
+        let mut own = self.own_mail(mail);
+        let received = match input {
+            Input::Message { from, letter } => {
+                Some(self.calls().receive(from, mail.take_any(letter), mail, core))
+            }
+            Input::Fire { slot: slot @ FIRST_SLOT.. } => Some(self.calls().expire(slot, mail, core)),
+            _ => None,
+        };
+        let input = match received {
+            None => input,
+            Some(None) => return,
+            Some(Some((from, message))) => {
+                Input::Message { from, letter: own.as_deref_mut().unwrap_or(mail).put_any(message) }
+            }
+        };
+        self.calls().mark_routed();
+        let Some(mut own) = own else { return self.handle(input, mail, &mut core.reborrow()) };
+        let first = core.effects.len();
+        self.handle(input, &mut *own, &mut core.reborrow());
+        for effect in &mut core.effects[first..] {
+            if let Effect::Send { letter, .. } = effect {
+                *letter = mail.put_any(own.take_any(*letter));
+            }
+        }
+    }
 }
 
-/// Field order matters: reading the first and the last field prefetches all of a small process. The value of
-/// the first field has no meaning.
+/// Field order matters: reading the first and the last field prefetches all of a small process.
 #[derive(Clone, Debug)]
 #[repr(C)]
 pub(crate) struct TypedProcess<P: Process> {
-    beginning: usize,
+    calls: Calls,
     process: P,
     timers: Timers<P::Timer>,
 }
 
 impl<P: Process> TypedProcess<P> {
     pub(crate) fn new(process: P) -> Self {
-        TypedProcess { beginning: 0, process, timers: Timers::new() }
+        TypedProcess { calls: Calls::default(), process, timers: Timers::new() }
     }
 }
 
 impl<P: Process> AnyProcess for TypedProcess<P> {
     fn handle<'a>(&'a mut self, input: Input, mail: &'a mut dyn AnyMail, core: &'a mut Core<'a>) {
-        let mut ctx = Context { core, timers: &mut self.timers, mail: Mail::of(mail) };
+        if self.calls.must_route() {
+            return (self as &mut dyn AnyProcess).route(input, mail, core);
+        }
+        let mut ctx =
+            Context { core, timers: &mut self.timers, mail: Mail::of(mail), calls: &mut self.calls };
         match input {
             Input::Start => self.process.on_start(&mut ctx),
             Input::Restart => self.process.on_restart(&mut ctx),
@@ -83,6 +127,14 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
         }
     }
 
+    fn own_mail(&self, mail: &dyn AnyMail) -> Option<Box<dyn AnyMail>> {
+        (!(mail as &dyn Any).is::<Mail<P::Message>>()).then(|| Box::new(Mail::<P::Message>::new()) as _)
+    }
+
+    fn calls(&mut self) -> &mut Calls {
+        &mut self.calls
+    }
+
     fn clone_process(&self) -> Box<dyn AnyProcess> {
         Box::new(self.clone())
     }
@@ -91,23 +143,27 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
         &self.process
     }
 
-    /// Returns fingerprints of the process and of its timers. The second does not depend on the order of the timers.
+    /// Returns fingerprints of the process and of its timers and calls. The second does not depend on the order of the timers.
     fn fingerprint(&self) -> (u128, u128) {
         let timers = self.timers.iter().map(|(_, timer)| fingerprint(timer));
-        (fingerprint(&self.process), timers.fold(0, u128::wrapping_add))
+        (fingerprint(&self.process), timers.fold(self.calls.fingerprint(), u128::wrapping_add))
     }
 
     fn timer(&self, slot: usize) -> Option<&dyn AnyValue> {
-        self.timers.get(slot).map(|timer| timer as &dyn AnyValue)
+        self.timers.get(slot).map(|timer| timer as &dyn AnyValue).or_else(|| self.calls.timer(slot))
     }
 
     #[cfg(feature = "explorer")]
     fn timers(&self) -> Vec<usize> {
-        self.timers.iter().map(|(slot, _)| slot).collect()
+        self.timers.iter().map(|(slot, _)| slot).chain(self.calls.slots()).collect()
     }
 
     fn status(&self) -> Option<Status> {
         self.process.status()
+    }
+
+    fn waiting_tasks(&self) -> Vec<String> {
+        self.process.waiting_tasks()
     }
 
     fn after_crash(&self) -> Option<Box<dyn AnyProcess>> {
@@ -119,15 +175,15 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
     }
 
     fn alarm(&mut self, slot: usize) -> &mut Option<Alarm> {
-        self.timers.alarm(slot)
+        if slot < FIRST_SLOT { self.timers.alarm(slot) } else { self.calls.alarm(slot) }
     }
 
     fn alarms(&mut self) -> Vec<&mut Option<Alarm>> {
-        self.timers.alarms().collect()
+        self.timers.alarms().chain(self.calls.alarms()).collect()
     }
 
     fn touch(&self) -> usize {
-        self.beginning + self.timers.count()
+        usize::from(self.calls.is_active()) + self.timers.count()
     }
 
     fn touch_timers(&self) -> usize {

@@ -3,8 +3,8 @@
 use super::process::{AnyProcess, TypedProcess};
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
-use crate::protocol::mail::{AnyMail, Letter, Mail};
-use crate::protocol::process::Process;
+use crate::protocol::mail::{AnyMail, Letter};
+use crate::protocol::process::{AnyMessage, Process};
 use std::any::TypeId;
 use std::fmt::{Debug, Write};
 use std::ops::Range;
@@ -44,8 +44,8 @@ impl<P: Process> InitialProcesses for Vec<P> {
     }
 
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter> {
-        let mail = Mail::of(mail);
-        P::refuse(mail.get(letter)).map(|answer| mail.put(answer))
+        let message = mail.message(letter).downcast_ref().or_else(|| mail.stored(letter).downcast_ref())?;
+        P::refuse(message).map(|answer| mail.put_any(AnyMessage::new(answer)))
     }
 }
 

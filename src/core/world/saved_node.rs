@@ -56,7 +56,7 @@ fn feed(effect: &Effect, mail: &dyn AnyMail, hasher: &mut Fingerprinter) {
     match effect {
         Effect::Send { to, letter } => {
             to.hash(hasher);
-            mail.message(*letter).feed(hasher);
+            mail.stored(*letter).feed(hasher);
         }
         Effect::SetTimer { slot, .. } | Effect::CancelTimer { slot } => slot.hash(hasher),
         Effect::Sync { .. } => {}
@@ -76,5 +76,6 @@ fn feed_other(other: &Other, hasher: &mut Fingerprinter) {
         Other::Gauge { name, value } => (name, value).hash(hasher),
         Other::Caveat(kind, what) => (kind, what).hash(hasher),
         Other::Disk(event) => event.hash(hasher),
+        Other::Resume => {}
     }
 }

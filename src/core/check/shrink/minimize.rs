@@ -227,6 +227,15 @@ impl Minimizer<'_> {
         for client in idle.operations.keys() {
             operations.remove(client);
         }
+        // A server that makes calls for its clients is idle with them, and obeys no list.
+        let mut clients = operations.clone();
+        clients.retain(|node, _| heard.clients.contains(node));
+        if !clients.is_empty() && clients.len() < operations.len() {
+            clients.values_mut().for_each(Vec::clear);
+            let (_, busy) = self.subject.listen(&Case { operations: clients, ..self.best.clone() });
+            self.runs += 1;
+            operations.retain(|node, _| heard.clients.contains(node) || busy.operations.contains_key(node));
+        }
         operations
     }
 

@@ -22,7 +22,8 @@
 mod options;
 mod workload;
 
-pub use options::{Arrivals, Backoff, Burst, ClientOptions};
+pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
+pub use options::{Arrivals, Burst, ClientOptions};
 pub use workload::{
     Draws, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Keys, NextOperation, Same,
     Script, Workload,
@@ -30,52 +31,9 @@ pub use workload::{
 
 use crate::base::node::{NodeId, Nodes};
 use crate::protocol::process::{Context, Outcome, Process, Value};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::time::Duration;
 use workload::{ARRIVAL_SLOT, OPERATION_SLOT};
-
-/// Identifies an operation among all clients, so that a server can recognise a retry.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RequestId {
-    /// The client.
-    pub client: NodeId,
-    /// The number of the operation, counted from one for each client.
-    pub operation: u64,
-}
-
-/// Serializes as a pair.
-impl Serialize for RequestId {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        (self.client, self.operation).serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for RequestId {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (client, operation) = Deserialize::deserialize(deserializer)?;
-        Ok(RequestId { client, operation })
-    }
-}
-
-/// The third operation of n5 is `n5/3`.
-impl fmt::Debug for RequestId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.client, self.operation)
-    }
-}
-
-/// The meaning of a server's message to a client.
-#[derive(Clone, Debug, Hash, PartialEq, Eq)]
-pub enum Reply<R> {
-    /// The operation took effect, with this result.
-    Done(R),
-    /// The operation did not take effect and never will, for this reason.
-    Rejected(R),
-    /// The client should ask this server instead.
-    Redirect(NodeId),
-}
 
 /// How clients talk to the servers of a model.
 pub trait Protocol: Value {
@@ -136,10 +94,6 @@ pub enum ClientTimer {
     /// The next attempt of this operation is due.
     Retry(u64),
 }
-
-/// The recorded response of an operation that no server answered.
-#[derive(Clone, Debug, Hash, PartialEq, Eq)]
-pub struct NoReply;
 
 impl<P: Protocol> Client<P>
 where

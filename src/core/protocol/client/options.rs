@@ -1,7 +1,8 @@
 //! The options of a client.
 
-use crate::base::distribution::{Decimal, Distribution, constant, uniform};
-use crate::base::time::{milliseconds, seconds};
+use crate::base::distribution::{Decimal, Distribution, constant};
+use crate::base::time::milliseconds;
+use crate::protocol::request::Backoff;
 use std::time::Duration;
 
 /// When a client invokes operations.
@@ -58,44 +59,6 @@ impl Arrivals {
         interval = interval.min(burst.left);
         burst.left -= interval;
         total + interval
-    }
-}
-
-/// Exponential backoff between the attempts of an operation.
-///
-/// The pause is `initial` before the second attempt and doubles before each further one, up to `maximum`. By
-/// default there is no pause.
-#[derive(Clone, Debug, Hash, PartialEq, Eq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-#[cfg_attr(feature = "data", serde(default, deny_unknown_fields))]
-pub struct Backoff {
-    /// The pause before the second attempt. Zero by default: the client tries again at once.
-    #[cfg_attr(feature = "data", serde(with = "crate::base::time::span"))]
-    pub initial: Duration,
-    /// The longest pause. One second by default.
-    #[cfg_attr(feature = "data", serde(with = "crate::base::time::span"))]
-    pub maximum: Duration,
-    /// The random share of the pause, from 0 to 1. With 1, the default, a pause is uniform between zero and its
-    /// full length.
-    pub jitter: Decimal,
-}
-
-impl Default for Backoff {
-    fn default() -> Self {
-        Backoff { initial: Duration::ZERO, maximum: seconds(1), jitter: Decimal::ONE }
-    }
-}
-
-impl Backoff {
-    /// Returns the pause before attempt number `attempt`, which is at least 2, with a span drawn by `sample`.
-    pub fn before(&self, attempt: u32, sample: impl FnOnce(&Distribution) -> Duration) -> Duration {
-        let doubled = 1u32.checked_shl(attempt - 2).and_then(|factor| self.initial.checked_mul(factor));
-        let whole = doubled.unwrap_or(self.maximum).min(self.maximum);
-        if whole.is_zero() || self.jitter == Decimal::default() {
-            return whole;
-        }
-        let random = whole.as_nanos() * u128::from(self.jitter.millionths()) / 1_000_000;
-        sample(&uniform(whole.saturating_sub(Duration::from_nanos(random as u64))..=whole))
     }
 }
 

@@ -1,0 +1,349 @@
+//! The open calls of a node: their ids, timeouts, retries and redirects.
+//!
+//! They stand between the world and the process, which sees only the result of each call, as a message.
+
+use super::effect::{Core, Effect, Other, Outcome};
+use super::exchange::{Answer, Exchange, TimedOut};
+use super::mail::AnyMail;
+use super::request::{Backoff, NoReply, Reply, RequestId};
+use super::storage::IsReply;
+use super::timers::{Alarm, Timers};
+use super::value::{AnyMessage, AnyValue};
+use crate::base::fingerprint::fingerprint;
+use crate::base::node::NodeId;
+use crate::base::time::seconds;
+use std::any::TypeId;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::panic::Location;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The timers of calls have slots from this one on, and those of the process the lower ones.
+pub(crate) const FIRST_SLOT: usize = 1 << 30;
+
+/// The calls of a node. They are inactive and take no time until the node makes one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Calls(Option<Box<Active>>);
+
+#[derive(Clone, Debug)]
+struct Active {
+    open: BTreeMap<u64, Open>,
+    timers: Timers<CallTimer>,
+    /// The server to ask next in each list of several servers.
+    preferred: BTreeMap<Vec<NodeId>, usize>,
+    is_routed: bool,
+}
+
+/// A call without a result.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Open {
+    request: Box<dyn AnyExchange>,
+    servers: Vec<NodeId>,
+    pub(crate) timeout: Duration,
+    pub(crate) attempts: u32,
+    pub(crate) backoff: Backoff,
+    pub(crate) then: Then,
+    attempt: u32,
+    /// The index of the server that was asked.
+    server: usize,
+    /// How often this attempt was redirected.
+    redirects: usize,
+}
+
+pub(crate) type CallResult = Result<AnyMessage, TimedOut>;
+
+/// The message that the process gets when a call ends.
+#[derive(Clone)]
+pub(crate) enum Then {
+    /// [`Ended`], for this wait of an async node.
+    Wake(usize),
+    /// The result of a function, which was passed at this place.
+    Convert(Arc<dyn Fn(CallResult) -> AnyMessage + Send + Sync>, &'static Location<'static>),
+}
+
+/// See [`Then::Wake`].
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Ended(pub(crate) usize, pub(crate) CallResult);
+
+/// A message for the process, with its sender.
+type Delivery = Option<(NodeId, AnyMessage)>;
+
+impl Open {
+    /// Returns a call with the default options.
+    #[track_caller]
+    pub(crate) fn new(request: Box<dyn AnyExchange>, servers: Vec<NodeId>, nodes: usize) -> Self {
+        assert!(!servers.is_empty(), "call: there is no server for {request:?}");
+        if let Some(server) = servers.iter().find(|server| server.index() >= nodes) {
+            panic!("call: there is no node {server}: there are {nodes}");
+        }
+        let (timeout, backoff, then) = (seconds(1), Backoff::default(), Then::Wake(0));
+        Open { request, servers, timeout, attempts: 1, backoff, then, attempt: 1, server: 0, redirects: 0 }
+    }
+}
+
+impl Calls {
+    #[inline(always)]
+    pub(crate) fn is_active(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Returns whether an event must pass through the calls, unless it has just done so.
+    #[inline(always)]
+    pub(crate) fn must_route(&mut self) -> bool {
+        self.0.as_mut().is_some_and(|active| !std::mem::take(&mut active.is_routed))
+    }
+
+    pub(crate) fn mark_routed(&mut self) {
+        self.active().is_routed = true;
+    }
+
+    pub(crate) fn activate(&mut self) {
+        self.active();
+    }
+
+    fn active(&mut self) -> &mut Active {
+        let new = || {
+            Box::new(Active {
+                open: BTreeMap::new(),
+                timers: Timers::new(),
+                preferred: BTreeMap::new(),
+                is_routed: false,
+            })
+        };
+        self.0.get_or_insert_with(new)
+    }
+
+    /// Invokes a call, and sends its first attempt.
+    pub(crate) fn start(&mut self, call: Open, mail: &mut dyn AnyMail, core: &mut Core<'_>) {
+        let past = &mut Arc::make_mut(core.storage).past_calls;
+        past.count += 1;
+        let (number, replies) = (past.count, call.request.replies());
+        if past.replies.iter().all(|(known, _)| *known != replies.0) {
+            past.replies.push(replies);
+        }
+        core.request(Other::Invoke { operation: number, value: call.request.operation().0 });
+        self.active().open.insert(number, call);
+        self.active().ask(number, mail, core);
+    }
+
+    /// Gives up the call that an async node no longer waits for.
+    pub(crate) fn cancel(&mut self, wait: usize, core: &mut Core<'_>) {
+        let active = self.active();
+        let is_it = |(_, call): &(&u64, &Open)| matches!(call.then, Then::Wake(other) if other == wait);
+        if let Some((&number, _)) = active.open.iter().find(is_it) {
+            active.end(number, Outcome::Unknown, AnyMessage::new(NoReply), core);
+        }
+    }
+
+    /// Handles a message if it is a reply, and passes it on otherwise.
+    pub(crate) fn receive(
+        &mut self,
+        from: NodeId,
+        message: AnyMessage,
+        mail: &mut dyn AnyMail,
+        core: &mut Core<'_>,
+    ) -> Delivery {
+        if !core.storage.past_calls.replies.iter().any(|(_, is_reply)| is_reply(&message)) {
+            return Some((from, message));
+        }
+        let active = self.active();
+        let answered = message.downcast_ref::<Answer>().map(|answer| answer.id.operation);
+        let calls = active.open.range_mut(answered.map_or(0..=u64::MAX, |number| number..=number));
+        // Any node may answer a `Call` that was passed on to it.
+        let calls = calls.filter(|(_, call)| answered.is_some() || call.servers.contains(&from));
+        let (client, mut redirected, mut ended) = (core.id, Vec::new(), None);
+        for (&operation, call) in calls {
+            match call.request.reply(RequestId { client, operation }, from, &message) {
+                Some(Reply::Done(response)) => ended = Some((operation, Outcome::Ok, response)),
+                Some(Reply::Rejected(response)) => ended = Some((operation, Outcome::Failed, response)),
+                // A redirect that names no call is for all that it fits.
+                Some(Reply::Redirect(server)) => redirected.push((operation, server)),
+                None => {}
+            }
+            if ended.is_some() {
+                break;
+            }
+        }
+        redirected.into_iter().for_each(|(number, server)| active.redirect(number, server, mail, core));
+        ended.map(|(number, outcome, response)| (from, active.end(number, outcome, response, core)))
+    }
+
+    /// Handles the timer in `slot`.
+    pub(crate) fn expire(&mut self, slot: usize, mail: &mut dyn AnyMail, core: &mut Core<'_>) -> Delivery {
+        let active = self.active();
+        let timer = active.timers.take(slot - FIRST_SLOT).expect("a timer that fires is set");
+        let number = timer.id.operation;
+        let call = active.open.get_mut(&number).expect("only open calls have timers");
+        if !timer.is_backoff {
+            // If several calls wait for one server, only the first timeout moves on.
+            if let Some(next) = active.preferred.get_mut(&call.servers).filter(|next| **next == call.server) {
+                *next = (*next + 1) % call.servers.len();
+            }
+            if call.attempt == call.attempts {
+                let server = call.servers[call.server];
+                return Some((server, active.end(number, Outcome::Unknown, AnyMessage::new(NoReply), core)));
+            }
+            (call.attempt, call.redirects) = (call.attempt + 1, 0);
+            let pause = call.backoff.before(call.attempt, |pauses| core.environment.sample(pauses));
+            if !pause.is_zero() {
+                active.set_timer(CallTimer { is_backoff: true, ..timer }, pause, core);
+                return None;
+            }
+        }
+        active.ask(number, mail, core);
+        None
+    }
+
+    /// Returns a fingerprint that is zero if no call is open and no server is preferred.
+    pub(crate) fn fingerprint(&self) -> u128 {
+        let active = self.0.as_ref().filter(|active| !active.open.is_empty() || !active.preferred.is_empty());
+        active.map_or(0, |active| {
+            let timers = active.timers.iter().map(|(_, timer)| fingerprint(timer));
+            timers.fold(fingerprint(&(&active.open, &active.preferred)), u128::wrapping_add)
+        })
+    }
+
+    pub(crate) fn timer(&self, slot: usize) -> Option<&dyn AnyValue> {
+        Some(self.0.as_ref()?.timers.get(slot.checked_sub(FIRST_SLOT)?)?)
+    }
+
+    /// Returns the slots of the timers that are set.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn slots(&self) -> Vec<usize> {
+        self.0.iter().flat_map(|active| active.timers.iter()).map(|(slot, _)| slot + FIRST_SLOT).collect()
+    }
+
+    pub(crate) fn alarm(&mut self, slot: usize) -> &mut Option<Alarm> {
+        self.active().timers.alarm(slot - FIRST_SLOT)
+    }
+
+    pub(crate) fn alarms(&mut self) -> Vec<&mut Option<Alarm>> {
+        self.0.iter_mut().flat_map(|active| active.timers.alarms()).collect()
+    }
+}
+
+impl Active {
+    /// Sends an attempt to the preferred server.
+    fn ask(&mut self, number: u64, mail: &mut dyn AnyMail, core: &mut Core<'_>) {
+        let call = self.open.get_mut(&number).expect("the call is open");
+        if call.servers.len() > 1 {
+            call.server = *self.preferred.entry(call.servers.clone()).or_default();
+        }
+        let id = RequestId { client: core.id, operation: number };
+        let letter = mail.put_any(call.request.message(id));
+        core.effects.push(Effect::Send { to: call.servers[call.server], letter });
+        let (timer, after) = (CallTimer { id, is_backoff: false }, call.timeout);
+        self.set_timer(timer, after, core);
+    }
+
+    /// Asks another server at once. If the servers keep redirecting to each other, the call waits for its timeout.
+    fn redirect(&mut self, number: u64, server: NodeId, mail: &mut dyn AnyMail, core: &mut Core<'_>) {
+        let call = self.open.get_mut(&number).expect("the call is open");
+        let Some(index) = call.servers.iter().position(|known| *known == server) else { return };
+        if call.redirects < call.servers.len() {
+            call.redirects += 1;
+            self.preferred.get_mut(&call.servers).into_iter().for_each(|next| *next = index);
+            self.cancel_timers(number, core);
+            self.ask(number, mail, core);
+        }
+    }
+
+    /// Records the outcome of a call, and returns the message for the process.
+    fn end(
+        &mut self,
+        number: u64,
+        outcome: Outcome,
+        response: AnyMessage,
+        core: &mut Core<'_>,
+    ) -> AnyMessage {
+        let call = self.open.remove(&number).expect("the call is open");
+        self.cancel_timers(number, core);
+        core.request(Other::Respond { operation: number, outcome, value: response.0.clone() });
+        let result = if outcome == Outcome::Unknown { Err(TimedOut) } else { Ok(response) };
+        match call.then {
+            Then::Wake(wait) => AnyMessage::new(Ended(wait, result)),
+            Then::Convert(convert, _) => convert(result),
+        }
+    }
+
+    fn set_timer(&mut self, timer: CallTimer, after: Duration, core: &mut Core<'_>) {
+        core.effects.push(Effect::SetTimer { slot: self.timers.set(timer) + FIRST_SLOT, after });
+    }
+
+    fn cancel_timers(&mut self, operation: u64, core: &mut Core<'_>) {
+        for is_backoff in [false, true] {
+            let slot =
+                self.timers.cancel(&CallTimer { id: RequestId { client: core.id, operation }, is_backoff });
+            core.effects.extend(slot.map(|slot| Effect::CancelTimer { slot: slot + FIRST_SLOT }));
+        }
+    }
+}
+
+/// The end of an attempt, or of the pause before the next one.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct CallTimer {
+    id: RequestId,
+    is_backoff: bool,
+}
+
+impl fmt::Debug for CallTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} (call {:?})", if self.is_backoff { "Backoff" } else { "Timeout" }, self.id)
+    }
+}
+
+impl fmt::Debug for Then {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Then")
+    }
+}
+
+impl Hash for Then {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        match self {
+            Then::Wake(wait) => wait.hash(state),
+            Then::Convert(_, at) => at.hash(state),
+        }
+    }
+}
+
+/// An [`Exchange`] of any type.
+pub(crate) trait AnyExchange: AnyValue {
+    fn operation(&self) -> AnyMessage;
+    fn message(&self, id: RequestId) -> AnyMessage;
+    fn reply(&mut self, id: RequestId, from: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>>;
+    fn replies(&self) -> (TypeId, IsReply);
+    fn clone_exchange(&self) -> Box<dyn AnyExchange>;
+}
+
+impl<E: Exchange> AnyExchange for E {
+    fn operation(&self) -> AnyMessage {
+        Exchange::operation(self)
+    }
+    fn message(&self, id: RequestId) -> AnyMessage {
+        Exchange::message(self, id)
+    }
+    fn reply(&mut self, id: RequestId, from: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>> {
+        Exchange::reply(self, id, from, message)
+    }
+    fn replies(&self) -> (TypeId, IsReply) {
+        (TypeId::of::<E>(), E::is_reply)
+    }
+    fn clone_exchange(&self) -> Box<dyn AnyExchange> {
+        Box::new(self.clone())
+    }
+}
+
+impl Clone for Box<dyn AnyExchange> {
+    fn clone(&self) -> Self {
+        (**self).clone_exchange()
+    }
+}
+
+impl Hash for dyn AnyExchange {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.path_of_type(), (self as &dyn AnyValue).fingerprint()).hash(state);
+    }
+}

@@ -1,0 +1,23 @@
+//! Services: nodes that are an `async fn`, and calls between nodes. [The guide](crate::guide::services) introduces them.
+//!
+//! [`Async`] is the process of such a node, and [`Node`] is what its tasks use in place of a
+//! [`Context`](crate::process::Context). There is no runtime and no thread: a handler of the process polls its tasks.
+
+mod call;
+mod combinators;
+mod executor;
+mod inbox;
+mod node;
+mod process;
+mod runtime;
+mod slab;
+mod task;
+
+pub use crate::protocol::exchange::{Call, Exchange, Request, TimedOut};
+pub use crate::protocol::value::AnyMessage;
+pub use call::{Awaited, PendingCall, Rpc};
+pub use combinators::{join, select};
+pub use node::Node;
+pub use process::Async;
+pub use runtime::Wakeup;
+pub use task::Task;

@@ -1,0 +1,429 @@
+//! [`Node`]: everything that the tasks of an async node can do.
+
+use super::call::PendingCall;
+use super::combinators::select;
+use super::inbox::{Accepts, Wanted};
+use super::runtime::{Action, Kind, Place, Receiving, Runtime, Waiting, Wakeup, with};
+use super::task::Task;
+use crate::base::distribution::Distribution;
+use crate::base::node::{NodeId, Nodes};
+use crate::base::time::Time;
+use crate::protocol::effect::Other;
+use crate::protocol::exchange::{Answer, Call, Exchange, Request, TimedOut};
+use crate::protocol::storage::{StorageError, Write, encode};
+use crate::protocol::value::{AnyMessage, AnyValue, Value};
+use serde::{Serialize, de::DeserializeOwned};
+use std::any::{Any, TypeId, type_name};
+use std::fmt::{self, Display};
+use std::future::poll_fn;
+use std::marker::PhantomData;
+use std::panic::Location;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+/// A task's access to its node: messages, calls, time, random numbers, storage, and the declared state `S`.
+///
+/// It is `Copy`, so tasks and closures can share it. Its methods panic outside the tasks of an [`Async`](super::Async) node. Its futures
+/// begin when they are first polled, and dropping one loses no message.
+pub struct Node<S = ()>(PhantomData<fn() -> S>);
+
+impl<S> Clone for Node<S> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<S> Copy for Node<S> {}
+
+impl<S> fmt::Debug for Node<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Node")
+    }
+}
+
+impl<S: Value> Node<S> {
+    pub(super) fn new() -> Self {
+        Node(PhantomData)
+    }
+
+    /// Returns the id of this node.
+    #[inline]
+    #[track_caller]
+    pub fn id(self) -> NodeId {
+        with(|runtime| runtime.id)
+    }
+
+    /// Returns the node with this name, such as `replica-0`. It may have been added after this one.
+    ///
+    /// # Panics
+    /// Panics if there is no such node.
+    #[track_caller]
+    pub fn find(self, name: &str) -> NodeId {
+        let found = with(|it| (0..it.nodes).map(NodeId::new).find(|node| it.names.name(*node) == name));
+        let Some(node) = found else { panic!("find: no node is called `{name}`") };
+        node
+    }
+
+    /// Reads or changes the declared state: `node.state(|counter| counter.total += 1)`.
+    ///
+    /// # Panics
+    /// Panics if `access` calls this method again.
+    #[inline]
+    #[track_caller]
+    pub fn state<T>(self, access: impl FnOnce(&mut S) -> T) -> T {
+        let mut lent = LentState::take();
+        access(lent.get().downcast_mut().expect("a `Node` is used in the node that it was made for"))
+    }
+
+    /// Declares that the local variables of this task do not matter here, such as at the top of its loop: from here on it behaves the
+    /// same whenever the declared state and the storage are the same.
+    ///
+    /// Exhaustive search cannot see local variables, so it tells nodes apart by all events that they have handled. It merges them again
+    /// when every task waits right after a checkpoint. A wrong declaration makes it miss states. Timed runs ignore checkpoints.
+    #[inline]
+    #[track_caller]
+    pub fn checkpoint(self) {
+        let at = Location::caller();
+        with(|runtime| runtime.set_checkpoint(Some(at)));
+    }
+
+    // ---- Messages and calls ----
+
+    /// Sends a message of any type.
+    ///
+    /// # Panics
+    /// Panics if there is no such node.
+    #[inline]
+    #[track_caller]
+    pub fn send(self, to: impl Into<NodeId>, message: impl Value) {
+        send(to.into(), AnyMessage::new(message));
+    }
+
+    /// Waits for the next message of type `M`, and returns it with its sender. Messages of other types stay in the inbox.
+    /// [`AnyMessage`] matches all types.
+    #[inline]
+    #[track_caller]
+    pub fn recv<M: Value>(self) -> impl Future<Output = (NodeId, M)> + Send + Unpin {
+        receive::<M, false>(|_, _| true, Location::caller())
+    }
+
+    /// Waits for the first message of type `M` for which `accepts`, which also gets the sender, returns true. All others stay in the inbox.
+    #[inline]
+    #[track_caller]
+    pub fn recv_if<M: Value>(
+        self,
+        accepts: impl Fn(NodeId, &M) -> bool + Send + Unpin,
+    ) -> impl Future<Output = (NodeId, M)> + Send + Unpin {
+        receive::<M, true>(accepts, Location::caller())
+    }
+
+    /// Sends a request, and waits for its response: `node.call(server, request).attempts(3).await`.
+    ///
+    /// `servers` is one node or several. The node keeps asking one of them until an attempt times out or is redirected. Each call is an
+    /// operation in metrics and histories.
+    ///
+    /// # Panics
+    /// Panics if `servers` is empty or has a node that does not exist.
+    #[track_caller]
+    pub fn call<R: Exchange>(self, servers: impl Nodes, request: R) -> PendingCall<R> {
+        PendingCall::new(servers, request)
+    }
+
+    /// Answers requests of type `R` for ever, each in a task of its own: `node.serve(async move |Get(key)| ..).await`.
+    ///
+    /// To handle one request at a time, or to see the ids of calls, [receive](Self::recv) a [`Call`] and [`reply`](Self::reply).
+    /// A [checkpoint](Self::checkpoint) right before this future holds between all requests.
+    #[track_caller]
+    pub fn serve<R: Request, F>(
+        self,
+        handler: impl FnOnce(R) -> F + Clone + Send + 'static,
+    ) -> impl Future<Output = ()> + Send
+    where
+        F: Future<Output = R::Response> + Send + 'static,
+    {
+        let at = Location::caller();
+        async move {
+            let checkpoint = with(|runtime| runtime.tasks.get(runtime.current)?.checkpoint);
+            loop {
+                let (_, Call { id, request }) = receive::<Call<R>, false>(|_, _| true, at).await;
+                let handler = handler.clone();
+                let task =
+                    Box::pin(async move { send(id.client, Answer::message(id, handler(request).await)) });
+                with(|runtime| {
+                    runtime.spawn(task, at);
+                    runtime.set_checkpoint(checkpoint);
+                });
+            }
+        }
+    }
+
+    /// Sends the response to a call.
+    #[track_caller]
+    pub fn reply<R: Request>(self, call: &Call<R>, response: R::Response) {
+        send(call.id.client, Answer::message(call.id, response));
+    }
+
+    // ---- Tasks and time ----
+
+    /// Starts a task. It runs when this one waits, and goes on after the node's function has returned. If several tasks are ready, the
+    /// seed decides their order.
+    #[track_caller]
+    pub fn spawn<T: Send + 'static>(self, future: impl Future<Output = T> + Send + 'static) -> Task<T> {
+        Task::spawn(future, Location::caller())
+    }
+
+    /// Waits for `duration` on the node's monotonic clock.
+    #[track_caller]
+    pub fn sleep(self, duration: Duration) -> impl Future<Output = ()> + Send + Unpin {
+        timer(Kind::Sleep, duration, Location::caller())
+    }
+
+    /// Returns the output of `future`, or drops it after `duration`.
+    #[track_caller]
+    pub fn timeout<F: Future>(
+        self,
+        duration: Duration,
+        future: F,
+    ) -> impl Future<Output = Result<F::Output, TimedOut>> {
+        let timer = timer(Kind::Timeout, duration, Location::caller());
+        select(async { Ok(future.await) }, async {
+            timer.await;
+            Err(TimedOut)
+        })
+    }
+
+    /// Returns the time on the node's wall clock. Faults can make this clock jump or drift.
+    ///
+    /// # Panics
+    /// Panics under exhaustive search, which has no time.
+    #[track_caller]
+    pub fn now(self) -> Time {
+        clocks(Action::Now).expect("node.now() under exhaustive search, which has no time")[0]
+    }
+
+    /// Returns the time on the node's monotonic clock, which measures durations. Faults can make it drift, but it never jumps.
+    ///
+    /// # Panics
+    /// Panics under exhaustive search, which has no time.
+    #[track_caller]
+    pub fn monotonic(self) -> Time {
+        clocks(Action::Monotonic).expect("node.monotonic() under exhaustive search, which has no time")[1]
+    }
+
+    // ---- Random numbers ----
+
+    /// Returns a random number below `bound`. Exhaustive search tries every value.
+    ///
+    /// # Panics
+    /// Panics if `bound` is zero.
+    #[inline]
+    #[track_caller]
+    pub fn choose(self, bound: u32) -> u32 {
+        assert!(bound > 0, "choose({bound}): there is nothing to choose from");
+        learn(|runtime| runtime.choose(bound))
+    }
+
+    /// Returns `true` with probability `numerator / denominator`. Exhaustive search tries both outcomes, unless the probability is 0 or 1.
+    ///
+    /// # Panics
+    /// Panics if the probability is greater than one or the denominator is zero.
+    #[track_caller]
+    pub fn chance(self, numerator: u32, denominator: u32) -> bool {
+        assert!(
+            denominator > 0 && numerator <= denominator,
+            "chance({numerator}, {denominator}): expected at most 1"
+        );
+        if numerator == 0 || numerator == denominator {
+            return numerator > 0;
+        }
+        learn(|runtime| {
+            let chance = runtime.forecast.numbers.chance(numerator, denominator);
+            runtime.chose(Action::Chance(numerator, denominator), chance.into());
+            chance
+        })
+    }
+
+    /// Returns a random duration from `distribution`. Exhaustive search uses the mean.
+    #[track_caller]
+    pub fn sample(self, distribution: &Distribution) -> Duration {
+        with(|runtime| {
+            runtime.actions.push(Action::Sample);
+            runtime.forecast.numbers.sample(distribution)
+        })
+    }
+
+    // ---- Storage ----
+
+    /// Writes `value` to the record `name`. The write is durable after the next [`sync`](Self::sync).
+    #[track_caller]
+    pub fn write<T: Serialize + ?Sized>(self, name: &'static str, value: &T) {
+        store(Write::Record(name, encode(value)));
+    }
+
+    /// Appends `entry` to the log. The entry is durable after the next [`sync`](Self::sync).
+    #[track_caller]
+    pub fn append<T: Serialize + ?Sized>(self, entry: &T) {
+        store(Write::Append(encode(entry)));
+    }
+
+    /// Waits until all earlier writes are durable. Meanwhile the node handles no other event.
+    #[track_caller]
+    pub fn sync(self) -> impl Future<Output = ()> + Send + Unpin {
+        wait_for(Kind::Sync, Location::caller(), |_| Action::Sync)
+    }
+
+    /// Returns the record `name` as last written, durable or not, or `None` if it was never written.
+    ///
+    /// # Errors
+    /// Returns [`StorageError::Decode`] if it was written as another type.
+    #[track_caller]
+    pub fn read<T: DeserializeOwned>(self, name: &str) -> Result<Option<T>, StorageError> {
+        learn(|runtime| runtime.storage.clone()).read(name)
+    }
+
+    /// Returns the entries of the log, oldest first. An entry that was torn by a crash is an error: `.flatten()` skips those.
+    #[track_caller]
+    pub fn log<T: DeserializeOwned>(self) -> impl DoubleEndedIterator<Item = Result<T, StorageError>> {
+        learn(|runtime| runtime.storage.clone()).log().collect::<Vec<_>>().into_iter()
+    }
+
+    // ---- Observers ----
+
+    /// Adds a line to the trace. See [`Context::note`](crate::process::Context::note).
+    #[track_caller]
+    pub fn note(self, text: impl Display) {
+        observe(&|| Other::Note(text.to_string()));
+    }
+
+    /// Sets the gauge `name` of this node. See [`Context::gauge`](crate::process::Context::gauge).
+    #[track_caller]
+    pub fn gauge(self, name: &'static str, value: u64) {
+        observe(&|| Other::Gauge { name, value });
+    }
+}
+
+/// Like [`with`], for a task that may keep the result in a local variable.
+#[inline]
+#[track_caller]
+fn learn<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
+    with(|runtime| {
+        runtime.set_checkpoint(None);
+        access(runtime)
+    })
+}
+
+#[inline]
+#[track_caller]
+fn send(to: NodeId, message: AnyMessage) {
+    let (id, nodes) = with(|runtime| {
+        runtime.actions.push(Action::Send(to, message));
+        (runtime.id, runtime.nodes)
+    });
+    assert!(to.index() < nodes, "{id} sends to {to}: there is no such node, there are {nodes}");
+}
+
+/// Returns a future of the first message of type `M`. If `FILTERS`, `accepts` must return true for it.
+#[inline]
+fn receive<M: Value, const FILTERS: bool>(
+    accepts: impl Fn(NodeId, &M) -> bool + Send + Unpin,
+    at: Place,
+) -> impl Future<Output = (NodeId, M)> + Send + Unpin {
+    let mut receiving = Receiving::default();
+    poll_fn(move |cx| {
+        let wanted = &const { Wanted { id: TypeId::of::<M>(), name: type_name::<M> } };
+        let accepts = |from, message: &AnyMessage| message.downcast_ref().is_some_and(|it| accepts(from, it));
+        let polled = poll_inbox(&mut receiving, (wanted, at), FILTERS.then_some(&accepts), cx);
+        polled.map(|(from, message)| (from, message.downcast().expect("it is of this type")))
+    })
+}
+
+#[inline]
+fn poll_inbox(
+    receiving: &mut Receiving,
+    (wanted, at): (&'static Wanted, Place),
+    accepts: Accepts<'_>,
+    cx: &Context<'_>,
+) -> Poll<(NodeId, AnyMessage)> {
+    with(|runtime| {
+        runtime.inbox.remove_receiver(std::mem::take(&mut receiving.0));
+        let Some(found) = runtime.inbox.take(wanted, accepts) else {
+            let waiter = runtime.waiter(at, cx);
+            receiving.0 = runtime.inbox.add_receiver(wanted, waiter);
+            return Poll::Pending;
+        };
+        runtime.set_checkpoint(None);
+        Poll::Ready(found)
+    })
+}
+
+fn timer(kind: Kind, duration: Duration, at: Place) -> impl Future<Output = ()> + Send + Unpin {
+    wait_for(kind, at, move |wait| Action::SetTimer(Wakeup::new(wait, kind, at), duration))
+}
+
+/// Returns a future that requests an action, and waits for the event that follows from it.
+fn wait_for(
+    kind: Kind,
+    at: Place,
+    action: impl Fn(usize) -> Action + Send + Unpin,
+) -> impl Future<Output = ()> + Send + Unpin {
+    let mut waiting = Waiting::default();
+    poll_fn(move |cx| {
+        let start = &mut |runtime: &mut Runtime, wait| runtime.actions.push(action(wait));
+        with(|runtime| runtime.poll(&mut waiting, (kind, at), cx, start)).map(drop)
+    })
+}
+
+#[track_caller]
+fn clocks(question: Action) -> Option<[Time; 2]> {
+    learn(|runtime| {
+        runtime.actions.push(question);
+        runtime.forecast.clocks.map(|(time, offsets)| offsets.map(|offset| offset.added_to(time)))
+    })
+}
+
+#[track_caller]
+fn store(write: Write) {
+    with(|runtime| {
+        Arc::make_mut(&mut runtime.storage).show(write.clone());
+        runtime.actions.push(Action::Other(Box::new(Other::Write(write))));
+    });
+}
+
+#[track_caller]
+fn observe(record: &dyn Fn() -> Other) {
+    if with(|runtime| runtime.forecast.is_observed) {
+        let record = Box::new(record());
+        with(|runtime| runtime.actions.push(Action::Other(record)));
+    }
+}
+
+/// The declared state, outside the runtime, so that a task can use its node while it has the state. Dropping it puts the state back.
+struct LentState(Option<Arc<dyn AnyValue>>);
+
+impl LentState {
+    #[inline]
+    #[track_caller]
+    fn take() -> Self {
+        let state = learn(|runtime| runtime.state.take());
+        assert!(state.is_some(), "`node.state` is called inside `node.state`");
+        LentState(state)
+    }
+
+    /// Copies the state if it is still shared with the initial one.
+    #[inline]
+    fn get(&mut self) -> &mut dyn Any {
+        let state = self.0.as_mut().expect("the state is lent");
+        if Arc::strong_count(state) > 1 {
+            *state = state.to_shared();
+        }
+        Arc::get_mut(state).expect("the copy is not shared")
+    }
+}
+
+impl Drop for LentState {
+    #[inline]
+    fn drop(&mut self) {
+        with(|runtime| runtime.state = self.0.take());
+    }
+}

@@ -1,0 +1,139 @@
+//! [`Async`]: the process of a node that is an `async fn`.
+
+use super::executor::{Event, Executor, Outlets, Program};
+use super::node::Node;
+use super::runtime::{BoxFuture, Wakeup};
+use crate::base::fingerprint::fingerprint;
+use crate::base::node::NodeId;
+use crate::protocol::process::{AnyMessage, Context, Process, Status, Value};
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::marker::PhantomData;
+use std::ops::Deref;
+use std::panic::Location;
+use std::sync::Arc;
+
+/// A [`Process`] that runs an `async fn`. It dereferences to its declared state `S`, which properties and reports see.
+///
+/// A crash drops all tasks. A restart runs the function again, with the initial state and with the storage that survived.
+///
+/// ```
+/// use netsplit::{prelude::*, service::*};
+///
+/// async fn ticker(node: Node<u64>) {
+///     loop {
+///         node.sleep(seconds(1)).await;
+///         node.state(|ticks| *ticks += 1);
+///     }
+/// }
+///
+/// let mut sim = Simulation::new(1);
+/// let ticker = sim.add("ticker", Async::with_state(0, ticker));
+/// sim.run_for(seconds(3));
+/// assert_eq!(*sim[ticker], 3);
+/// ```
+pub struct Async<S = ()> {
+    executor: Executor,
+    state: PhantomData<fn() -> S>,
+}
+
+impl Async {
+    /// Creates a node that declares no state. `main` is cloned and called at each start.
+    #[track_caller]
+    pub fn new<F>(main: impl FnOnce(Node) -> F + Clone + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        Async::with_state((), main)
+    }
+}
+
+impl<S: Value> Async<S> {
+    /// Creates a node with a declared state, which its tasks change with [`Node::state`].
+    #[track_caller]
+    pub fn with_state<F>(state: S, main: impl FnOnce(Node<S>) -> F + Clone + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let main = Arc::new(move || Box::pin(main.clone()(Node::new())) as BoxFuture);
+        let program = Program { main, at: Location::caller(), state: Arc::new(state), is_replayable: false };
+        Async { executor: Executor::new(program), state: PhantomData }
+    }
+
+    /// Keeps all events of the node, so that it can be copied in a timed run, as `explore_from` does. Its memory then grows with the
+    /// run. A search from the start needs no such call.
+    #[must_use]
+    pub fn replayable(mut self) -> Self {
+        self.executor.program.is_replayable = true;
+        self
+    }
+
+    /// Returns whether the function has returned since the node last started. Tasks that it has spawned may still run.
+    pub fn is_done(&self) -> bool {
+        self.executor.is_done
+    }
+
+    fn handle(&mut self, event: Event, ctx: &mut Context<Self>) {
+        if self.executor.is_frozen() {
+            ctx.abort("a running async node was copied; create it with `.replayable()` to allow that");
+        }
+        self.executor
+            .handle(event, Outlets { core: ctx.core, timers: ctx.timers, mail: ctx.mail, calls: ctx.calls });
+    }
+}
+
+impl<S: Value> Process for Async<S> {
+    type Message = AnyMessage;
+    type Timer = Wakeup;
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.handle(Event::Start, ctx);
+    }
+
+    fn on_message(&mut self, from: NodeId, message: AnyMessage, ctx: &mut Context<Self>) {
+        self.handle(Event::Message(from, message), ctx);
+    }
+
+    fn on_timer(&mut self, timer: Wakeup, ctx: &mut Context<Self>) {
+        self.handle(Event::Timer(timer), ctx);
+    }
+
+    fn is_copyable(&self) -> bool {
+        self.executor.is_copyable()
+    }
+
+    /// Says where the tasks wait.
+    fn status(&self) -> Option<Status> {
+        let text = self.executor.waits().join(", ");
+        (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
+    }
+
+    fn waiting_tasks(&self) -> Vec<String> {
+        self.executor.waits()
+    }
+}
+
+impl<S: Value> Deref for Async<S> {
+    type Target = S;
+    fn deref(&self) -> &S {
+        self.executor.state().downcast_ref().expect("the state keeps its type")
+    }
+}
+
+impl<S> Clone for Async<S> {
+    fn clone(&self) -> Self {
+        Async { executor: self.executor.clone(), state: PhantomData }
+    }
+}
+
+impl<S> fmt::Debug for Async<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.executor.state().fmt(f)
+    }
+}
+
+impl<S> Hash for Async<S> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.executor.hash(state);
+    }
+}

@@ -1,0 +1,432 @@
+//! The tasks of an async node, what they wait for, and what they request.
+//!
+//! While a node handles an event, its runtime is in a thread-local variable, where its futures find it. Nothing here may run code of
+//! the user or wake a waker while that variable is borrowed.
+
+use super::inbox::{Inbox, Waiter};
+use super::slab::Slab;
+use crate::base::node::NodeId;
+use crate::protocol::calls::{CallResult, Open};
+use crate::protocol::effect::{Nameless, Names, Other};
+use crate::protocol::forecast::Forecast;
+use crate::protocol::storage::Storage;
+use crate::protocol::value::{AnyMessage, AnyValue, without_modules};
+use std::any::TypeId;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::panic::Location;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll, Wake, Waker};
+use std::time::Duration;
+
+pub(super) type Place = &'static Location<'static>;
+pub(super) type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// The advice for futures that the simulator does not control.
+pub(super) const FOREIGN: &str = "An async node can await only the futures of its `Node`, and combinators and channels between its \
+    own tasks. To test code that needs tokio, threads or real I/O, run it as a program: see `netsplit guide programs`.";
+
+thread_local! {
+    pub(super) static CURRENT: RefCell<Option<Box<Runtime>>> = const { RefCell::new(None) };
+}
+
+/// Calls `access` with the runtime of the node that is handling an event.
+#[inline(always)]
+#[track_caller]
+pub(super) fn with<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
+    let Some(result) = try_with(access) else {
+        panic!("a `Node` works only in the tasks of an async node, and not in the predicate of `recv_if`")
+    };
+    result
+}
+
+#[inline(always)]
+fn try_with<T>(access: impl FnOnce(&mut Runtime) -> T) -> Option<T> {
+    CURRENT.try_with(|current| Some(access(current.try_borrow_mut().ok()?.as_deref_mut()?))).ok()?
+}
+
+pub(super) struct Runtime {
+    pub(super) id: NodeId,
+    pub(super) nodes: usize,
+    pub(super) names: Arc<dyn Names>,
+    /// The declared state. `None` while a task uses it.
+    pub(super) state: Option<Arc<dyn AnyValue>>,
+    /// The node's storage, during an event.
+    pub(super) storage: Arc<Storage>,
+    pub(super) forecast: Forecast,
+    pub(super) actions: Vec<Action>,
+    /// The results of random choices in this event, if the node is searched.
+    pub(super) choices: Option<Vec<u32>>,
+    pub(super) inbox: Inbox,
+    pub(super) tasks: Slab<TaskState>,
+    pub(super) ready: Vec<usize>,
+    /// The task that is being polled.
+    pub(super) current: usize,
+    pub(super) waits: Slab<Wait>,
+    /// The wakers of combinators that are to be woken.
+    pub(super) woken: Vec<Waker>,
+    /// Whether something outside the node has woken a task.
+    pub(super) is_disturbed: Arc<AtomicBool>,
+    /// Whether the tasks are being dropped.
+    pub(super) is_ending: bool,
+}
+
+/// A request of a task, which the node carries out when all tasks wait.
+pub(super) enum Action {
+    Send(NodeId, AnyMessage),
+    SetTimer(Wakeup, Duration),
+    CancelTimer(Wakeup),
+    Call(Box<Open>),
+    CancelCall(usize),
+    Sync,
+    Other(Box<Other>),
+    // Questions that the forecast has answered.
+    Now,
+    Monotonic,
+    Choose(u32),
+    Chance(u32, u32),
+    Sample,
+}
+
+/// The future of a task, with its waker.
+pub(super) type Polled = (BoxFuture, Waker);
+
+pub(super) struct TaskState {
+    /// `None` while it is polled. The mutex is never locked: it makes the future `Sync`.
+    future: Mutex<Option<Box<Polled>>>,
+    signal: Arc<Signal>,
+    spawned: Place,
+    pub(super) is_ready: bool,
+    pub(super) is_aborted: bool,
+    /// The task's latest checkpoint, unless it has learned anything since.
+    pub(super) checkpoint: Option<Place>,
+    /// The wait of the task that joins this one.
+    pub(super) joiner: Option<usize>,
+}
+
+impl TaskState {
+    #[inline]
+    pub(super) fn future(&mut self) -> &mut Option<Box<Polled>> {
+        self.future.get_mut().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether some future keeps the task's waker.
+    pub(super) fn has_lent_waker(&self) -> bool {
+        Arc::strong_count(&self.signal) > 2
+    }
+}
+
+/// A future of a [`Node`](super::Node) that is pending, and waits for no message.
+pub(super) struct Wait {
+    pub(super) kind: Kind,
+    waiter: Waiter,
+    /// `Some` when the wait is over. Only calls have a result.
+    over: Option<Option<CallResult>>,
+}
+
+/// The event that ends a wait. A call has the name of its type.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Kind {
+    Call(&'static str),
+    Sleep,
+    Timeout,
+    Sync,
+    Join(usize),
+}
+
+impl Runtime {
+    pub(super) fn new(state: Arc<dyn AnyValue>) -> Box<Self> {
+        Box::new(Runtime {
+            id: NodeId::new(0),
+            nodes: 0,
+            names: Arc::new(Nameless),
+            state: Some(state),
+            storage: Arc::default(),
+            forecast: Forecast::default(),
+            actions: Vec::new(),
+            choices: None,
+            inbox: Inbox::default(),
+            tasks: Slab::default(),
+            ready: Vec::new(),
+            current: 0,
+            waits: Slab::default(),
+            woken: Vec::new(),
+            is_disturbed: Arc::default(),
+            is_ending: false,
+        })
+    }
+
+    pub(super) fn spawn(&mut self, future: BoxFuture, spawned: Place) -> usize {
+        let signal = Arc::new(Signal { task: self.tasks.next(), is_disturbed: self.is_disturbed.clone() });
+        let future = Mutex::new(Some(Box::new((future, Waker::from(signal.clone())))));
+        let task = TaskState {
+            future,
+            signal,
+            spawned,
+            is_ready: false,
+            is_aborted: false,
+            checkpoint: None,
+            joiner: None,
+        };
+        let task = self.tasks.insert(task);
+        self.schedule(task);
+        task
+    }
+
+    #[inline(always)]
+    pub(super) fn schedule(&mut self, task: usize) {
+        if self.tasks.get_mut(task).is_some_and(|task| !std::mem::replace(&mut task.is_ready, true)) {
+            self.ready.push(task);
+        }
+    }
+
+    /// Replaces the checkpoint of the current task. A task that learns something has none any more.
+    #[inline]
+    pub(super) fn set_checkpoint(&mut self, checkpoint: Option<Place>) {
+        if let Some(task) = self.tasks.get_mut(self.current) {
+            task.checkpoint = checkpoint;
+        }
+    }
+
+    #[inline]
+    pub(super) fn choose(&mut self, bound: u32) -> u32 {
+        let choice = self.forecast.numbers.choose(bound);
+        self.chose(Action::Choose(bound), choice);
+        choice
+    }
+
+    #[inline]
+    pub(super) fn chose(&mut self, question: Action, choice: u32) {
+        self.actions.push(question);
+        if let Some(choices) = &mut self.choices {
+            choices.push(choice);
+        }
+    }
+
+    /// Adds a message of the type `kind` to the inbox, and wakes the tasks that wait for this type.
+    #[inline(always)]
+    pub(super) fn deliver(&mut self, from: NodeId, message: AnyMessage, kind: TypeId) {
+        self.inbox.messages.push_back((from, message, kind));
+        while let Some(Waiter { task, waker, .. }) = self.inbox.take_receiver(kind) {
+            self.wake(task, waker);
+        }
+    }
+
+    /// Ends a wait.
+    pub(super) fn finish(&mut self, wait: usize, result: Option<CallResult>) {
+        if let Some(Wait { waiter: Waiter { task, waker, .. }, over, .. }) = self.waits.get_mut(wait) {
+            *over = Some(result);
+            let (task, waker) = (*task, waker.take());
+            self.wake(task, waker);
+        }
+    }
+
+    #[inline(always)]
+    fn wake(&mut self, task: usize, waker: Option<Waker>) {
+        match waker {
+            Some(waker) => self.woken.push(waker),
+            None => self.schedule(task),
+        }
+    }
+
+    /// Returns the waiter for a future of the current task.
+    #[inline(always)]
+    pub(super) fn waiter(&self, at: Place, cx: &Context<'_>) -> Waiter {
+        let task = self.current;
+        let is_own =
+            self.tasks.get(task).is_some_and(|task| Arc::as_ptr(&task.signal).cast() == cx.waker().data());
+        Waiter { at, task, waker: (!is_own).then(|| cx.waker().clone()) }
+    }
+
+    /// Starts a wait unless `waiting` has one, and notes whom it wakes.
+    pub(super) fn wait(&mut self, waiting: &mut Waiting, kind: Kind, at: Place, cx: &Context<'_>) -> usize {
+        let waiter = self.waiter(at, cx);
+        if let Some((number, wait)) = waiting.0.and_then(|number| Some((number, self.waits.get_mut(number)?)))
+        {
+            wait.waiter = waiter;
+            return number;
+        }
+        *waiting.0.insert(self.waits.insert(Wait { kind, waiter, over: None }))
+    }
+
+    /// Polls a wait that [`finish`](Self::finish) ends. `start` is called the first time, with its number.
+    pub(super) fn poll(
+        &mut self,
+        waiting: &mut Waiting,
+        (kind, at): (Kind, Place),
+        cx: &Context<'_>,
+        start: &mut dyn FnMut(&mut Self, usize),
+    ) -> Poll<Option<CallResult>> {
+        if let Some(number) =
+            waiting.0.take_if(|it| self.waits.get(*it).is_some_and(|wait| wait.over.is_some()))
+        {
+            self.set_checkpoint(None);
+            return Poll::Ready(self.waits.remove(number).and_then(|wait| wait.over).flatten());
+        }
+        let (is_new, number) = (waiting.0.is_none(), self.wait(waiting, kind, at, cx));
+        if is_new {
+            start(self, number);
+        }
+        Poll::Pending
+    }
+
+    /// Removes a wait, and cancels what would end it.
+    fn abandon(&mut self, waiting: &mut Waiting) {
+        let Some(number) = waiting.0.take() else { return };
+        let Some(Wait { kind, waiter: Waiter { at, .. }, over: None }) = self.waits.remove(number) else {
+            return;
+        };
+        match kind {
+            Kind::Sleep | Kind::Timeout => {
+                self.actions.push(Action::CancelTimer(Wakeup::new(number, kind, at)))
+            }
+            Kind::Call(_) => self.actions.push(Action::CancelCall(number)),
+            Kind::Join(task) => self.tasks.get_mut(task).into_iter().for_each(|task| task.joiner = None),
+            Kind::Sync => {}
+        }
+    }
+
+    /// Returns whether every task is at a checkpoint.
+    pub(super) fn is_at_checkpoint(&self) -> bool {
+        self.tasks.iter().all(|(_, task)| task.checkpoint.is_some())
+    }
+
+    /// Feeds everything but the local variables of the tasks to a hasher.
+    pub(super) fn hash_visible(&self, hasher: &mut impl Hasher) {
+        (self.state.as_ref().map(|state| state.fingerprint()), self.inbox.messages.len()).hash(hasher);
+        self.inbox.messages.iter().for_each(|(from, message, _)| (from, message).hash(hasher));
+        self.tasks.iter().for_each(|(number, task)| (number, task.checkpoint).hash(hasher));
+        self.waits.iter().for_each(|(number, wait)| {
+            (number, wait.waiter.task, wait.waiter.at, wait.over.is_some()).hash(hasher)
+        });
+    }
+
+    /// Describes where tasks wait and what for, and the messages that none of them has received.
+    pub(super) fn describe(&self) -> Vec<String> {
+        let mut lines: BTreeMap<(bool, Option<Place>, String), usize> = BTreeMap::new();
+        let mut known = BTreeSet::new();
+        let receivers = self.inbox.receivers.iter();
+        let receivers =
+            receivers.map(|it| (&it.waiter, format!("recv {}", without_modules((it.wanted.name)()))));
+        let waits = self.waits.iter().map(|(_, Wait { kind, waiter, .. })| {
+            let what = match kind {
+                Kind::Call(name) => format!("call {}", without_modules(name)),
+                Kind::Sleep => "sleep".into(),
+                Kind::Timeout => "timeout".into(),
+                Kind::Sync => "sync".into(),
+                Kind::Join(_) => "join".into(),
+            };
+            (waiter, what)
+        });
+        for (Waiter { at, task, .. }, what) in receivers.chain(waits) {
+            known.insert(*task);
+            *lines.entry((false, Some(*at), what)).or_default() += 1;
+        }
+        for (_, task) in self.tasks.iter().filter(|(number, _)| !known.contains(number)) {
+            *lines
+                .entry((false, Some(task.spawned), "another future, in the task started".into()))
+                .or_default() += 1;
+        }
+        for (_, message, _) in &self.inbox.messages {
+            let what = format!("unread {}", without_modules(message.0.path_of_type()));
+            *lines.entry((true, None, what)).or_default() += 1;
+        }
+        let line = |((_, at, what), count): ((bool, Option<Place>, String), usize)| {
+            let at = at.map(|at| format!(" at {}:{}", at.file(), at.line())).unwrap_or_default();
+            if count == 1 { format!("{what}{at}") } else { format!("{what}{at} ({count} times)") }
+        };
+        lines.into_iter().map(line).collect()
+    }
+}
+
+/// The wait of a future, if it has begun. Dropping it cancels the wait.
+#[derive(Debug, Default)]
+pub(super) struct Waiting(Option<usize>);
+
+impl Drop for Waiting {
+    #[inline]
+    fn drop(&mut self) {
+        if self.0.is_some() {
+            try_with(|runtime| runtime.abandon(self));
+        }
+    }
+}
+
+/// The number of a future's receiver, or zero. Dropping it removes the receiver.
+#[derive(Default)]
+pub(super) struct Receiving(pub(super) u64);
+
+impl Drop for Receiving {
+    #[inline]
+    fn drop(&mut self) {
+        if self.0 > 0 {
+            try_with(|runtime| runtime.inbox.remove_receiver(self.0));
+        }
+    }
+}
+
+/// The waker of a task.
+struct Signal {
+    task: usize,
+    is_disturbed: Arc<AtomicBool>,
+}
+
+impl Wake for Signal {
+    fn wake(self: Arc<Self>) {
+        let is_handled = try_with(|runtime| {
+            let is_own = Arc::ptr_eq(&runtime.is_disturbed, &self.is_disturbed);
+            if is_own && runtime.tasks.get(self.task).is_some_and(|task| Arc::ptr_eq(&task.signal, &self)) {
+                runtime.schedule(self.task);
+            }
+            // The other node may never handle another event.
+            runtime.is_disturbed.fetch_or(!is_own && !runtime.is_ending, Ordering::Relaxed);
+            is_own
+        });
+        self.is_disturbed.fetch_or(is_handled != Some(true), Ordering::Relaxed);
+    }
+}
+
+/// The timer of an async node: the end of a sleep or a timeout. It prints with its source line.
+#[derive(Clone, Copy)]
+pub struct Wakeup {
+    pub(super) wait: usize,
+    is_timeout: bool,
+    at: Place,
+}
+
+impl Wakeup {
+    pub(super) fn new(wait: usize, kind: Kind, at: Place) -> Self {
+        Wakeup { wait, is_timeout: kind == Kind::Timeout, at }
+    }
+}
+
+impl fmt::Debug for Wakeup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} ({}:{})",
+            if self.is_timeout { "Timeout" } else { "Sleep" },
+            self.at.file(),
+            self.at.line()
+        )
+    }
+}
+
+impl PartialEq for Wakeup {
+    fn eq(&self, other: &Self) -> bool {
+        self.wait == other.wait
+    }
+}
+
+impl Eq for Wakeup {}
+
+/// Leaves out the source line, which must not reach digests.
+impl Hash for Wakeup {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.wait.hash(state);
+    }
+}
