@@ -91,6 +91,11 @@ impl StateMachine {
         self.sessions.clear();
     }
 
+    /// Returns all keys with their values.
+    pub fn entries(&self) -> impl Iterator<Item = (u64, RequestId)> {
+        self.store.iter().map(|(key, value)| (*key, *value))
+    }
+
     /// Returns the response to a read.
     pub fn read(&self, key: u64) -> KeyValueResponse {
         KeyValueResponse::Read(self.store.get(&key).copied())

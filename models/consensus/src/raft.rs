@@ -21,6 +21,7 @@
 //! | `reads.rs` | reads without the log, after a round of heartbeats or under a lease |
 //! | `transfer.rs` | transfer of leadership |
 //! | `connections.rs` | TCP between servers and to clients, for services that ask for it |
+//! | `part.rs` | the store as a part of your own simulation |
 //! | `service.rs` | what runs on the log: here the store, elsewhere locks and queues |
 //!
 //! **Figure 8.** A leader counts the servers that store an entry only if the entry is of its own term. An older one may
@@ -48,6 +49,7 @@ mod election;
 mod log;
 mod membership;
 pub mod parameters;
+pub mod part;
 mod reads;
 mod replication;
 mod server;

@@ -33,6 +33,7 @@
 
 mod locks;
 pub mod parameters;
+pub mod part;
 mod worker;
 
 pub use locks::{Locks, Received};

@@ -67,6 +67,7 @@ pub mod group;
 pub mod leaders;
 pub mod log;
 pub mod parameters;
+pub mod part;
 pub mod producer;
 pub mod replica;
 

@@ -68,6 +68,7 @@ mod broker;
 mod checks;
 mod consumer;
 pub mod parameters;
+pub mod part;
 mod producer;
 mod window;
 

@@ -11,4 +11,5 @@ mod ignored_syncs;
 mod inert_faults;
 mod late_findings;
 mod opening;
+mod parts;
 mod published_state_counts;

@@ -100,7 +100,7 @@ impl Parameters {
         Duration::from_nanos((nanoseconds / u128::from(self.clock_drift_bound.millionths().max(1))) as u64)
     }
 
-    fn validate(&self) -> Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), String> {
         let &Parameters { replicas, spares, heartbeat_interval, election_timeout, .. } = self;
         crate::validate_count("replicas", replicas, 1000)?;
         if spares > 1000 {

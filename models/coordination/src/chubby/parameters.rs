@@ -57,7 +57,13 @@ netsplit_scenario::parameters! {
 }
 
 impl Parameters {
-    fn validate(&self) -> Result<(), String> {
+    pub(super) fn add_replicas(&self, sim: &mut Simulation<Message<Locks>>, role: &str) -> Vec<NodeId> {
+        let locks = Locks::with_lock_delay(self.lock_delay);
+        let add = |_, all: &[NodeId]| Server::of(locks.clone(), all, &raft::Parameters::default());
+        sim.add_group(role, self.replicas, add).into_iter().map(NodeId::from).collect()
+    }
+
+    pub(super) fn validate(&self) -> Result<(), String> {
         let &Parameters { replicas, workers, lease, keep_alive_interval, pause, depth, .. } = self;
         crate::validate_count("replicas", replicas, 1000)?;
         crate::validate_count("workers", workers, crate::MOST_MEMBERS)?;
@@ -103,6 +109,10 @@ fn served_in_turn(known: &mut Line, world: &World) -> Result<(), String> {
     Ok(())
 }
 
+pub(super) fn fairness() -> Property<'static> {
+    Property::always_remembering("workers are served in turn", Line::default(), served_in_turn)
+}
+
 impl Model for Chubby {
     type Message = Message<Locks>;
     type Parameters = Parameters;
@@ -118,10 +128,7 @@ impl Model for Chubby {
         parameters.validate()?;
         let options = Arc::new(parameters.clone());
         let mut sim = setup.simulation(seed);
-        let locks = Locks::with_lock_delay(parameters.lock_delay);
-        let add = |_, all: &[NodeId]| Server::of(locks.clone(), all, &raft::Parameters::default());
-        let replicas: Vec<NodeId> =
-            sim.add_group("replica", parameters.replicas, add).into_iter().map(NodeId::from).collect();
+        let replicas = parameters.add_replicas(&mut sim, "replica");
         let store = sim.add("store", Store::default()).id();
         sim.add_group("worker", parameters.workers, |_, _| Worker::new(&replicas, store, options.clone()));
         Ok(sim)
@@ -136,7 +143,7 @@ impl Model for Chubby {
                 (0, 0),
                 tokens_never_fall,
             ),
-            Property::always_remembering("workers are served in turn", Line::default(), served_in_turn),
+            fairness(),
             Property::always_of_each("no worker waits for itself", |worker: &Worker| {
                 !(worker.holds() && worker.waits())
             }),

@@ -97,7 +97,36 @@ netsplit_scenario::parameters! {
 }
 
 impl Parameters {
-    fn validate(&self) -> Result<(), String> {
+    /// Adds the brokers and their controller, and returns the brokers.
+    pub(super) fn add_brokers(
+        &self,
+        sim: &mut Simulation<Message>,
+        role: &str,
+        controller_name: &str,
+    ) -> Vec<NodeId> {
+        let first = sim.world().ids().count();
+        let brokers: Vec<NodeId> = (first..first + self.brokers).map(NodeId::new).collect();
+        let options = BrokerOptions {
+            controller: NodeId::new(first + self.brokers),
+            min_insync_replicas: self.min_insync_replicas,
+            replica_lag_time_max: self.replica_lag_time_max,
+            replica_fetch_wait_max: self.replica_fetch_wait_max,
+            broker_heartbeat_interval: self.broker_heartbeat_interval,
+            truncates_to_high_watermark: self.mistake == Mistake::TruncatesToHighWatermark,
+        };
+        let &Parameters { partitions, broker_session_timeout, unclean_leader_election, .. } = self;
+        sim.add_group(role, self.brokers, |_, _| {
+            Broker::new(partitions, options).with_timeouts(self.request_timeout, broker_session_timeout)
+        });
+        let mut controller =
+            Controller::new(&brokers, partitions, broker_session_timeout, unclean_leader_election);
+        controller.leader_change_interval = self.leader_change_interval;
+        controller.min_insync_replicas = self.eligible_leader_replicas.then_some(self.min_insync_replicas);
+        sim.add(controller_name, controller);
+        brokers
+    }
+
+    pub(super) fn validate(&self) -> Result<(), String> {
         crate::validate_count("brokers", self.brokers, crate::MOST_MEMBERS)?;
         crate::validate_count("partitions", self.partitions as usize, crate::MOST_MEMBERS)?;
         crate::validate_count("min_insync_replicas", self.min_insync_replicas, self.brokers)?;
@@ -176,25 +205,8 @@ impl Model for Kafka {
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
         let mut sim = setup.simulation(seed);
-        let brokers: Vec<NodeId> = (0..parameters.brokers).map(NodeId::new).collect();
-        let options = BrokerOptions {
-            controller: NodeId::new(parameters.brokers),
-            min_insync_replicas: parameters.min_insync_replicas,
-            replica_lag_time_max: parameters.replica_lag_time_max,
-            replica_fetch_wait_max: parameters.replica_fetch_wait_max,
-            broker_heartbeat_interval: parameters.broker_heartbeat_interval,
-            truncates_to_high_watermark: parameters.mistake == Mistake::TruncatesToHighWatermark,
-        };
-        let &Parameters { partitions, broker_session_timeout, unclean_leader_election, .. } = parameters;
-        sim.add_group("broker", parameters.brokers, |_, _| {
-            Broker::new(partitions, options).with_timeouts(parameters.request_timeout, broker_session_timeout)
-        });
-        let mut controller =
-            Controller::new(&brokers, partitions, broker_session_timeout, unclean_leader_election);
-        controller.leader_change_interval = parameters.leader_change_interval;
-        controller.min_insync_replicas =
-            parameters.eligible_leader_replicas.then_some(parameters.min_insync_replicas);
-        sim.add("controller", controller);
+        let brokers = parameters.add_brokers(&mut sim, "broker", "controller");
+        let partitions = parameters.partitions;
         if parameters.consumers > 0 {
             let mut coordinator = GroupCoordinator::new(partitions, parameters.consumer_session_timeout);
             coordinator.options.protocol = parameters.group_protocol;

@@ -113,7 +113,7 @@ impl Parameters {
         ProducerOptions { arrivals, messages, timeout, retries, guarantee, audit }
     }
 
-    fn validate(&self) -> Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), String> {
         crate::validate_count("producers", self.producers, crate::MOST_NODES)?;
         crate::validate_count("consumers", self.consumers, crate::MOST_NODES)?;
         if self.prefetch == 0 {

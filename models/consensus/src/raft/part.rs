@@ -1,0 +1,89 @@
+//! The Raft store as a part of your own simulation: [`add`] its replicas, and call them with [`Get`] and [`Put`].
+//!
+//! Keys and values are numbers. The model stores the ids of requests as values, so traces print the value 7 as `n0/7`.
+
+use super::{Parameters, Raft, Requests, Server};
+use netsplit::client::{KeyValueOperation, KeyValueResponse, Protocol, Reply, RequestId};
+use netsplit::node::Group;
+use netsplit::prelude::*;
+use netsplit::property::When;
+use netsplit::service::{AnyMessage, Exchange};
+use netsplit::simulation::{Checks, Engine};
+use netsplit_scenario::model::Model;
+
+/// Adds the replicas `name-0`, `name-1` and so on, with their [`checks`]. The parameters of clients, spares and the operator have no
+/// effect.
+///
+/// # Panics
+/// Panics if a parameter is out of range, or if the simulation has such a part already.
+#[track_caller]
+pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
+    if let Err(error) = parameters.validate() {
+        panic!("{name}: {error}");
+    }
+    sim.add_checks(name, checks);
+    Group::new(
+        sim.add_part(|sim| sim.add_group(name, parameters.replicas, |_, all| Server::new(all, parameters))),
+    )
+}
+
+/// Returns Raft's safety properties, the promise that calls are linearizable, and the target `leader`.
+pub fn checks() -> Checks {
+    let mut checks = Checks::default();
+    checks.properties.extend(Raft.properties().into_iter().filter(|property| property.when == When::Always));
+    checks.promises = Raft.promises();
+    checks.targets.extend(Raft.targets().into_iter().map(|(name, find)| (name.to_string(), find)));
+    checks
+}
+
+/// Returns the keys and values that a replica has applied, for properties.
+pub fn entries(server: &Server) -> impl Iterator<Item = (u64, u64)> {
+    server.state_machine().entries().map(|(key, value)| (key, value.operation))
+}
+
+/// Reads the value of a key, or `None` if it was never written.
+#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
+pub struct Get(pub u64);
+
+/// Sets a key to a value. The attempts of one call take effect at most once.
+#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
+pub struct Put(pub u64, pub u64);
+
+/// Implements [`Exchange`] for a request, given its operation and how to get its output from the response.
+macro_rules! exchange {
+    ($request:ident($($field:ident),+) => $operation:expr, $response:pat => $output:expr, $type:ty) => {
+        impl Exchange for $request {
+            type Output = $type;
+
+            fn operation(&self) -> AnyMessage {
+                let $request($($field),+) = *self;
+                AnyMessage::new($operation)
+            }
+
+            fn message(&self, id: RequestId) -> AnyMessage {
+                let $request($($field),+) = *self;
+                AnyMessage::new(Requests.request(id, &$operation))
+            }
+
+            fn is_reply(message: &AnyMessage) -> bool {
+                message.downcast_ref().and_then(Requests::reply).is_some()
+            }
+
+            fn reply(&mut self, id: RequestId, _: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>> {
+                let (answered, reply) = Requests::reply(message.downcast_ref()?)?;
+                (answered == id).then(|| reply.map(AnyMessage::new))
+            }
+
+            fn output(response: AnyMessage) -> $type {
+                let Ok($response) = response.downcast() else { unreachable!("the response fits the request") };
+                $output
+            }
+        }
+    };
+}
+
+exchange!(Get(key) => KeyValueOperation::Read { key }, KeyValueResponse::Read(value) => value.map(|id| id.operation), Option<u64>);
+exchange!(
+    Put(key, value) => KeyValueOperation::Write { key, value: RequestId { client: NodeId::new(0), operation: value } },
+    KeyValueResponse::Written => (), ()
+);
