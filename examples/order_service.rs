@@ -97,8 +97,9 @@ fn draw() -> Result<(), Box<dyn std::error::Error>> {
     let title = "Orders while the store's leader and the queue crash";
     std::fs::create_dir_all("out")?;
     for name in ["availability", "latency-over-time"] {
-        let figure = plot::figure(name, &orders, title, seconds(10), milliseconds(500))?;
-        std::fs::write(format!("out/{name}.png"), figure.png)?;
+        let figure =
+            plot::Plot::default().preset(name).draw(&orders, title, seconds(10), milliseconds(500))?;
+        figure.save(format!("out/{name}.png"))?;
     }
     Ok(())
 }

@@ -69,7 +69,7 @@ fn files(base: &Path, directory: &str) -> Files<Vec<u8>> {
     let entries = fs::read_dir(base.join(directory)).into_iter().flatten();
     entries
         .map(|entry| format!("{directory}/{}", entry.expect("a file").file_name().display()))
-        .filter(|file| !file.ends_with(".html") && !file.ends_with("/.netsplit"))
+        .filter(|file| !file.ends_with(".html") && !file.ends_with("/.netsplit") && !file.ends_with(".jsonl"))
         .map(|file| (file.clone(), fs::read(base.join(file)).expect("a readable file")))
         .collect()
 }

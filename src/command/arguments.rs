@@ -2,10 +2,10 @@
 
 use crate::system::output::protect;
 use crate::system::terminal::{program, quoted};
-use anyhow::Result;
+use anyhow::{Context, Result};
 use netsplit::shrink::Options as Search;
-use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Scenario, read_text};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -41,6 +41,36 @@ impl ScenarioArguments {
 pub(crate) fn run_line(scenario: &Path, seed: u64, settings: &[String]) -> String {
     let settings: String = settings.iter().map(|setting| format!(" --set {}", quoted(setting))).collect();
     format!("{} run {} --seed {seed}{settings}", program(), quoted(&scenario.display().to_string()))
+}
+
+/// The figures that a command draws.
+#[derive(Clone, clap::Args)]
+pub(crate) struct PlotOptions {
+    /// Draw this figure instead of the scenario's: a preset, or keys such as x=replicas,y=p99. Keys without x and y, such as
+    /// size=slide, apply to all figures. `netsplit guide figures` has all keys
+    #[arg(long, value_name = "KEY=VALUE,...")]
+    pub(crate) plot: Vec<String>,
+    /// The same flags of the sweep whose figures are drawn again.
+    #[arg(skip)]
+    pub(crate) earlier: Vec<String>,
+}
+
+impl PlotOptions {
+    /// Returns the scenario with these figures.
+    pub(crate) fn apply(&self, mut scenario: Scenario) -> Result<Scenario> {
+        let parse = |text: &String| {
+            let place = format!("--plot {}", quoted(text));
+            Ok((place.clone(), text.parse::<netsplit::plot::Plot>().context(place)?))
+        };
+        for flags in [&self.earlier, &self.plot] {
+            scenario.plots.choose(flags.iter().map(parse).collect::<Result<_>>()?);
+        }
+        scenario.plots.read_files(&|file| {
+            protect(Path::new(file));
+            read_text(Path::new(file), "the reference curve")
+        })?;
+        Ok(scenario)
+    }
 }
 
 /// How many threads a command uses.

@@ -1,6 +1,6 @@
-//! Lists the pages of the manual, for `manual.rs` to include.
+//! Lists the pages and the pictures of the manual, for `manual.rs` to include.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
@@ -12,13 +12,19 @@ fn main() -> io::Result<()> {
         .find(|path| path.is_dir())
         .ok_or(io::Error::other("the directory `docs` is missing"))?;
     println!("cargo::rerun-if-changed={}", docs.display());
+    list(docs, ".md", &variable("OUT_DIR").join("manual.rs"))?;
+    list(&docs.join("figures"), ".svg", &variable("OUT_DIR").join("pictures.rs"))
+}
+
+/// Writes the name and the text of each file in `directory` that has this extension to `out`.
+fn list(directory: &Path, extension: &str, out: &Path) -> io::Result<()> {
     let mut entries = Vec::new();
-    for file in fs::read_dir(docs)? {
+    for file in fs::read_dir(directory)? {
         let file = file?;
-        if let Some(name) = file.file_name().to_str().and_then(|name| name.strip_suffix(".md")) {
+        if let Some(name) = file.file_name().to_str().and_then(|name| name.strip_suffix(extension)) {
             entries.push(format!("({name:?}, include_str!({:?}))", file.path()));
         }
     }
     entries.sort();
-    fs::write(variable("OUT_DIR").join("manual.rs"), format!("&[{}]", entries.join(",")))
+    fs::write(out, format!("&[{}]", entries.join(",")))
 }

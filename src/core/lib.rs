@@ -50,7 +50,7 @@
 //! | `checker` | [`history`] and [`checker`]: consistency checks of client histories |
 //! | `explorer` | [`explore()`]: exhaustive search (includes `checker`) |
 //! | `files` | recorded histories of other systems, [checked by name](checker::files::CheckedFile) (includes `checker`) |
-//! | `plot` | [`plot`]: figures as SVG and PNG |
+//! | `plot` | [`plot`]: figures as SVG, PNG and PDF |
 //! | `data` | serde's traits for faults, plans and links |
 //! | `graph` | [`Topology::from_graph`](topology::Topology::from_graph): topologies from a graph of cables |
 //! | `proptest` | [`strategies`]: fault plans and workloads as proptest strategies |

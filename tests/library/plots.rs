@@ -1,6 +1,8 @@
 //! Tests of figures: equal data gives equal bytes, the expected texts are there, and labels do not overlap.
 #![cfg(feature = "plot")]
 
+#[path = "plots/described.rs"]
+mod described;
 #[path = "plots/over_seeds.rs"]
 mod over_seeds;
 
@@ -8,7 +10,7 @@ use netsplit::fault::Fault;
 use netsplit::links::Links;
 use netsplit::metrics::{Limit, Metrics};
 use netsplit::node::NodeId;
-use netsplit::plot::{self, Figure, NAMES, PlotError};
+use netsplit::plot::{Drawing, NAMES, Plot, PlotError};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::record::{Observer, Record, What};
@@ -56,10 +58,14 @@ impl Run {
         self.record(after, What::Gauge { node: NodeId::new(replica), name: "line", value });
     }
 
-    fn figures(&self, duration: Duration) -> Vec<Figure> {
-        let figure = |name: &&str| plot::figure(name, &self.metrics, "Title", duration, seconds(1));
+    fn figures(&self, duration: Duration) -> Vec<Drawing> {
+        let figure = |name: &&str| preset(name).draw(&self.metrics, "Title", duration, seconds(1));
         NAMES.iter().map(figure).collect::<Result<_, _>>().expect("a figure")
     }
+}
+
+fn preset(name: &str) -> Plot {
+    Plot::default().preset(name)
 }
 
 fn partition() -> Fault {
@@ -125,27 +131,27 @@ fn every_figure_has_its_title_axes_and_faults() {
     }
     let figures = run.figures(seconds(60));
     let expected: [&[&str]; 5] = [
-        &["Title", "latency (ms)", "cumulative fraction of operations", "p50 ", "of 600 operations"],
+        &["Title", "Latency (ms)", "Operations completed (%)", "p50 "],
         &[
             "Title",
-            "time of invocation (s)",
-            "waiting time (",
+            "Time (s)",
+            "Waiting time (ms)",
             "unknown (30)",
             "failed (33)",
             "crash replica-0",
             "partition",
         ],
-        &["Title", "time of invocation (s)", "availability", "crash replica-0"],
-        &["Title", "time (s)", "operations per second", "crash replica-0"],
-        &["Title", "time (s)", "line: mean 1.000, at most 3", "line, all nodes together", "crash replica-0"],
+        &["Title", "Time (s)", "Availability (%)", "crash replica-0"],
+        &["Title", "Time (s)", "Throughput (ops/s)", "crash replica-0"],
+        &["Title", "Time (s)", ">Line<", "crash replica-0"],
     ];
     for (figure, texts) in figures.iter().zip(expected) {
-        assert_well_formed(&figure.svg);
+        assert_well_formed(&figure.svg());
         for text in texts {
-            assert!(figure.svg.contains(text), "{}: {text}", figure.name);
+            assert!(figure.svg().contains(text), "{}: {text}", figure.name);
         }
     }
-    assert_eq!(figures.iter().map(|figure| figure.name).collect::<Vec<_>>(), NAMES);
+    assert_eq!(figures.iter().map(|figure| &figure.name).collect::<Vec<_>>(), NAMES);
 }
 
 #[test]
@@ -176,7 +182,7 @@ fn the_data_of_a_figure_is_complete_and_exact() {
          3.1,200.000001,ok\n3.2,3800,open\n"
     );
     assert_eq!(availability.csv, "window_start_s,share\n0,0.5\n1,0.6666666666666666\n3,1\n");
-    assert!(availability.svg.contains("no line: nothing finished"), "from 2s to 3s there is no operation");
+    assert!(availability.svg().contains("no line: nothing finished"), "from 2s to 3s there is no operation");
 }
 
 #[test]
@@ -198,7 +204,7 @@ fn figures_show_the_selected_types_of_operations() {
     run.metrics = run.metrics.of_clients(&[NodeId::new(CLIENT)]).of_types(&["Read"]);
     let figures = run.figures(seconds(1));
     assert_eq!(figures[1].csv, "invoked_s,waited_ms,outcome\n0,1,ok\n0.2,3,ok\n");
-    assert!(figures[..4].iter().all(|figure| figure.svg.contains("operations: Read")));
+    assert!(figures[..4].iter().all(|figure| figure.svg().contains("operations: Read")));
 }
 
 #[test]
@@ -211,14 +217,14 @@ fn each_figure_draws_its_own_limit_even_beyond_the_data() {
     run.metrics = limits.into_iter().fold(run.metrics, Metrics::with_limit);
     let (figures, texts) = (run.figures(seconds(60)), ["2s", "2s", "99.9 %", "500 per second", "70"]);
     for ((figure, plain), text) in figures.iter().zip(plain).zip(texts) {
-        assert_well_formed(&figure.svg);
-        assert!(figure.svg.contains(&format!("limit: {text}")), "{}", figure.name);
-        assert_eq!(figure.svg.matches("limit: ").count(), 1, "{}", figure.name);
+        assert_well_formed(&figure.svg());
+        assert!(figure.svg().contains(&format!("limit: {text}")), "{}", figure.name);
+        assert_eq!(figure.svg().matches("limit: ").count(), 1, "{}", figure.name);
         assert_eq!(figure.csv, plain.csv);
-        let lines = |figure: &Figure| figure.svg.matches("<polyline").count();
+        let lines = |figure: &Drawing| figure.svg().matches("<polyline").count();
         assert!(lines(figure) > lines(&plain) + 10, "{} has no dashes", figure.name);
     }
-    assert!(figures[3].svg.contains("400"), "the axis reaches the limit");
+    assert!(figures[3].svg().contains("400"), "the axis reaches the limit");
 }
 
 #[test]
@@ -227,9 +233,8 @@ fn availability_counts_operations_that_succeed_within_the_deadline() {
     let all = run.figures(seconds(60))[2].clone();
     run.metrics = run.metrics.with_deadline(milliseconds(150));
     let figure = run.figures(seconds(60))[2].clone();
-    assert!(figure.svg.contains("availability within 150ms"));
-    assert!(figure.svg.contains("of 600 operations succeeded within 150ms"));
-    let first = |figure: &Figure| -> f64 {
+    assert!(figure.svg().contains("Availability within 150ms (%)"));
+    let first = |figure: &Drawing| -> f64 {
         let line = figure.csv.lines().nth(1).expect("a first window");
         line.split_once(',').expect("two columns").1.parse().expect("a share")
     };
@@ -240,15 +245,15 @@ fn availability_counts_operations_that_succeed_within_the_deadline() {
 fn a_run_in_which_nothing_finished_says_so() {
     let mut run = Run::new();
     for figure in run.figures(Duration::ZERO) {
-        assert_well_formed(&figure.svg);
+        assert_well_formed(&figure.svg());
         let nothing = ["no operations finished", "no node has a gauge"];
-        assert!(nothing.iter().any(|text| figure.svg.contains(text)), "{}", figure.name);
+        assert!(nothing.iter().any(|text| figure.svg().contains(text)), "{}", figure.name);
         assert_eq!(figure.csv.lines().count(), 1, "{}", figure.name);
     }
     run.operation(seconds(1), Some((seconds(1), Outcome::Unknown)));
     let figures = run.figures(seconds(60));
-    assert!(figures[0].svg.contains("no operation succeeded"));
-    assert!(!figures[2].svg.contains("no operation"), "an availability of zero is data");
+    assert!(figures[0].svg().contains("no operation succeeded"));
+    assert!(!figures[2].svg().contains("no operation"), "an availability of zero is data");
 }
 
 #[test]
@@ -256,8 +261,8 @@ fn a_single_operation_of_no_duration_is_drawn() {
     let mut run = Run::new();
     run.operation(seconds(1), Some((Duration::ZERO, Outcome::Ok)));
     for figure in run.figures(seconds(1)) {
-        assert_well_formed(&figure.svg);
-        assert!(!figure.svg.contains("no operation"), "{}", figure.name);
+        assert_well_formed(&figure.svg());
+        assert!(!figure.svg().contains("no operation"), "{}", figure.name);
     }
 }
 
@@ -275,11 +280,12 @@ fn a_hundred_thousand_operations_and_ten_thousand_faults_make_a_figure_below_fiv
         run.operation(milliseconds(index), Some((latency, Outcome::Ok)));
     }
     for figure in run.figures(seconds(100)) {
-        assert!(figure.svg.len() < 5_000_000, "{}: {} bytes", figure.name, figure.svg.len());
-        assert_well_formed(&figure.svg);
+        assert!(figure.svg().len() < 5_000_000, "{}: {} bytes", figure.name, figure.svg().len());
+        assert_well_formed(&figure.svg());
     }
-    let narrow = plot::availability(&run.metrics, "Title", seconds(100), microseconds(1)).expect("a figure");
-    assert!(narrow.svg.len() < 500_000, "{} bytes", narrow.svg.len());
+    let narrow =
+        preset("availability").draw(&run.metrics, "Title", seconds(100), microseconds(1)).expect("a figure");
+    assert!(narrow.svg().len() < 500_000, "{} bytes", narrow.svg().len());
     assert_eq!(run.figures(seconds(100))[1].csv.lines().count(), 100_001);
 }
 
@@ -290,22 +296,18 @@ fn titles_and_names_of_any_kind_leave_the_figure_well_formed() {
     run.record(Duration::ZERO, What::Added { node: NodeId::new(9), name, client: false });
     run.fault(seconds(1), &Fault::Crash(NodeId::new(9)));
     let long = "Überlang & <unbounded> ".repeat(20);
-    let figure = plot::availability(&run.metrics, &long, seconds(9), seconds(1)).expect("a figure");
-    assert_well_formed(&figure.svg);
-    assert!(figure.svg.contains("crash &lt;a&gt; &amp;") && !figure.svg.contains('\u{7}'));
-    assert!(figure.svg.contains('…'), "the title is cut to the width of the page");
+    let figure = preset("availability").draw(&run.metrics, &long, seconds(9), seconds(1)).expect("a figure");
+    assert_well_formed(&figure.svg());
+    assert!(figure.svg().contains("crash &lt;a&gt; &amp;") && !figure.svg().contains('\u{7}'));
+    assert!(figure.svg().contains('…'), "the title is cut to the width of the page");
 }
 
 #[test]
 fn an_unknown_name_and_an_empty_window_are_errors() {
     let metrics = Metrics::default();
-    let figure = |name, window| plot::figure(name, &metrics, "Title", seconds(1), window);
+    let figure = |name, window| preset(name).draw(&metrics, "Title", seconds(1), window);
     let unknown = figure("histogram", seconds(1)).expect_err("no such figure");
-    assert_eq!(
-        unknown.to_string(),
-        "unknown figure `histogram`: expected one of latency-cdf, latency-over-time, availability, \
-         throughput, gauges-over-time"
-    );
+    assert!(unknown.to_string().starts_with("unknown figure `histogram`: expected one of latency-cdf, "));
     assert_eq!(figure("availability", Duration::ZERO), Err(PlotError::EmptyWindow));
 }
 
@@ -319,15 +321,14 @@ fn texts(svg: &str) -> Vec<(String, [f64; 4])> {
         };
         let number = |name: &str| value(name).parse::<f64>().expect("a number");
         let written = rest.split_once('<').expect("an end").0.trim().to_string();
-        let (size, width) =
-            (number("font-size"), 0.45 * written.chars().count() as f64 * number("font-size"));
+        let (size, width) = (number("font-size"), 0.5 * written.chars().count() as f64 * number("font-size"));
         let left = number("x")
             - match value("text-anchor") {
                 "start" => 0.0,
                 "middle" => width / 2.0,
                 _ => width,
             };
-        let top = number("y") - if value("dy") == "0.76em" { 0.0 } else { size / 2.0 };
+        let top = number("y") - 0.75 * size;
         (!tag.contains("rotate")).then_some((written, [left, top, left + width, top + 0.8 * size]))
     };
     svg.split("<text").skip(1).filter_map(text).collect()
@@ -335,8 +336,11 @@ fn texts(svg: &str) -> Vec<(String, [f64; 4])> {
 
 fn assert_nothing_overlaps(svg: &str) {
     let texts = texts(svg);
+    let view = svg.split("viewBox=\"0 0 ").nth(1).and_then(|rest| rest.split_once('"')?.0.split_once(' '));
+    let [width, height] =
+        <[&str; 2]>::from(view.expect("a size")).map(|it| it.parse::<f64>().expect("a number"));
     for (place, (one, a)) in texts.iter().enumerate() {
-        assert!(a[0] >= 0.0 && a[2] <= 1000.0 && a[1] >= 0.0 && a[3] <= 640.0, "`{one}` is cut off");
+        assert!(a[0] >= 0.0 && a[2] <= width && a[1] >= 0.0 && a[3] <= height, "`{one}` is cut off");
         for (other, b) in &texts[..place] {
             let apart = a[0] >= b[2] || b[0] >= a[2] || a[1] >= b[3] || b[1] >= a[3];
             assert!(apart, "`{one}` and `{other}` overlap");
@@ -347,12 +351,12 @@ fn assert_nothing_overlaps(svg: &str) {
 #[test]
 fn the_png_has_two_pixels_for_each_pixel_of_the_svg() {
     for figure in a_minute().figures(seconds(60)) {
-        assert_eq!(figure.png[..8], *b"\x89PNG\r\n\x1a\n", "{}", figure.name);
-        let size =
-            |from: usize| u32::from_be_bytes(figure.png[from..from + 4].try_into().expect("four bytes"));
+        let png = figure.file("png").expect("a format");
+        assert_eq!(png[..8], *b"\x89PNG\r\n\x1a\n", "{}", figure.name);
+        let size = |from: usize| u32::from_be_bytes(png[from..from + 4].try_into().expect("four bytes"));
         assert_eq!((size(16), size(20)), (2000, 1280));
-        assert!(figure.png.len() < 100_000, "{}: {} bytes", figure.name, figure.png.len());
-        assert_nothing_overlaps(&figure.svg);
+        assert!(png.len() < 100_000, "{}: {} bytes", figure.name, png.len());
+        assert_nothing_overlaps(&figure.svg());
     }
 }
 
@@ -362,6 +366,6 @@ fn the_figures_can_be_looked_at() {
     let Some(folder) = std::env::var_os("NETSPLIT_FIGURES") else { return };
     for figure in a_minute().figures(seconds(60)) {
         let path = std::path::Path::new(&folder).join(format!("{}.png", figure.name));
-        std::fs::write(path, figure.png).expect("a writable folder");
+        std::fs::write(path, figure.file("png").expect("a format")).expect("a writable folder");
     }
 }

@@ -86,4 +86,12 @@ fn the_names_of_the_first_release_work() {
         .run();
     let sweep = netsplit::plot::sweep::Sweep { title: "Title", keys: &[], settings: Vec::new() };
     assert_eq!(sweep.title, "Title");
+    let figure = netsplit::plot::sweep::figure("availability", &sweep).expect("a figure");
+    assert_eq!((figure.name, figure.why_empty()), ("availability", Some("no operations finished")));
+    let figure = netsplit::plot::latency_cdf(&Default::default(), "Title").expect("a figure");
+    assert!(
+        figure.svg.contains("Title")
+            && figure.png.starts_with(b"\x89PNG")
+            && figure.csv == "latency_ms,share\n"
+    );
 }

@@ -121,7 +121,7 @@ fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
     let mut names: Vec<_> =
         fs::read_dir(&one).expect("the folder").map(|e| e.expect("a file").file_name()).collect();
     names.sort();
-    let files = |figure: &str| ["csv", "png", "svg"].map(|ending| format!("{figure}.{ending}"));
+    let files = |figure: &str| ["csv", "pdf", "png", "svg"].map(|ending| format!("{figure}.{ending}"));
     let figures = ["availability", "latency-over-time"].map(files).concat();
     let others = [".netsplit", "index.html", "summary.json"].map(String::from).to_vec();
     let mut expected = [figures, others].concat();

@@ -6,6 +6,7 @@ mod explore;
 mod faults;
 mod figures;
 mod first_steps;
+mod gallery;
 mod history_command;
 mod inputs;
 mod lab;

@@ -71,8 +71,8 @@ fn scenarios() {
     let tables = sources(&root().join("src/scenario/file")).matches("section! {").count();
     assert_eq!(
         SECTIONS.len(),
-        tables + 1,
-        "SECTIONS needs an entry for each `section!`, and one for the network"
+        tables + 2,
+        "SECTIONS needs an entry for each `section!`, one for the network and one for plots"
     );
 }
 

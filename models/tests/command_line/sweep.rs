@@ -93,8 +93,8 @@ fn a_sweep_prints_and_writes_the_same_bytes_for_any_number_of_jobs() {
     };
     let one = sweep("commit.toml", "1");
     assert_eq!(one.0, Some(0), "{}", one.1);
-    // Seven figures with three files each, a page, a table and a summary.
-    assert_eq!(one.2.len(), 24);
+    // Seven figures with four files each, a page, a table, a summary and the runs.
+    assert_eq!(one.2.len(), 32);
     assert!(one == sweep("commit.toml", "2") && one == sweep("commit.toml", "7"));
 }
 
@@ -196,9 +196,9 @@ fn a_varied_parameter_has_a_row_for_each_value() {
 
 /// Returns the names of all files of a sweep with these figures.
 fn of_figures(names: &[&str]) -> Vec<String> {
-    let files = |name: &&str| ["csv", "png", "svg"].map(|ending| format!("{name}.{ending}"));
+    let files = |name: &&str| ["csv", "pdf", "png", "svg"].map(|ending| format!("{name}.{ending}"));
     let mut files: Vec<String> = names.iter().flat_map(files).collect();
-    files.extend(["index.html", "summary.json", "sweep.csv"].map(String::from));
+    files.extend(["index.html", "summary.json", "sweep.csv", "sweep.jsonl"].map(String::from));
     files.sort();
     files
 }

@@ -9,7 +9,7 @@ use anyhow::{Result, anyhow, bail};
 use netsplit::check::experiment::{End, Trial};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure};
-use netsplit::plot;
+use netsplit::plot::Drawing;
 use netsplit::time::{Time, seconds};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Observe, Runner, reason};
@@ -93,7 +93,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         say_fitted(&format!("\nas it is (-) and with {} (+)\n{difference}", options.against.join(", ")));
     }
     if let (Some(mut directory), Explanation::Fails(explained)) = (directory, &explanation) {
-        let figure = plot::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;
+        let figure = Drawing::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;
         let written = directory.add_figure(&figure).and_then(|()| directory.finish());
         report(written.map(|files| say_written(&files)));
     }

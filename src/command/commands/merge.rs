@@ -1,21 +1,25 @@
-//! `netsplit merge`: adds up the parts of a sweep, and reports them like a sweep on one machine.
+//! `netsplit merge`: adds up the parts of a sweep, and reports them like a sweep on one machine. Of a finished
+//! sweep, it only draws the figures again.
 
 use crate::Exit;
-use crate::commands::sweep::part::{Progress, parts_in};
+use crate::arguments::PlotOptions;
+use crate::commands::sweep::figures;
+use crate::commands::sweep::part::{FINISHED, Progress, parts_in};
 use crate::commands::sweep::results::{ReportOptions, conclude};
 use crate::commands::sweep::running::search_merged;
 use crate::commands::sweep::tally::SweepResults;
 use crate::system::interrupt;
+use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The arguments of `netsplit merge`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The directories of --out of the parts, or the files in them
+    /// The directories of --out of the parts, or the files in them. Or that of a finished sweep, to draw its figures again
     #[arg(required = true, value_name = "DIR")]
     parts: Vec<PathBuf>,
     #[command(flatten)]
@@ -23,6 +27,13 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
+    if let [directory] = &options.parts[..]
+        && directory.is_dir()
+        && parts_in(directory)?.is_empty()
+        && let Some(finished) = Progress::read(&directory.join(FINISHED))?
+    {
+        return redraw(models, directory, &finished, &options.report);
+    }
     let mut parts: BTreeMap<u64, (PathBuf, Progress)> = BTreeMap::new();
     for path in files(&options.parts)? {
         let Some(progress) = Progress::read(&path)? else { continue };
@@ -43,10 +54,10 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     let sample = parts.values().find(has_scenario).or(parts.values().next());
     let (first, sample) = sample.context("there is no part among these files and directories")?;
     let plan = sample.plan();
-    let mut rows = plan.rows(models, true)?;
+    let mut rows = plan.rows(models, true, &options.report.plots)?;
     sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
     sample.warn_of_engine(first);
-    let directory = options.report.directory()?;
+    let directory = options.report.directory(plan, &rows)?;
     interrupt::listen();
     for (path, _) in parts.values() {
         Progress::add_runs(path, &mut rows)?;
@@ -55,6 +66,20 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     let missing = ranges((1..=sample.part().of).filter(is_missing));
     search_merged(&mut rows, &plan.seeds, &options.report);
     conclude(SweepResults { plan, rows, missing, failed_fast: false }, directory, &options.report)
+}
+
+/// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
+fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &ReportOptions) -> Result<Exit> {
+    let (path, plan) = (directory.join(FINISHED), finished.plan());
+    ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
+    let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
+    let mut rows = plan.rows(models, true, &plots)?;
+    finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
+    Progress::add_runs(&path, &mut rows)?;
+    let mut out = figures::prepare(options.out.as_deref().unwrap_or(directory), &[], plan, &rows)?;
+    figures::add(&mut out, plan, &rows)?;
+    say_written(&out.finish()?);
+    Ok(Exit::Success)
 }
 
 /// Returns the files of parts among these files, and in these directories.

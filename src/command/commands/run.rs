@@ -1,15 +1,17 @@
 //! `netsplit run`: runs a scenario once.
 
 use crate::Exit;
-use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
+use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
 use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, say_under, warn};
-use anyhow::Result;
+use crate::system::terminal::{
+    report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
+};
+use anyhow::{Result, ensure};
 use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
 use netsplit::metrics::{Band, Gauge, Level, Metrics, Side, percentile};
@@ -38,6 +40,8 @@ pub(crate) struct Options {
     /// Write the trace viewer, the plots of the scenario, a summary and the failure into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    plots: PlotOptions,
     /// Write every event as a line of JSON, or for another tool if the file ends in .mmd (Mermaid), .json (Perfetto),
     /// .pcapng (Wireshark) or .shiviz
     #[arg(long, value_name = "FILE")]
@@ -57,11 +61,13 @@ pub(crate) struct Options {
 /// Prints the verdict first, so that it is not lost if shrinking is interrupted or a file cannot be written. The cause of a violation
 /// comes before the summary of the run.
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let runner = Runner::new(models, options.input.read(&[])?)?;
+    let runner = Runner::new(models, options.plots.apply(options.input.read(&[])?)?)?;
     let scenario = &*runner.scenario;
-    scenario.check_plots(None)?;
+    let names = scenario.plots.check(None)?;
+    ensure!(options.plots.plot.is_empty() || options.out.is_some(), "--plot needs --out DIR");
     let files = ["index.html", "summary.json", "reads.csv"];
-    let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &plot::NAMES));
+    let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
+    let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &figures));
     let mut directory = directory.transpose()?;
     let trace = options.trace.as_deref().map(Trace::create).transpose()?;
     let format = options.trace.as_deref().map(format_of).transpose()?.flatten();
@@ -113,17 +119,17 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say_fitted(&format!("  replay  {}", replay_line(path)));
     }
     if let Some(mut directory) = directory {
-        let written = add_figures(&mut directory, scenario, &finished).and_then(|skipped| {
+        let written = add_figures(&mut directory, scenario, &finished).and_then(|()| {
             directory.add("summary.json", format!("{summary:#}\n"))?;
             let runs = match found {
                 Some(found) => found.runs(&warn)?,
                 None => vec![whole(&runner, &finished, seed, command, &warn)?],
             };
             directory.add_runs(&runner, runs)?;
-            Ok((directory.finish()?, skipped))
+            directory.finish()
         });
         match written {
-            Ok((written, skipped)) if !options.json => say_outputs(scenario, &written, &skipped),
+            Ok(written) => say_outputs(scenario, &names, Some(&written[..]).filter(|_| !options.json)),
             written => report(written),
         }
     }
@@ -140,14 +146,12 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     Ok(if is_violated { Exit::Violated } else { Exit::Success })
 }
 
-/// Adds the plots of the scenario, and returns the names of those that need a sweep.
-fn add_figures<'s>(
-    directory: &mut Directory,
-    scenario: &'s Scenario,
-    finished: &Finished,
-) -> Result<Vec<&'s str>> {
-    for figure in scenario.figures(&finished.metrics)? {
-        directory.add_figure(&figure)?;
+fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
+    for figure in scenario.figures(&finished.metrics) {
+        match figure {
+            Ok(figure) => directory.add_figure(&figure)?,
+            error => report(error),
+        }
     }
     for warning in scenario.absent_types(&finished.metrics) {
         warn(&warning);
@@ -155,20 +159,23 @@ fn add_figures<'s>(
     if finished.staleness.stale_share().is_some() {
         directory.add("reads.csv", finished.staleness.csv())?;
     }
-    let names = scenario.content.plots.iter().map(|name| name.get_ref().as_str());
-    Ok(names.filter(|name| !plot::NAMES.contains(name)).collect())
+    Ok(())
 }
 
-fn say_outputs(scenario: &Scenario, written: &[String], skipped: &[&str]) {
-    say("");
-    say_written(written);
-    if scenario.content.plots.is_empty() {
+/// Prints the files that were written, and which figures are not among them. Without files, stdout has JSON.
+fn say_outputs(scenario: &Scenario, names: &[String], written: Option<&[String]>) {
+    let say = if written.is_some() { say } else { say_aside };
+    if let Some(written) = written {
+        say("");
+        say_written(written);
+    }
+    if names.is_empty() {
         say(
-            "  no figure: the scenario has no line such as plots = [\"availability\", \"latency-over-time\"]",
+            "  no figure: add --plot availability, or to the scenario a line such as plots = [\"availability\"]",
         );
     }
-    if !skipped.is_empty() {
-        say(&format!("  skipped {}: only `netsplit sweep` draws it", skipped.join(", ")));
+    for (name, _) in names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| !plot.shows_a_run()) {
+        say(&format!("  skipped {name}: only `netsplit sweep` draws it; a run needs x=time or kind=cdf"));
     }
 }
 

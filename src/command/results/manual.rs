@@ -7,3 +7,9 @@ pub(crate) const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/ma
 pub(crate) fn page(name: &str) -> Option<&'static str> {
     PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, text)| *text)
 }
+
+/// Returns the SVG of the picture at a path such as `figures/loss.svg`.
+pub(crate) fn picture(path: &str) -> Option<&'static str> {
+    const PICTURES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pictures.rs"));
+    PICTURES.iter().find(|(name, _)| path == format!("figures/{name}.svg")).map(|(_, svg)| *svg)
+}

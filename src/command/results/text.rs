@@ -161,6 +161,7 @@ fn linked(url: &str, directory: &str, used: &mut Vec<String>) -> Option<String> 
         path.strip_prefix("../").map_or(Some((directory, path)), |path| path.split_once('/'))?;
     match (directory, file.strip_suffix(".md").filter(|name| !name.contains('/'))) {
         ("docs", Some(name)) => Some(format!("guide-{name}.html{anchor}")),
+        ("docs", None) => Some(format!("data:image/svg+xml,{}", escaped(manual::picture(file)?))),
         ("reports", Some("README")) => Some(format!("index.html{anchor}")),
         ("reports", Some(name)) => Some(format!("{name}.html{anchor}")),
         ("reports", None) => {

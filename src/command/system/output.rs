@@ -5,7 +5,7 @@ use super::written::{self, Entry, Written, entry};
 use crate::Exit;
 use anyhow::{Context, Result, bail};
 use netsplit::page::{Page, Run};
-use netsplit::plot::{self, Figure};
+use netsplit::plot::{self, Drawing};
 use netsplit_scenario::page::page;
 use netsplit_scenario::runner::Runner;
 use std::collections::BTreeSet;
@@ -158,16 +158,18 @@ fn is_at(_: &File, path: &Path) -> io::Result<bool> {
 }
 
 const PAGE: &str = "index.html";
-const FIGURE: [&str; 3] = ["svg", "png", "csv"];
 
 /// The results of all commands that are no figures.
-const FILES: [&str; 5] = [PAGE, "summary.json", "sweep.csv", "table.md", "cases.md"];
+const FILES: [&str; 6] = [PAGE, "summary.json", "sweep.csv", "sweep.jsonl", "table.md", "cases.md"];
 
 /// Returns whether a command that writes these files and figures writes one with this name. A page can have several files.
 fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
     let is_page = extension == "html" && stem.starts_with("index-") && files.contains(&PAGE);
-    files.contains(&name) || is_page || FIGURE.contains(&extension) && figures.contains(&stem)
+    files.contains(&name)
+        || is_page
+        || Drawing::FORMATS.contains(&extension)
+            && figures.iter().any(|figure| figure.eq_ignore_ascii_case(stem))
 }
 
 /// The directory of `--out`. Its files appear together when it is finished.
@@ -217,7 +219,7 @@ impl Directory {
         let directory = Directory::for_failures(path)?;
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
-        let all_figures = [&plot::NAMES[..], &plot::sweep::names(), &["decided"]].concat();
+        let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
         for file in fs::read_dir(path)? {
             let file = file?;
             let name = file.file_name().to_string_lossy().into_owned();
@@ -279,19 +281,16 @@ impl Directory {
         path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
     }
 
-    /// Adds a figure as SVG and PNG, and its data as CSV. If it is empty, says on stderr what it needs instead.
-    pub(crate) fn add_figure(&mut self, figure: &Figure) -> Result<()> {
-        if let Some(why) = figure.why_empty() {
-            say_aside(&format!(
-                "note: {} is not written: {why}; it needs {}",
-                figure.name,
-                needs(figure.name)
-            ));
+    /// Adds a figure in all formats. If it is empty, says on stderr what it needs instead.
+    pub(crate) fn add_figure(&mut self, figure: &Drawing) -> Result<()> {
+        let name = &figure.name;
+        if let Some(why) = figure.why_empty {
+            say_aside(&format!("note: {name} is not written: {why}; it needs {}", needs(why)));
             return Ok(());
         }
-        let contents = [figure.svg.as_bytes(), &figure.png, figure.csv.as_bytes()];
-        let mut files = FIGURE.iter().zip(contents);
-        files.try_for_each(|(extension, content)| self.add(&format!("{}.{extension}", figure.name), content))
+        figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
+        let mut files = Drawing::FORMATS.iter().filter_map(|format| Some((format, figure.file(format)?)));
+        files.try_for_each(|(format, content)| self.add(&format!("{name}.{format}"), content))
     }
 
     /// Adds a page as `index.html`. [`Directory::finish`] then removes the results of earlier commands from the directory.
@@ -329,12 +328,13 @@ impl Directory {
     }
 }
 
-/// Returns what a figure needs to show any data.
-fn needs(figure: &str) -> &'static str {
-    match figure {
-        "counted" => "a model that counts something at the end of a run",
-        _ if figure.starts_with("gauge") => "a model with gauges, such as the length of a queue",
-        _ if figure.ends_with("staleness") => "clients that read keys and values",
+/// Returns what a figure needs that is empty for this reason.
+fn needs(why: &str) -> &'static str {
+    match why {
+        _ if why.contains("counts") => "a model that counts something at the end of a run",
+        _ if why.contains("gauge") => "a model with gauges, such as the length of a queue",
+        _ if why.contains("reads") => "clients that read keys and values",
+        _ if why.contains("partition") => "the same partition in every run, with clients on both sides",
         _ => "clients whose operations succeed, or programs that print a `history`",
     }
 }

@@ -3,14 +3,13 @@
 //! All bands with the same label share a row; labels that do not overlap can share one, too. Nodes that fail and return
 //! together share a label. If that takes too many rows, bands are labelled only by the kind of fault.
 
-use super::page::{LEFT, RIGHT};
 use super::text::{shorten, text_width};
 use std::collections::BTreeMap;
 
 /// With more rows than this, bands are labelled by kind.
 const ROWS: usize = 6;
 /// The font size of labels, in pixels.
-pub(super) const LABEL_SIZE: f64 = 15.0;
+pub(super) const LABEL_SIZE: i32 = 18;
 /// The minimum distance between two lanes in a row, in pixels.
 const GAP: i32 = 10;
 
@@ -32,15 +31,15 @@ pub(super) struct Lane {
 }
 
 /// Groups bands, given by their labels and pixels, by kind of fault.
-pub(super) fn by_kind(bands: &[(&str, Span)]) -> Vec<Lane> {
-    lanes(bands.iter().map(|(label, span)| (kind(label), *span)).collect())
+pub(super) fn by_kind(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
+    lanes(bands.iter().map(|(label, span)| (kind(label), *span)).collect(), room)
 }
 
-/// Groups bands by label, or by kind if there are too many labels.
-pub(super) fn by_label(bands: &[(&str, Span)]) -> Vec<Lane> {
+/// Groups bands by label, or by kind if there are too many labels. Labels stay inside `room`.
+pub(super) fn by_label(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
     let joined = joined(bands);
-    let lanes = lanes(joined.iter().map(|(label, span)| (label.as_str(), *span)).collect());
-    if lanes.iter().any(|lane| lane.row >= ROWS) { by_kind(bands) } else { lanes }
+    let lanes = lanes(joined.iter().map(|(label, span)| (label.as_str(), *span)).collect(), room);
+    if lanes.iter().any(|lane| lane.row >= ROWS) { by_kind(bands, room) } else { lanes }
 }
 
 /// Returns the kind of fault that a label names.
@@ -91,9 +90,10 @@ pub(super) fn uncovered(lanes: &[Lane]) -> Vec<(&Lane, Span)> {
     parts
 }
 
-fn lanes(mut bands: Vec<(&str, Span)>) -> Vec<Lane> {
+fn lanes(mut bands: Vec<(&str, Span)>, room: Span) -> Vec<Lane> {
     bands.sort_unstable();
-    let mut lanes: Vec<Lane> = bands.chunk_by(|one, other| one.0 == other.0).map(Lane::new).collect();
+    let mut lanes: Vec<Lane> =
+        bands.chunk_by(|one, other| one.0 == other.0).map(|bands| Lane::new(bands, room)).collect();
     lanes.sort_by_key(|lane| lane.extent().0);
     place(&mut lanes);
     lanes
@@ -114,13 +114,13 @@ fn place(lanes: &mut [Lane]) {
 
 impl Lane {
     /// Creates a lane from sorted bands with the same label.
-    fn new(bands: &[(&str, Span)]) -> Lane {
+    fn new(bands: &[(&str, Span)], (left, right): Span) -> Lane {
         let kind = kind(bands[0].0).to_string();
-        let (label, spans) = (shorten(bands[0].0, LABEL_SIZE, RIGHT - LEFT), merge(bands));
+        let (label, spans) = (shorten(bands[0].0, LABEL_SIZE, right - left), merge(bands));
         let width = text_width(&label, LABEL_SIZE);
         let mut label_starts: Vec<i32> = Vec::new();
         for (from, _) in &spans {
-            let begin = (*from).min(RIGHT - width).max(LEFT);
+            let begin = (*from).min(right - width).max(left);
             if label_starts.last().is_none_or(|last| last + width + GAP <= begin) {
                 label_starts.push(begin);
             }
@@ -134,7 +134,7 @@ impl Lane {
         let width = text_width(&self.label, LABEL_SIZE);
         let ends =
             self.spans.iter().map(|span| span.1).chain(self.label_starts.iter().map(|begin| begin + width));
-        (begins.min().unwrap_or(LEFT), ends.max().unwrap_or(LEFT))
+        (begins.min().unwrap_or(0), ends.max().unwrap_or(0))
     }
 }
 
@@ -154,41 +154,44 @@ fn merge(bands: &[(&str, Span)]) -> Vec<Span> {
 mod tests {
     use super::*;
 
+    const ROOM: Span = (100, 960);
+
     #[test]
     fn overlapping_labels_are_in_different_rows() {
         let bands = [("crash a", (200, 300)), ("partition", (250, 400)), ("crash a", (700, 800))];
-        let lanes = by_label(&bands);
+        let lanes = by_label(&bands, ROOM);
         assert_eq!(lanes[0].spans, [(200, 300), (700, 800)]);
         assert_eq!(lanes[0].label_starts, [200, 700]);
         assert_eq!((lanes[0].row, lanes[1].row), (0, 1));
-        let apart = by_label(&[("crash a", (200, 300)), ("pause b", (500, 600))]);
+        let apart = by_label(&[("crash a", (200, 300)), ("pause b", (500, 600))], ROOM);
         assert!(apart.iter().all(|lane| lane.row == 0));
     }
 
     #[test]
     fn a_label_at_the_right_edge_is_moved_to_the_left() {
-        let lanes = by_label(&[("crash replica-0", (RIGHT - 5, RIGHT))]);
-        assert_eq!(lanes[0].label_starts, [RIGHT - text_width("crash replica-0", LABEL_SIZE)]);
+        let lanes = by_label(&[("crash replica-0", (ROOM.1 - 5, ROOM.1))], ROOM);
+        assert_eq!(lanes[0].label_starts, [ROOM.1 - text_width("crash replica-0", LABEL_SIZE)]);
     }
 
     #[test]
     fn nodes_that_fail_together_share_a_label() {
         let clients: Vec<String> = (0..12).map(|client| format!("pause client-{client}")).collect();
         let mut bands: Vec<(&str, Span)> = clients.iter().map(|label| (label.as_str(), (200, 600))).collect();
-        bands.extend([("crash broker-0", (200, 300)), ("crash broker-1", (200, 300))]);
+        bands.extend([("crash broker-0", (200, 300)), ("crash broker-1", (200, 300))], ROOM);
         bands.push(("crash broker-2", (700, 800)));
-        let labels: Vec<String> = by_label(&bands).into_iter().map(|lane| lane.label).collect();
+        let labels: Vec<String> = by_label(&bands, ROOM).into_iter().map(|lane| lane.label).collect();
         assert_eq!(labels, ["crash broker-0 broker-1", "pause client-0 … client-11", "crash broker-2"]);
     }
 
     #[test]
     fn the_shades_of_two_kinds_do_not_overlap() {
-        let lanes = by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500)), ("pause c", (100, 150))]);
+        let lanes =
+            by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500)), ("pause c", (100, 150))], ROOM);
         let mut parts: Vec<(&str, Span)> =
             uncovered(&lanes).into_iter().map(|(lane, part)| (lane.kind.as_str(), part)).collect();
         parts.sort_unstable();
         assert_eq!(parts, [("pause", (100, 150)), ("pause", (200, 500))]);
-        let lanes = by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500))]);
+        let lanes = by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500))], ROOM);
         let parts = uncovered(&lanes).into_iter().map(|(lane, part)| (lane.kind.as_str(), part));
         assert_eq!(parts.collect::<Vec<_>>(), [("crash", (200, 300)), ("pause", (300, 500))]);
     }
@@ -197,7 +200,7 @@ mod tests {
     fn many_labels_are_shown_by_kind() {
         let labels: Vec<String> = (0..20).map(|node| format!("crash n{node}")).collect();
         let bands: Vec<(&str, Span)> = labels.iter().map(|label| (label.as_str(), (200, 300))).collect();
-        let lanes = by_label(&bands);
+        let lanes = by_label(&bands, ROOM);
         assert_eq!(lanes.len(), 1);
         assert_eq!(lanes[0].label, "crash");
     }

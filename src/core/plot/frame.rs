@@ -1,491 +1,314 @@
-//! The parts that all figures share: title, legend, fault bands and axes, and methods to draw data on the plot.
-//! It works with plain values and pixels, and knows nothing about operations.
+//! Draws a chart as its description asks: the title, the legend, the faults and the axes around the data.
 
-use super::axis::Axis;
-use super::bands::{self, LABEL_SIZE, Lane, Span};
-use super::colour::{GREEN, GREY, ORANGE, PURPLE, SKY, YELLOW, is_light};
-use super::figure::{Drawing, EMPTY, PlotError};
-use super::labels::{self, Rect};
-use super::page::{BOTTOM, FONT_SCALE, LEFT, Page, RIGHT, SIZE};
-use super::raster::Raster;
-use super::text::{shorten, text_width};
+use super::axis::{Axis, Keys};
+use super::bands::{self, LABEL_SIZE, Span};
+use super::canvas::{Anchor, Canvas, Shape};
+use super::chart::{Chart, LINE, Mark, Point, Series};
+use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, YELLOW, line_colour};
+use super::description::Plot;
+use super::drawing::{Drawing, PlotError};
+use super::formula::evaluate;
+use super::marks::{Area, sample};
+use super::reference::Source;
+use super::text::{EM, missing, shorten, text_width, wrap};
+use super::values::{Names, Size};
 use crate::observe::metrics::Band;
-use plotters::chart::ChartBuilder;
-use plotters::coord::Shift;
-use plotters::drawing::{DrawingArea, DrawingAreaErrorKind, IntoDrawingArea};
-use plotters::element::{Circle, Cross, PathElement, Polygon, Rectangle, TriangleMarker};
-use plotters::style::text_anchor::{HPos, Pos, VPos};
-use plotters::style::{BLACK, Color, IntoFont, RGBColor, ShapeStyle, TextStyle, WHITE};
 
-/// The width of a line.
-pub(super) const LINE: u32 = 3;
-/// The width of secondary lines in the same colour.
-pub(super) const THIN: u32 = 1;
-/// The height of a row of fault labels above the plot.
-const ROW_HEIGHT: i32 = 26;
-const MARGIN: i32 = 10;
-/// The vertical position of the first line of the legend.
-const LEGEND: i32 = 60;
-const LEGEND_HEIGHT: i32 = 24;
-const LEGEND_LINES: i32 = 5;
-const LEGEND_SIZE: f64 = 16.0;
+const MARGIN: i32 = 12;
+const TITLE: i32 = 24;
+/// The height of a line of text.
+const ROW: i32 = 28;
+const LEGEND_ROWS: usize = 5;
+/// The room for a sample in the legend.
+const SAMPLE: i32 = 38;
+/// The number of straight pieces of a formula's curve.
+const PIECES: u32 = 400;
 
-/// The length of a dash with the gap after it, in pixels.
-const DASH: f64 = 14.0;
-/// The opacity of shaded areas.
-const PALE: f64 = 0.2;
-
-/// The height of the line above a panel that has its name.
-const PANEL_NAME: i32 = 28;
-const PANEL_SIZE: f64 = 19.0;
-/// The smallest distance between the ticks of a panel, in pixels.
-const TICK_DISTANCE: i32 = 32;
-
-type Area<'a> = DrawingArea<Page<'a>, Shift>;
-/// Drawing to memory fails only if plotters has a bug.
-pub(super) type DrawResult = Result<(), DrawingAreaErrorKind<std::io::Error>>;
-
-/// A symbol in the plot or the legend.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Mark {
-    /// No symbol: a line of text in the legend.
-    TextOnly,
-    Line(RGBColor),
-    Thin(RGBColor),
-    Dashes(RGBColor),
-    /// A pale area, such as a confidence band.
-    Area(RGBColor),
-    Square(RGBColor),
-    Disc(RGBColor),
-    /// A hollow disc.
-    Ring(RGBColor),
-    Point(RGBColor),
-    Cross(RGBColor),
-    Stroke(RGBColor),
-    Triangle(RGBColor),
+/// Draws a chart. `title` is the default title.
+pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Result<Drawing, PlotError> {
+    let mut warnings = Vec::new();
+    let canvas = paint(&mut chart, plot, title, &mut warnings);
+    let canvas = canvas.map_err(|why| PlotError::Invalid(format!("the figure `{name}`: {why}")))?;
+    let texts = canvas
+        .shapes
+        .iter()
+        .filter_map(|(shape, ..)| if let Shape::Text(text, ..) = shape { Some(text) } else { None });
+    let lacking = texts.filter_map(|text| missing(text)).next();
+    warnings.extend(
+        lacking.map(|character| format!("the font of PNG and PDF has no `{character}`; use the SVG")),
+    );
+    Ok(Drawing { name: name.to_string(), csv: chart.csv, why_empty: chart.why_empty, warnings, canvas })
 }
 
-/// Everything in a figure except its data.
-pub(super) struct Frame<'a> {
-    pub title: &'a str,
-    /// A line below the title: the parameters that a sweep varies.
-    pub subtitle: Option<String>,
-    pub legend: Vec<(Mark, String)>,
-    /// The names and colours of the panels, which are plots above each other with the same axes. Without any, there is one
-    /// plot without a name.
-    pub panels: Vec<(Mark, String)>,
-    /// The left edge of the plot, in pixels.
-    pub left: i32,
-    /// The faults to show; the horizontal axis must be time.
-    pub bands: &'a [Band],
-    /// When which node led, shown above the plot like the faults.
-    pub leaders: &'a [Band],
-    /// Whether the faults are shaded in the plot, and not only shown above it.
-    pub shades_bands: bool,
-    pub x: Axis,
-    pub y: Axis,
-    /// The text shown instead of data.
-    pub placeholder: Option<&'static str>,
+fn blank(plot: &Plot) -> Result<Canvas, String> {
+    let (width, height, font) = match plot.size.unwrap_or(Size::Screen) {
+        Size::Screen => (750.0, 480.0, 15.0),
+        Size::Slide => (960.0, 540.0, 24.0),
+        Size::Column => (240.0, 170.0, 8.0),
+        Size::Points(width, height) => (width, height, (width / 40.0).min(height / 22.0).max(8.0)),
+    };
+    let font = plot.font_size.unwrap_or(font);
+    if !(font > 0.0 && [width, height].iter().all(|side| (8.0..=400.0).contains(&(side / font)))) {
+        return Err(format!(
+            "size is {width} × {height} points: expected 8 to 400 times the font_size, which is {font}"
+        ));
+    }
+    let side = |points: f64| (points / font * f64::from(EM)).round() as i32;
+    Ok(Canvas { size: (side(width), side(height)), points: (width, height), shapes: Vec::new() })
 }
 
-/// The area inside the axes, on which a figure draws its data.
-pub(super) struct Plot<'a, 'b> {
-    area: &'b Area<'a>,
-    x: &'b Axis,
-    y: &'b Axis,
-    left: i32,
-    top: i32,
-    bottom: i32,
-    /// The upper and the lower edge of each panel.
-    panels: &'b [(i32, i32)],
+fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>) -> Result<Canvas, String> {
+    let mut canvas = blank(plot)?;
+    let (width, height) = canvas.size;
+    let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
+    let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
+    let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
+    let formulas = apply(chart, plot, units, warnings)?;
+    let points = || chart.series.iter().flat_map(|series| &series.points);
+    let x = Axis::new(&chart.x, &x_keys, &Vec::from_iter(points().flat_map(|it| it.x.ends)), width / 100)?;
+    let y_values = Vec::from_iter(points().flat_map(|it| it.y.ends));
+
+    let title = plot.title.as_deref().unwrap_or(if plot.size == Some(Size::Column) { "" } else { title });
+    let mut top = MARGIN;
+    for line in wrap(title, TITLE, width - 2 * MARGIN) {
+        canvas.write(&line, TITLE, (width / 2, top + TITLE / 2), Anchor::Middle);
+        top += TITLE + 8;
+    }
+    if plot.legend != Some(Names::from([])) {
+        top = draw_legend(&mut canvas, &chart.series, top, warnings);
+    }
+    let x_label = wrap(&x_keys.label(&chart.x)?, EM, width * 4 / 5);
+    let room = (width - 8 * EM) / x.ticks.len().max(1) as i32;
+    let tick_size =
+        |size: &i32| x.ticks.iter().all(|(_, text)| !wrap(text, *size, room).concat().contains('…'));
+    let tick_size = [EM, 16].into_iter().find(tick_size).unwrap_or(13);
+    let x_ticks: Vec<Vec<String>> = x.ticks.iter().map(|(_, text)| wrap(text, tick_size, room)).collect();
+    let tick_rows = x_ticks.iter().map(Vec::len).max().unwrap_or(0) as i32;
+    let bottom = height - MARGIN - ROW * x_label.len() as i32 - (EM + 4) * tick_rows - 8;
+    // The rows of faults depend on the left edge, and so on the ticks, which are chosen for a likely height.
+    let (panels, lanes) = (chart.panels.len() as i32, ROW * chart.lanes.len().min(2) as i32);
+    let name = if panels > 1 { ROW } else { 0 };
+    let y = Axis::new(&chart.y, &y_keys, &y_values, ((bottom - top - lanes) / panels - name) / 44)?;
+    let y_label = wrap(
+        &y_keys.label(&chart.y)?,
+        EM,
+        (height - 2 * MARGIN).min(2 * (height - MARGIN) - top - bottom - 2 * lanes),
+    );
+    let widest = y.ticks.iter().map(|(_, text)| text_width(text, EM)).max().unwrap_or(0).min(width / 4);
+    let left = MARGIN + ROW * y_label.len() as i32 + widest + 14;
+    let last = x_ticks.last().and_then(|lines| lines.first()).filter(|_| chart.x.names.is_empty());
+    let right = width - MARGIN - last.map_or(0, |text| text_width(text, tick_size) / 2);
+    let area = |top, bottom| Area { x: &x, y: &y, rect: ((left, top), (right, bottom)) };
+    let bars = chart.series.iter().any(|series| series.mark == Mark::Bar && !series.points.is_empty());
+    top = draw_lanes(&mut canvas, &chart.lanes, &area(top, bottom)) + if bars { ROW } else { 6 };
+    let each = (bottom - top) / panels;
+    if each - name < EM || right - left < 4 * EM {
+        return Err("there is no room for the data; increase size, reduce font_size, or remove the title or the legend".into());
+    }
+
+    for (place, formula) in formulas {
+        let at = |piece: u32| x.at(f64::from(piece) / f64::from(PIECES));
+        let value = |x: f64| Some(evaluate(formula, x).ok()? * y.unit).filter(|y| y.is_finite());
+        let point = |at: f64| Point::new(at * x.unit, value(at).filter(|y| *y >= 0.0).unwrap_or(f64::NAN));
+        chart.series[place].points = (0..=PIECES).map(at).filter(|at| *at >= 0.0).map(point).collect();
+    }
+    for (place, panel) in chart.panels.iter().enumerate() {
+        let lower = bottom - (panels - 1 - place as i32) * each;
+        let area = area(lower - each + name, lower);
+        if panels > 1 && plot.legend != Some(Names::from([])) {
+            let text = Shape::Text(
+                shorten(&panel.name, EM, right - left),
+                EM,
+                (left + 8, area.rect.0.1 - 5),
+                Anchor::Start,
+            );
+            canvas.draw(text, line_colour(place, chart.panels.len()).map(|part| part / 4 * 3));
+        }
+        draw_axes(&mut canvas, &area, chart, &panel.shaded, widest);
+        let is_here = |series: &&Series| series.panel == place || series.panel == usize::MAX;
+        area.draw(&mut canvas, &Vec::from_iter(chart.series.iter().filter(is_here)));
+    }
+    warnings.extend(hidden(&chart.series, &area(top, bottom)));
+    for ((value, _), lines) in x.ticks.iter().zip(&x_ticks) {
+        let at = area(top, bottom).pixel((x.share(*value), 0.0)).0;
+        for (row, line) in (0..).zip(lines) {
+            canvas.write(line, tick_size, (at, bottom + EM + row * (EM + 4)), Anchor::Middle);
+        }
+    }
+    for (row, line) in (0..).zip(x_label.iter().rev()) {
+        canvas.write(line, EM, ((left + right) / 2, height - MARGIN - EM / 2 - row * ROW), Anchor::Middle);
+    }
+    for (row, line) in (0..).zip(&y_label) {
+        canvas.write(line, EM, (MARGIN + EM / 2 + row * ROW, (top + bottom) / 2), Anchor::Upright);
+    }
+    if let Some(why) = chart.why_empty {
+        canvas.write(why, TITLE, ((left + right) / 2, (top + bottom) / 2), Anchor::Middle);
+    }
+    Ok(canvas)
 }
 
-impl<'a> Frame<'a> {
-    /// Creates a frame with a title and axes and nothing else.
-    pub fn new(title: &'a str, x: Axis, y: Axis) -> Frame<'a> {
-        Frame {
-            title,
-            subtitle: None,
-            legend: Vec::new(),
-            panels: Vec::new(),
-            left: LEFT,
-            bands: &[],
-            leaders: &[],
-            shades_bands: true,
-            x,
-            y,
-            placeholder: None,
-        }
-    }
-
-    /// Draws the frame, and then the data with `draw_data`.
-    pub fn draw(&self, draw_data: &dyn Fn(&Plot) -> DrawResult) -> Result<Drawing, PlotError> {
-        let (mut svg, mut raster) = (String::new(), Raster::new(SIZE));
-        let area = Page::new(&mut svg, &mut raster).into_drawing_area();
-        self.draw_on(&area, draw_data).map_err(|error| PlotError::Drawing(error.to_string()))?;
-        drop(area);
-        if let Some(why) = self.placeholder {
-            svg = svg.replace("</svg>", &format!("{EMPTY}{why}</desc>\n</svg>"));
-        }
-        Ok(Drawing { svg, png: raster.encode()? })
-    }
-
-    fn draw_on(&self, area: &Area, draw_data: &dyn Fn(&Plot) -> DrawResult) -> DrawResult {
-        area.fill(&WHITE)?;
-        let width = RIGHT - LEFT;
-        let size = if text_width(self.title, 23.0) <= width { 23.0 } else { 17.0 };
-        let title = shorten(self.title, size, width);
-        area.draw_text(&title, &text(size, HPos::Left, VPos::Top), (LEFT, 16))?;
-        let mut below = LEGEND;
-        if let Some(subtitle) = &self.subtitle {
-            let subtitle = shorten(subtitle, LEGEND_SIZE, width);
-            area.draw_text(&subtitle, &text(LEGEND_SIZE, HPos::Left, VPos::Center), (LEFT, LEGEND - 6))?;
-            below += LEGEND_HEIGHT - 6;
-        }
-        let below_legend = self.draw_legend(area, below)?;
-        let spans = |bands: &'a [Band]| {
-            bands.iter().filter_map(|band| Some((band.label.as_str(), self.span(band)?))).collect::<Vec<_>>()
-        };
-        let bands = spans(self.bands);
-        let rows = bands::by_label(&[spans(self.leaders), bands.clone()].concat());
-        let count = rows.iter().map(|lane| lane.row + 1).max().unwrap_or(0) as i32;
-        let top = below_legend + count * ROW_HEIGHT;
-        let lanes = if self.shades_bands { bands::by_kind(&bands) } else { Vec::new() };
-        for (lane, (from, to)) in bands::uncovered(&lanes) {
-            let shade = fault_colour(&lane.kind).mix(0.22).filled();
-            area.draw(&Rectangle::new([(from, top), (to, BOTTOM)], shade))?;
-        }
-        let panels = self.draw_panels(area, top)?;
-        for lane in &rows {
-            draw_labels(area, lane, top - (count - lane.row as i32) * ROW_HEIGHT)?;
-        }
-        if let Some(placeholder) = self.placeholder {
-            let middle = ((LEFT + RIGHT) / 2, (top + BOTTOM) / 2);
-            area.draw_text(placeholder, &text(24.0, HPos::Center, VPos::Center), middle)?;
-        }
-        draw_data(&Plot {
-            area,
-            x: &self.x,
-            y: &self.y,
-            left: self.left,
-            top,
-            bottom: BOTTOM,
-            panels: &panels,
-        })
-    }
-
-    /// Draws the axes, and returns the upper and the lower edge of each panel.
-    fn draw_panels(
-        &self,
-        area: &Area,
-        top: i32,
-    ) -> Result<Vec<(i32, i32)>, DrawingAreaErrorKind<std::io::Error>> {
-        if self.panels.is_empty() {
-            self.draw_axes(area, top, true)?;
-            return Ok(vec![(top, BOTTOM)]);
-        }
-        self.draw_axes(area, top, false)?;
-        let height = (BOTTOM - top) / self.panels.len() as i32;
-        let mut edges = Vec::new();
-        for (place, (mark, name)) in self.panels.iter().enumerate() {
-            let bottom = BOTTOM - (self.panels.len() - 1 - place) as i32 * height;
-            let panel = (bottom - height + PANEL_NAME, bottom);
-            self.draw_vertical_axis(area, panel)?;
-            let middle = panel.0 - PANEL_NAME / 2;
-            draw_mark(area, *mark, (self.left + 14, middle))?;
-            let name = shorten(name, PANEL_SIZE, RIGHT - self.left - 30);
-            area.draw_text(&name, &text(PANEL_SIZE, HPos::Left, VPos::Center), (self.left + 30, middle))?;
-            edges.push(panel);
-        }
-        Ok(edges)
-    }
-
-    /// Draws the legend from `top` on, in at most `LEGEND_LINES` lines, and returns where it ends.
-    fn draw_legend(&self, area: &Area, top: i32) -> Result<i32, DrawingAreaErrorKind<std::io::Error>> {
-        let (mut x, mut y) = (LEFT, top);
-        for (place, (mark, caption)) in self.legend.iter().enumerate() {
-            let beside = if matches!(mark, Mark::TextOnly) { 0 } else { 22 };
-            let caption = shorten(caption, LEGEND_SIZE, RIGHT - LEFT - beside);
-            let width = beside + text_width(&caption, LEGEND_SIZE);
-            if x > LEFT && x + width > RIGHT {
-                (x, y) = (LEFT, y + LEGEND_HEIGHT);
+/// Applies the keys that change series. Returns each formula with the place of its series, which has no points yet.
+fn apply<'p>(
+    chart: &mut Chart,
+    plot: &'p Plot,
+    units: (f64, f64),
+    warnings: &mut Vec<String>,
+) -> Result<Vec<(usize, &'p str)>, String> {
+    let mut formulas = Vec::new();
+    for (index, reference) in plot.reference.iter().flatten().enumerate() {
+        let (mark, colour) = (Mark::Line(LINE, index % 3 + 1), if index < 3 { BLACK } else { GREY });
+        let mut series =
+            Series { panel: usize::MAX, ..Series::new(&reference.label, mark, colour, Vec::new()) };
+        match &reference.source {
+            Source::Formula(formula) => {
+                formulas.push(evaluate(formula, 1.0).map(|_| (chart.series.len(), &**formula))?)
             }
-            let style = text(LEGEND_SIZE, HPos::Left, VPos::Center);
-            if y >= top + LEGEND_LINES * LEGEND_HEIGHT {
-                let more = format!("… and {} more", self.legend.len() - place);
-                area.draw_text(&more, &style, (x, y))?;
-                break;
+            Source::Points(points) => {
+                series.points = points.iter().map(|(x, y)| Point::new(x * units.0, y * units.1)).collect()
             }
-            draw_mark(area, *mark, (x + 8, y))?;
-            area.draw_text(&caption, &style, (x + beside, y))?;
-            x += width + 2 * MARGIN;
-        }
-        Ok(y + 26)
-    }
-
-    /// Draws both axes with their titles, or only the title of the vertical one.
-    fn draw_axes(&self, area: &Area, top: i32, has_vertical: bool) -> DrawResult {
-        // The title of the vertical axis is centred beside it, and may be longer than the axis.
-        let room = 2 * (SIZE.1 - MARGIN) - (top + BOTTOM);
-        let mut chart = ChartBuilder::on(area)
-            .margin_left(MARGIN)
-            .margin_right(SIZE.0 - RIGHT)
-            .margin_top(top)
-            .margin_bottom(MARGIN)
-            .x_label_area_size(SIZE.1 - BOTTOM - MARGIN)
-            .y_label_area_size(self.left - MARGIN)
-            .build_cartesian_2d(self.x.clone(), self.y.clone())?;
-        let mut mesh = chart.configure_mesh();
-        if !has_vertical {
-            mesh.disable_y_mesh().disable_y_axis();
-        }
-        mesh.light_line_style(BLACK.mix(0.0))
-            .bold_line_style(BLACK.mix(0.2))
-            .axis_style(BLACK.stroke_width(2))
-            .label_style(text(16.0, HPos::Left, VPos::Top))
-            .axis_desc_style(text(18.0, HPos::Left, VPos::Top))
-            .x_desc(&self.x.title)
-            .y_desc(shorten(&self.y.title, 18.0, room))
-            .draw()
-    }
-
-    /// Draws the vertical axis of a panel, with as many ticks as there is room for.
-    fn draw_vertical_axis(&self, area: &Area, (top, bottom): (i32, i32)) -> DrawResult {
-        let ticks = (bottom - top) / TICK_DISTANCE;
-        let mut chart = ChartBuilder::on(area)
-            .margin_left(MARGIN)
-            .margin_right(SIZE.0 - RIGHT)
-            .margin_top(top)
-            .margin_bottom(SIZE.1 - bottom)
-            .y_label_area_size(self.left - MARGIN)
-            .build_cartesian_2d(self.x.clone(), self.y.clone().with_ticks(ticks.max(1) as u64))?;
-        chart
-            .configure_mesh()
-            .disable_x_mesh()
-            .light_line_style(BLACK.mix(0.0))
-            .bold_line_style(BLACK.mix(0.2))
-            .axis_style(BLACK.stroke_width(2))
-            .label_style(text(16.0, HPos::Left, VPos::Top))
-            .draw()
-    }
-
-    /// Returns the horizontal pixels of a fault band, or `None` if it starts after the end of the axis.
-    fn span(&self, band: &Band) -> Option<Span> {
-        let pixel = |time: f64| self.x.pixel(time, (self.left, RIGHT));
-        let from = band.from.as_nanoseconds() as f64;
-        let to = band.to.map_or(self.x.end(), |to| to.as_nanoseconds() as f64).min(self.x.end());
-        // At least two pixels, so that short faults are visible.
-        (from <= self.x.end())
-            .then(|| (pixel(from).min(RIGHT - 2), pixel(to).max(pixel(from) + 2).min(RIGHT)))
-    }
-}
-
-impl<'a, 'b> Plot<'a, 'b> {
-    /// Returns the panel at `place`.
-    pub fn panel(&self, place: usize) -> Plot<'a, 'b> {
-        let (top, bottom) = self.panels[place];
-        Plot { top, bottom, ..*self }
-    }
-
-    pub fn pixel(&self, (x, y): (f64, f64)) -> (i32, i32) {
-        (self.x.pixel(x, (self.left, RIGHT)), self.y.pixel(y, (self.bottom, self.top)))
-    }
-
-    /// Draws a line through points in the order of x. A line that covers only one pixel is widened to be visible.
-    pub fn line(&self, colour: RGBColor, width: u32, points: &[(f64, f64)]) -> DrawResult {
-        let mut kept = self.visible_pixels(points);
-        if let [(x, y)] = kept[..] {
-            kept = vec![(x - 1, y), (x + 1, y)];
-        }
-        self.area.draw(&PathElement::new(kept, colour.stroke_width(width)))
-    }
-
-    /// Draws a dashed line through points in the order of x.
-    pub fn dashed_line(&self, colour: RGBColor, points: &[(f64, f64)]) -> DrawResult {
-        // How much of a dash and its gap the line has used when it turns.
-        let mut used = 0.0;
-        for ends in self.visible_pixels(points).windows(2) {
-            let (from, to) = (ends[0], ends[1]);
-            let (x, y) = (f64::from(to.0 - from.0), f64::from(to.1 - from.1));
-            let length = (x * x + y * y).sqrt();
-            let at = |way: f64| {
-                let share = way.clamp(0.0, length) / length;
-                (from.0 + (x * share).round() as i32, from.1 + (y * share).round() as i32)
-            };
-            let mut begin = -used;
-            while begin < length {
-                let dash = vec![at(begin), at(begin + 0.6 * DASH)];
-                if dash[0] != dash[1] {
-                    self.area.draw(&PathElement::new(dash, colour.stroke_width(LINE)))?;
-                }
-                begin += DASH;
+            Source::File(file) => {
+                warnings.push(format!("the curve of {file} is left out: the file is not read here"));
+                continue;
             }
-            used = length + DASH - begin;
         }
-        Ok(())
+        chart.series.push(series);
     }
-
-    /// Shades the area between two lines, each in the order of x.
-    pub fn fill_between(&self, colour: RGBColor, low: &[(f64, f64)], high: &[(f64, f64)]) -> DrawResult {
-        let back = self.visible_pixels(low).into_iter().rev();
-        let outline: Vec<(i32, i32)> = self.visible_pixels(high).into_iter().chain(back).collect();
-        self.area.draw(&Polygon::new(outline, colour.mix(PALE)))
-    }
-
-    /// Reduces a line to the points that determine its pixels.
-    ///
-    /// In each column of pixels, these are the first, the lowest, the highest and the last point (Jugel et al.,
-    /// "M4: A Visualization-Oriented Time Series Data Aggregation", VLDB 2014).
-    fn visible_pixels(&self, points: &[(f64, f64)]) -> Vec<(i32, i32)> {
-        let pixels: Vec<(i32, i32)> = points.iter().map(|point| self.pixel(*point)).collect();
-        let mut kept = Vec::new();
-        for column in pixels.chunk_by(|a, b| a.0 == b.0) {
-            let by_height = |index: &usize| column[*index].1;
-            let lowest = (0..column.len()).max_by_key(by_height).unwrap_or(0);
-            let highest = (0..column.len()).min_by_key(by_height).unwrap_or(0);
-            let mut indices = [0, lowest, highest, column.len() - 1];
-            indices.sort_unstable();
-            kept.extend(indices.map(|index| column[index]));
-        }
-        kept.dedup();
-        kept
-    }
-
-    /// Draws a horizontal or vertical error bar between two points.
-    pub fn error_bar(&self, colour: RGBColor, from: (f64, f64), to: (f64, f64)) -> DrawResult {
-        let (from, to) = (self.pixel(from), self.pixel(to));
-        let end = if from.1 == to.1 { (0, 5) } else { (5, 0) };
-        for (x, y) in [from, to] {
-            let stop = vec![(x - end.0, y - end.1), (x + end.0, y + end.1)];
-            self.area.draw(&PathElement::new(stop, colour.stroke_width(2)))?;
-        }
-        self.area.draw(&PathElement::new(vec![from, to], colour.stroke_width(2)))
-    }
-
-    /// Fills a rectangle between two corners, with a label in its centre, in the largest font that fits.
-    pub fn cell(&self, colour: RGBColor, from: (f64, f64), to: (f64, f64), label: &str) -> DrawResult {
-        let ((left, bottom), (right, top)) = (self.pixel(from), self.pixel(to));
-        self.area.draw(&Rectangle::new([(left, top), (right, bottom)], colour.filled()))?;
-        self.area.draw(&Rectangle::new([(left, top), (right, bottom)], WHITE.stroke_width(2)))?;
-        let fits = |size: &f64| text_width(label, *size) < right - left && *size < f64::from(bottom - top);
-        let Some(size) = [22.0, 18.0, 15.0, 12.0, 9.0].into_iter().find(fits) else { return Ok(()) };
-        let ink = if is_light(colour) { BLACK } else { WHITE };
-        let style = text(size, HPos::Center, VPos::Center).color(&ink);
-        self.area.draw_text(label, &style, ((left + right) / 2, (top + bottom) / 2))
-    }
-
-    /// Draws a bar from the horizontal axis up to `height`, with a label above it.
-    pub fn bar(&self, colour: RGBColor, (from, to): (f64, f64), height: f64, label: &str) -> DrawResult {
-        let ((left, bottom), (right, top)) = (self.pixel((from, 0.0)), self.pixel((to, height)));
-        self.area
-            .draw(&Rectangle::new([(left + 2, top.min(bottom - 3)), (right - 2, bottom)], colour.filled()))?;
-        let size = [32.0, 22.0, 15.0].into_iter().find(|size| text_width(label, *size) < right - left);
-        let style = text(size.unwrap_or(9.0), HPos::Center, VPos::Bottom);
-        self.area.draw_text(label, &style, ((left + right) / 2, top - 8))
-    }
-
-    /// Writes a label beside each point, where it covers neither another label nor the rectangles in `drawn`. A thin
-    /// line connects labels that are not right beside their point.
-    pub fn label_points(&self, points: &[((f64, f64), String)], drawn: &[[(f64, f64); 2]]) -> DrawResult {
-        let around = |[one, other]: &[(f64, f64); 2]| {
-            let ((left, bottom), (right, top)) = (self.pixel(*one), self.pixel(*other));
-            ((left - 8, top - 8), (right + 8, bottom + 8))
-        };
-        let mut taken: Vec<Rect> = drawn.iter().map(around).collect();
-        for (point, label) in points {
-            let (x, y) = self.pixel(*point);
-            let size = (text_width(label, LEGEND_SIZE), 20);
-            let inside = ((self.left + 2, self.top + 2), (RIGHT, BOTTOM - 2));
-            let corner = labels::place((x, y), size, inside, &taken);
-            taken.push((corner, (corner.0 + size.0, corner.1 + size.1)));
-            let middle = corner.1 + size.1 / 2;
-            if (middle - y).abs() > size.1 {
-                let end = if corner.0 > x { corner.0 - 2 } else { corner.0 + size.0 + 2 };
-                self.area.draw(&PathElement::new(vec![(x, y), (end, middle)], GREY.stroke_width(1)))?;
+    let mut has_band = false;
+    for series in chart.series.iter_mut().filter(|series| series.mark != Mark::Cell) {
+        for point in &mut series.points {
+            if plot.bands == Some(false) {
+                point.y = point.y.middle.into();
+                point.x = if series.mark == Mark::Bar { point.x } else { point.x.middle.into() };
             }
-            let style = text(LEGEND_SIZE, HPos::Left, VPos::Center);
-            self.area.draw_text(label, &style, (corner.0, middle))?;
+            has_band |=
+                point.y.ends[0] < point.y.ends[1] && matches!(series.mark, Mark::Line(..) | Mark::Joined(..));
         }
-        Ok(())
     }
-
-    pub fn mark(&self, mark: Mark, pixel: (i32, i32)) -> DrawResult {
-        draw_mark(self.area, mark, pixel)
+    chart.series.extend(has_band.then(|| Series::new("95 % confidence", Mark::Band, GREY, Vec::new())));
+    let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);
+    let entries =
+        chart.series.iter_mut().filter(|series| series.mark != Mark::Cell).map(|series| &mut series.name);
+    let entries = panels.chain(entries).filter(|name| !name.is_empty()).collect();
+    for (key, names, old) in
+        [("legend", &plot.legend, entries), ("x_names", &plot.x_names, Vec::from_iter(&mut chart.x.names))]
+    {
+        let Some(Names(names)) = names else { continue };
+        if names.len() > old.len() {
+            return Err(format!("{key} has {} names, but the figure has only {old:?}", names.len()));
+        }
+        old.into_iter().zip(names).for_each(|(old, name)| old.clone_from(name));
     }
-
-    /// Draws a vertical line from a point down to the axis.
-    pub fn guide(&self, point: (f64, f64)) -> DrawResult {
-        let (x, y) = self.pixel(point);
-        self.area.draw(&PathElement::new(vec![(x, y), (x, BOTTOM)], GREY.stroke_width(2)))
-    }
-
-    /// Marks the steepest point of a rising curve, with a large label at its upper left, where the curve is not.
-    pub fn callout(&self, label: &str, point: (f64, f64)) -> DrawResult {
-        const SIZE: f64 = 28.0;
-        let (x, y) = self.pixel(point);
-        self.area.draw(&PathElement::new(vec![(x, self.top), (x, BOTTOM)], BLACK.stroke_width(2)))?;
-        self.area.draw(&Circle::new((x, y), 10, BLACK.filled()))?;
-        let left = x - 20 - text_width(label, SIZE);
-        let left = if left > self.left { left } else { x + 20 };
-        self.area.draw_text(label, &text(SIZE, HPos::Left, VPos::Center), (left, y))
-    }
-
-    /// Marks a point of a rising curve, with a label at its lower right, where the curve never is. The background of
-    /// the label is white, to hide grid lines.
-    pub fn annotate(&self, label: &str, point: (f64, f64)) -> DrawResult {
-        let (x, y) = self.pixel(point);
-        self.area.draw(&Circle::new((x, y), 6, BLACK.filled()))?;
-        let paper = [(x + 7, y + 6), (x + 12 + text_width(label, 16.0), y + 26)];
-        self.area.draw(&Rectangle::new(paper, WHITE.filled()))?;
-        self.area.draw_text(label, &text(16.0, HPos::Left, VPos::Top), (x + 10, y + 8))
-    }
+    Ok(formulas)
 }
 
-/// Draws the bars and labels of a lane in the row that starts at `top`.
-fn draw_labels(area: &Area, lane: &Lane, top: i32) -> DrawResult {
-    for &(from, to) in &lane.spans {
-        let bar = [(from, top + ROW_HEIGHT - 7), (to, top + ROW_HEIGHT - 2)];
-        area.draw(&Rectangle::new(bar, fault_colour(&lane.kind).filled()))?;
-    }
-    for &begin in &lane.label_starts {
-        area.draw_text(&lane.label, &text(LABEL_SIZE, HPos::Left, VPos::Top), (begin, top + 3))?;
-    }
-    Ok(())
+/// Returns warnings about series that are outside the axes, and about zeros on logarithmic ones.
+fn hidden(all: &[Series], area: &Area) -> Vec<String> {
+    let is_zero =
+        |point: &&Point| area.x.is_log && point.x.middle <= 0.0 || area.y.is_log && point.y.middle <= 0.0;
+    let zeros = all.iter().flat_map(|series| &series.points).filter(is_zero).count();
+    let is_outside = |series: &&Series| {
+        !series.points.is_empty() && series.points.iter().all(|it| area.place(it).is_none())
+    };
+    let outside = all
+        .iter()
+        .filter(is_outside)
+        .map(|series| if series.name.is_empty() { "a series" } else { &series.name });
+    let outside =
+        outside.map(|name| format!("{name}: no point is inside the axes; x_range and y_range set them"));
+    outside
+        .chain((zeros > 0).then(|| format!("a logarithmic axis leaves out the points at 0 ({zeros})")))
+        .collect()
 }
 
-fn draw_mark(area: &Area, mark: Mark, (x, y): (i32, i32)) -> DrawResult {
-    match mark {
-        Mark::TextOnly => Ok(()),
-        Mark::Line(colour) => {
-            area.draw(&PathElement::new(vec![(x - 8, y), (x + 8, y)], colour.stroke_width(LINE)))
+/// Draws the legend in centred rows from `top` on, and returns where it ends.
+fn draw_legend(canvas: &mut Canvas, all: &[Series], mut top: i32, warnings: &mut Vec<String>) -> i32 {
+    let room = canvas.size.0 - 2 * MARGIN;
+    let beside = |series: &Series| if series.mark == Mark::Text { 0 } else { SAMPLE };
+    let name = |series: &Series| shorten(&series.name, EM, room - SAMPLE - EM);
+    let width =
+        |row: &[&Series]| row.iter().map(|it| beside(it) + text_width(&name(it), EM) + EM).sum::<i32>();
+    let mut rows: Vec<Vec<&Series>> = Vec::new();
+    for series in all.iter().filter(|it| !it.name.is_empty() && !matches!(it.mark, Mark::Named | Mark::Cell))
+    {
+        match rows.last_mut().filter(|row| width(row) + width(&[series]) <= room + EM) {
+            Some(row) => row.push(series),
+            // Bands are common enough to need no row of their own.
+            None if series.mark == Mark::Band => {}
+            None => rows.push(vec![series]),
         }
-        Mark::Thin(colour) => {
-            area.draw(&PathElement::new(vec![(x - 8, y), (x + 8, y)], colour.stroke_width(THIN)))
-        }
-        Mark::Dashes(colour) => [x - 10, x + 1].into_iter().try_for_each(|x| {
-            area.draw(&PathElement::new(vec![(x, y), (x + 8, y)], colour.stroke_width(LINE)))
-        }),
-        Mark::Area(colour) => area.draw(&square((x, y), colour.mix(PALE).filled())),
-        Mark::Square(colour) => area.draw(&square((x, y), colour.filled())),
-        Mark::Disc(colour) => area.draw(&Circle::new((x, y), 7, colour.filled())),
-        Mark::Ring(colour) => {
-            area.draw(&Circle::new((x, y), 7, colour.filled()))?;
-            area.draw(&Circle::new((x, y), 4, WHITE.filled()))
-        }
-        Mark::Point(colour) => area.draw(&Circle::new((x, y), 3, colour.filled())),
-        Mark::Cross(colour) => area.draw(&Cross::new((x, y), 5, colour.stroke_width(2))),
-        Mark::Stroke(colour) => {
-            area.draw(&PathElement::new(vec![(x, y - 6), (x, y + 6)], colour.stroke_width(2)))
-        }
-        Mark::Triangle(colour) => area.draw(&TriangleMarker::new((x, y), 6, ShapeStyle::from(&colour))),
     }
+    let left_out: usize = rows.iter().skip(LEGEND_ROWS).map(Vec::len).sum();
+    let more = Series::note(format!("… and {left_out} more"));
+    if left_out > 0 {
+        rows.splice(LEGEND_ROWS.., [vec![&more]]);
+        warnings.push(format!("the legend has no room for {left_out} entries"));
+    }
+    for row in rows {
+        let mut x = (canvas.size.0 - width(&row) + EM) / 2;
+        for series in row {
+            sample(canvas, series, (x + 15, top + ROW / 2));
+            canvas.write(&name(series), EM, (x + beside(series), top + ROW / 2), Anchor::Start);
+            x += width(&[series]);
+        }
+        top += ROW;
+    }
+    top
 }
 
-fn square((x, y): (i32, i32), style: ShapeStyle) -> Rectangle<(i32, i32)> {
-    Rectangle::new([(x - 8, y - 8), (x + 8, y + 8)], style)
+/// Returns the label and the horizontal pixels of each band inside the axis. Short faults get two pixels.
+fn spans<'b>(bands: &'b [Band], area: &Area) -> Vec<(&'b str, Span)> {
+    let span = |band: &'b Band| {
+        let (from, to) =
+            (area.x.share(band.from.as_seconds()), band.to.map_or(1.0, |to| area.x.share(to.as_seconds())));
+        let left = area.pixel((from, 0.0)).0.min(area.rect.1.0 - 2);
+        (from <= 1.0 && to >= 0.0).then(|| (&*band.label, (left, area.pixel((to, 0.0)).0.max(left + 2))))
+    };
+    bands.iter().filter_map(span).collect()
 }
 
-fn fault_colour(kind: &str) -> RGBColor {
+/// Draws the names of faults and leaders at the top of an area, and returns where they end.
+fn draw_lanes(canvas: &mut Canvas, bands: &[Band], area: &Area) -> i32 {
+    let ((left, top), (right, _)) = area.rect;
+    let lanes = bands::by_label(&spans(bands, area), (left, right));
+    for lane in &lanes {
+        let bottom = top + ROW * (lane.row as i32 + 1);
+        for &(from, to) in &lane.spans {
+            canvas.draw(Shape::rectangle((from, bottom - 5), (to, bottom)), fault_colour(&lane.kind));
+        }
+        for &start in &lane.label_starts {
+            canvas.write(&lane.label, LABEL_SIZE, (start, bottom - 16), Anchor::Start);
+        }
+    }
+    top + ROW * lanes.iter().map(|lane| lane.row as i32 + 1).max().unwrap_or(0)
+}
+
+/// Draws the shades of faults, the grid, both axes, and the texts of the vertical one.
+fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, shaded: &[Band], widest: i32) {
+    let ((left, top), (right, bottom)) = area.rect;
+    for (lane, (from, to)) in bands::uncovered(&bands::by_kind(&spans(shaded, area), (left, right))) {
+        canvas.shapes.push((Shape::rectangle((from, top), (to, bottom)), fault_colour(&lane.kind), 0.22));
+    }
+    for (value, _) in area.x.ticks.iter().filter(|_| chart.x.names.is_empty()) {
+        let x = area.pixel((area.x.share(*value), 0.0)).0;
+        canvas.draw(Shape::Line(vec![(x, top), (x, bottom)], 1), PALE);
+        canvas.draw(Shape::Line(vec![(x, bottom), (x, bottom + 6)], 2), BLACK);
+    }
+    let mut below = i32::MAX;
+    for (value, text) in &area.y.ticks {
+        let y = area.pixel((0.0, area.y.share(*value))).1;
+        if chart.y.names.is_empty() {
+            canvas.draw(Shape::Line(vec![(left, y), (right, y)], 1), PALE);
+            canvas.draw(Shape::Line(vec![(left - 6, y), (left, y)], 2), BLACK);
+        }
+        if y + EM <= below {
+            canvas.write(&shorten(text, EM, widest), EM, (left - 10, y), Anchor::End);
+            below = y;
+        }
+    }
+    canvas.draw(Shape::Line(vec![(left, top), (left, bottom), (right, bottom)], 2), BLACK);
+}
+
+fn fault_colour(kind: &str) -> Colour {
     match kind {
         "crash" | "kill" => ORANGE,
         "partition" | "isolate" => PURPLE,
@@ -494,9 +317,4 @@ fn fault_colour(kind: &str) -> RGBColor {
         "slow" => YELLOW,
         _ => GREY,
     }
-}
-
-fn text(size: f64, horizontal: HPos, vertical: VPos) -> TextStyle<'static> {
-    let font = ("sans-serif", size * FONT_SCALE).into_font();
-    TextStyle::from(font).color(&BLACK).pos(Pos::new(horizontal, vertical))
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 19] = [
+pub const SECTIONS: [(&str, &[Key]); 20] = [
     ("", Content::KEYS),
     ("[network]", NETWORK),
     ("[[links]]", LinksEntry::KEYS),
@@ -30,6 +30,7 @@ pub const SECTIONS: [(&str, &[Key]); 19] = [
     ("[nemesis]", NemesisEntry::KEYS),
     ("[nodes.NAME]", NodeEntry::KEYS),
     ("[[files]]", FileEntry::KEYS),
+    ("[[plots]]", netsplit::plot::Plot::KEYS),
     ("[figures]", FiguresEntry::KEYS),
     ("[point]", PointEntry::KEYS),
     ("[[steps]]", StepEntry::KEYS),
@@ -62,9 +63,9 @@ section! {
         pub seed: u64,
         /// The names of the checks to evaluate. Default: all checks of the model.
         pub checks: Option<Vec<Spanned<String>>>,
-        /// The figures that `--out` writes. Default: none for a run, all suitable ones for a sweep.
+        /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run, all suitable ones for a sweep.
         #[serde(default)]
-        pub plots: Vec<Spanned<String>>,
+        pub plots: Vec<Spanned<toml::Value>>,
         /// The width of a window in figures over time. Default: `"1s"`.
         #[serde(default = "one_second", with = "span")]
         pub availability_window: Duration,

@@ -1,12 +1,12 @@
-//! The figures of a scenario, and its section `figures`: the operations that figures of a run show, and the limits that they draw.
+//! The `plots` of a scenario, and its section `figures`: the operations that figures of a run show, and the limits that they draw.
 
 use super::Scenario;
 use super::keys::{section, some_span};
 use crate::did_you_mean::unknown;
-use anyhow::Result;
+use anyhow::{Context, Result, bail};
 use netsplit::metrics::{Limit, Metrics};
-use netsplit::plot::sweep::{Key, applies};
-use netsplit::plot::{self, Figure, PlotError};
+use netsplit::plot::sweep::Key;
+use netsplit::plot::{Drawing, Plot, PlotError};
 use std::time::Duration;
 
 section! {
@@ -27,24 +27,98 @@ section! {
     }
 }
 
+/// The figures that a scenario or `--plot` asks for.
+#[derive(Clone, Default)]
+pub struct Plots {
+    /// Each description, after the line or the flag that has it.
+    pub listed: Vec<(String, Plot)>,
+    /// The looks of figures that are not listed.
+    pub style: Plot,
+}
+
+impl Plots {
+    /// Replaces the listed figures by those `given`. Descriptions without data apply to all figures instead.
+    pub fn choose(&mut self, given: Vec<(String, Plot)>) {
+        let (styles, figures): (Vec<_>, Vec<_>) = given.into_iter().partition(|(_, plot)| plot.is_style());
+        let style = styles.into_iter().fold(Plot::default(), |earlier, (_, style)| style.or(&earlier));
+        self.style = style.clone().or(&self.style);
+        self.listed.iter_mut().for_each(|(_, plot)| *plot = style.clone().or(plot));
+        if !figures.is_empty() {
+            self.listed = figures.into_iter().map(|(place, plot)| (place, plot.or(&self.style))).collect();
+        }
+    }
+
+    /// Reads the files of the reference curves that are not read yet.
+    pub fn read_files(&mut self, read: &dyn Fn(&str) -> Result<String>) -> Result<()> {
+        let read = |named: &str| read(named).map_err(|error| format!("{error:#}"));
+        self.style.read_files(read)?;
+        self.listed.iter_mut().try_for_each(|(place, plot)| plot.read_files(read).context(place.clone()))
+    }
+
+    /// Checks that the figures can show a sweep over `keys`, and returns their names. Without keys, it is a single run, and the
+    /// names are those of all figures, or their places if only a sweep can tell.
+    pub fn check(&self, keys: Option<&[Key]>) -> Result<Vec<String>> {
+        let mut names: Vec<String> = Vec::new();
+        for (index, (place, plot)) in self.listed.iter().enumerate() {
+            let name = match (plot.check(keys.unwrap_or_default()), keys) {
+                (Err(PlotError::UnknownName { name, known }), _) => {
+                    bail!("{place}: {}", unknown("plot", &name, &known))
+                }
+                (Err(PlotError::NotApplicable { name, needs }), Some(_)) => {
+                    bail!("{place}: the plot \"{name}\" needs {needs}; add --vary KEY=A,B,C")
+                }
+                (Err(PlotError::NotApplicable { name, .. }), None) => name.to_string(),
+                (Err(PlotError::Unfit(_)), None) => place.clone(),
+                (name, _) => name.context(place.clone())?,
+            };
+            let is_drawn = keys.is_some() || plot.shows_a_run();
+            let is_taken = |(other, earlier): (&String, &(String, Plot))| {
+                other.eq_ignore_ascii_case(&name) && earlier.1 != *plot
+            };
+            if is_drawn
+                && (names.iter().zip(&self.listed[..index]).any(is_taken)
+                    || ["sweep", "reads"].contains(&&*name.to_lowercase()))
+            {
+                bail!("{place}: other files have the name \"{name}\"; give this figure another `name`");
+            }
+            if is_drawn && (name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c)))
+            {
+                bail!("{place}: name is \"{name}\": expected letters, digits, - and _, without an extension");
+            }
+            names.push(name);
+        }
+        Ok(names)
+    }
+}
+
+/// Reads an entry of `plots`: a table, or the same keys in the notation of `--plot`.
+fn plot(entry: &toml::Value) -> Result<Plot> {
+    let text = |value: &toml::Value| value.as_str().map_or_else(|| value.to_string(), String::from);
+    let Some(table) = entry.as_table() else { return Ok(text(entry).parse()?) };
+    let (mut plot, known) = (Plot::default(), Vec::from_iter(Plot::KEYS.iter().map(|(key, _)| *key)));
+    for (key, value) in table {
+        if !known.contains(&key.as_str()) {
+            bail!(unknown("key", key, &known));
+        }
+        let texts = value.as_array().map_or(vec![text(value)], |items| items.iter().map(text).collect());
+        plot.set(key, &Vec::from_iter(texts.iter().map(String::as_str)))?;
+    }
+    Ok(plot)
+}
+
 impl Scenario {
     /// Returns the title of its figures.
     pub fn title(&self) -> &str {
         if self.content.description.is_empty() { &self.name } else { &self.content.description }
     }
 
-    /// Checks that its figures exist and, for a sweep over `keys`, that they can show the sweep.
-    pub fn check_plots(&self, keys: Option<&[Key]>) -> Result<()> {
-        for plot in &self.content.plots {
-            let problem = match applies(plot.get_ref(), keys.unwrap_or_default()) {
-                Err(PlotError::UnknownName { name, known }) => unknown("plot", &name, &known),
-                Err(PlotError::NotApplicable { name, needs }) if keys.is_some() => {
-                    format!("the plot \"{name}\" needs {needs}; add --vary KEY=A,B,C")
-                }
-                _ => continue,
-            };
-            return Err(self.error(plot.span(), problem));
-        }
+    pub(super) fn read_plots(&mut self) -> Result<()> {
+        let read = |entry: &toml::Spanned<toml::Value>| {
+            let place = self.text.place(&self.file, entry.span().start);
+            Ok((place.clone(), plot(entry.get_ref()).context(place)?))
+        };
+        let given = self.content.plots.iter().map(read).collect::<Result<_>>()?;
+        self.plots.choose(given);
         Ok(())
     }
 
@@ -65,7 +139,7 @@ impl Scenario {
     }
 
     /// Draws the plots of the scenario that show a single run.
-    pub fn figures(&self, metrics: &Metrics) -> Result<Vec<Figure>> {
+    pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let (content, entry) = (&self.content, &self.content.figures);
         let limits = [
             entry.latency_limit.map(Limit::Latency),
@@ -76,10 +150,11 @@ impl Scenario {
         let shown =
             if entry.operations.is_empty() { metrics.clone() } else { metrics.of_types(&entry.operations) };
         let shown = limits.into_iter().flatten().fold(shown, Metrics::with_limit);
-        let names = content.plots.iter().map(|name| name.get_ref().as_str());
-        let draw =
-            |name| plot::figure(name, &shown, self.title(), content.duration, content.availability_window);
-        Ok(names.filter(|name| plot::NAMES.contains(name)).map(draw).collect::<Result<_, _>>()?)
+        let draw = |(place, plot): &(String, Plot)| {
+            plot.draw(&shown, self.title(), content.duration, content.availability_window)
+                .context(place.clone())
+        };
+        self.plots.listed.iter().filter(|(_, plot)| plot.shows_a_run()).map(draw).collect()
     }
 
     /// Returns a warning for each selected type of operation that a run has not invoked.

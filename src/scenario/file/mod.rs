@@ -16,6 +16,7 @@ pub mod steps;
 pub mod tasks;
 
 pub use content::{Content, SECTIONS};
+pub use figures::Plots;
 pub use input::read_text;
 
 use crate::did_you_mean::unknown;
@@ -53,6 +54,7 @@ pub struct Scenario {
     pub name: String,
     pub content: Content,
     pub setup: Setup,
+    pub plots: Plots,
     pub matrix: Option<Matrix>,
     /// The times of the section `requests` before the end of the run, in order.
     pub requests: Vec<Duration>,
@@ -95,8 +97,9 @@ impl Scenario {
         };
         let matrix = |named: &str| read(named, "the round-trip times");
         let requests = |named: &str| read(named, "the times of the requests");
-        let scenario =
+        let mut scenario =
             Scenario::parse_with_requests(file, name, text, settings, matrix, requests, directory)?;
+        scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
         Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
     }
 
@@ -166,6 +169,7 @@ impl Scenario {
             name,
             content,
             setup,
+            plots: Plots::default(),
             matrix: None,
             requests,
             late_requests,
@@ -180,6 +184,7 @@ impl Scenario {
         }
         scenario.setup = scenario.read_setup()?;
         scenario.check_limits()?;
+        scenario.read_plots()?;
         let Content { availability_window, deadline, .. } = scenario.content;
         for (name, span) in [("availability_window", Some(availability_window)), ("deadline", deadline)] {
             if span.is_some_and(|span| span.is_zero()) {

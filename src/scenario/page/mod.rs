@@ -16,7 +16,7 @@ use lesson::{point, prices};
 use netsplit::check::experiment::{Stop, Trial};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::page::{Page, Recording, Run};
-use netsplit::plot::Figure;
+use netsplit::plot::Drawing;
 use netsplit::time::format_span;
 
 /// Returns a page with these runs. It opens with the first.
@@ -65,7 +65,8 @@ pub fn whole(
     }
     Ok(Run {
         command,
-        figures: shown(scenario.figures(&finished.metrics)?),
+        // The command that writes the figures reports those that cannot be drawn.
+        figures: shown(scenario.figures(&finished.metrics).into_iter().flatten().collect()),
         point,
         moments: moments.iter().map(|moment| moment.get_ref().moment()).collect(),
         tasks: tasks(scenario, finished)?,
@@ -97,7 +98,7 @@ pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
 }
 
 /// Returns the names and the SVG of the figures that are not empty.
-pub fn shown(figures: Vec<Figure>) -> Vec<(String, String)> {
-    let figures = figures.into_iter().filter(|figure| figure.why_empty().is_none());
-    figures.map(|figure| (figure.name.to_string(), figure.svg)).collect()
+pub fn shown(figures: Vec<Drawing>) -> Vec<(String, String)> {
+    let figures = figures.into_iter().filter(|figure| figure.why_empty.is_none());
+    figures.map(|figure| (figure.name.clone(), figure.svg())).collect()
 }

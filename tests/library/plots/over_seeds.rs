@@ -1,9 +1,9 @@
 //! Tests of the figures of sweeps.
 
-use super::{Run, assert_nothing_overlaps, assert_well_formed, partition, scattered, texts};
+use super::{Run, assert_nothing_overlaps, assert_well_formed, partition, preset, scattered, texts};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use netsplit::plot::Figure;
+use netsplit::plot::Drawing;
 use netsplit::plot::sweep::{self, Key, Runs, SweepData};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
@@ -12,7 +12,7 @@ use netsplit::time::Duration;
 
 /// Returns runs of ten seconds that invoke `load` operations per second. Either all operations succeed and some reads
 /// are stale, or operations fail during the crash. The crash is at the same time in all runs, the partition is not.
-fn runs(values: &[&str], load: u64, stale: bool, seeds: impl Iterator<Item = u64>) -> Runs {
+pub fn runs(values: &[&str], load: u64, stale: bool, seeds: impl Iterator<Item = u64>) -> Runs {
     let values: Vec<String> = values.iter().map(|value| value.to_string()).collect();
     let mut runs = Runs::new(&values, seconds(10), Some(seconds(1)));
     for seed in seeds {
@@ -33,7 +33,7 @@ fn runs(values: &[&str], load: u64, stale: bool, seeds: impl Iterator<Item = u64
     runs
 }
 
-fn key(name: &str, values: &[&str]) -> Key {
+pub fn key(name: &str, values: &[&str]) -> Key {
     Key { name: name.to_string(), values: values.iter().map(|value| value.to_string()).collect() }
 }
 
@@ -46,28 +46,28 @@ fn a_line_for_each_setting_has_its_name_and_the_faults_of_all_runs() {
         ["latency-cdf", "latency-over-time", "availability", "throughput", "availability-against-staleness"];
     assert_eq!(sweep::suitable(&sweep), suitable);
     for name in suitable {
-        let figure = sweep::figure(name, &sweep).expect(name);
-        assert_well_formed(&figure.svg);
-        assert_nothing_overlaps(&figure.svg);
-        for text in ["Two stores", "model", "abd", "dynamo"] {
-            assert!(figure.svg.contains(text), "{name}: {text}");
+        let figure = sweep.draw(&preset(name)).expect(name);
+        assert_well_formed(&figure.svg());
+        assert_nothing_overlaps(&figure.svg());
+        for text in ["Two stores", "abd", "dynamo"] {
+            assert!(figure.svg().contains(text), "{name}: {text}");
         }
         let over_time = ["latency-over-time", "availability", "throughput"].contains(&name);
-        assert_eq!(figure.svg.contains("crash replica-0"), over_time, "{name}");
-        assert!(!figure.svg.contains("partition"), "{name}: what is drawn is different in each run");
+        assert_eq!(figure.svg().contains("crash replica-0"), over_time, "{name}");
+        assert!(!figure.svg().contains("partition"), "{name}: what is drawn is different in each run");
     }
-    let availability = sweep::figure("availability", &sweep).expect("a figure").csv;
+    let availability = sweep.draw(&preset("availability")).expect("a figure").csv;
     let line = |number: usize| availability.lines().nth(number).expect("a line");
     assert_eq!(line(0), "model,window_start_s,share,share_low,share_high,seeds");
     assert_eq!((line(1), line(5), line(15)), ("abd,0,1,1,1,8", "abd,4,0,0,0,8", "dynamo,4,1,1,1,8"));
-    let trade = sweep::figure("availability-against-staleness", &sweep).expect("a figure").csv;
+    let trade = sweep.draw(&preset("availability-against-staleness")).expect("a figure").csv;
     assert_eq!(
         trade,
         "model,stale_share,stale_low,stale_high,availability,availability_low,availability_high\n\
          abd,0,0,0,0.8,0.8,0.8\ndynamo,0.103,0.1,0.107,1,1,1\n"
     );
     // Without a successful operation there is no latency.
-    let latency = sweep::figure("latency-over-time", &sweep).expect("a figure").csv;
+    let latency = sweep.draw(&preset("latency-over-time")).expect("a figure").csv;
     assert!(!latency.contains("\nabd,4,") && latency.contains("\ndynamo,4,"), "{latency}");
 }
 
@@ -77,7 +77,7 @@ fn the_order_of_runs_changes_no_figure() {
         let runs = runs(&[], 20, true, seeds.into_iter());
         let sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] };
         let names = sweep::suitable(&sweep);
-        names.into_iter().map(|name| sweep::figure(name, &sweep).expect(name)).collect::<Vec<_>>()
+        names.into_iter().map(|name| sweep.draw(&preset(name)).expect(name)).collect::<Vec<_>>()
     };
     assert_eq!(figures(vec![1, 2, 3, 4, 5, 6, 7]), figures(vec![7, 3, 1, 5, 2, 6, 4]));
 }
@@ -87,13 +87,13 @@ fn percentiles_are_ordered_by_the_measured_load() {
     let settings = [runs(&["3"], 30, true, 0..6), runs(&["1"], 10, true, 0..6)];
     let keys = [key("clients", &["3", "1"])];
     let sweep = SweepData { title: "Load", keys: &keys, settings: settings.iter().collect() };
-    let figure = sweep::figure("latency-against-load", &sweep).expect("a figure");
-    assert_nothing_overlaps(&figure.svg);
+    let figure = sweep.draw(&preset("latency-against-load")).expect("a figure");
+    assert_nothing_overlaps(&figure.svg());
     let cells: Vec<Vec<&str>> = figure.csv.lines().map(|line| line.split(',').collect()).collect();
     assert_eq!(cells[0][..5], ["clients", "invocations_per_s", "p50_ms", "p50_low_ms", "p50_high_ms"]);
     assert_eq!((&cells[1][..2], &cells[2][..2]), (&["1", "10"][..], &["3", "30"][..]));
-    for text in ["p50", "p90", "p99", "offered load (operations per second)", "median over 6 seeds, with"] {
-        assert!(figure.svg.contains(text), "{text}");
+    for text in ["p50", "p90", "p99", "Offered load (ops/s)", "95 % confidence"] {
+        assert!(figure.svg().contains(text), "{text}");
     }
 }
 
@@ -106,15 +106,15 @@ fn a_heat_map_has_a_cell_with_its_number_for_each_pair_of_values() {
     let keys = [key("clients", &across), key("think_time", &up)];
     let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
     for (name, cells) in [
-        ("heat-map-availability", ["0.8", "1"]),
-        ("heat-map-staleness", ["0", "0.102"]),
+        ("heat-map-availability", ["80", "100"]),
+        ("heat-map-staleness", ["0", "10.2"]),
         ("heat-map-latency", ["ms", "1"]),
     ] {
-        let figure = sweep::figure(name, &sweep).expect(name);
-        assert_well_formed(&figure.svg);
-        assert_nothing_overlaps(&figure.svg);
-        let written: Vec<String> = texts(&figure.svg).into_iter().map(|(text, _)| text).collect();
-        for text in ["exponential 40ms", "clients"].into_iter().chain(cells) {
+        let figure = sweep.draw(&preset(name)).expect(name);
+        assert_well_formed(&figure.svg());
+        assert_nothing_overlaps(&figure.svg());
+        let written: Vec<String> = texts(&figure.svg()).into_iter().map(|(text, _)| text).collect();
+        for text in ["exponential 40ms", "Clients"].into_iter().chain(cells) {
             assert!(written.iter().any(|all| all.contains(text)), "{name}: {text} is not in {written:?}");
         }
         assert_eq!(figure.csv.lines().count(), 7);
@@ -129,8 +129,8 @@ fn throughput_has_a_line_over_the_first_parameter_for_each_value_of_the_others()
         pairs.iter().zip([10, 20, 15, 40]).map(|(pair, load)| runs(pair, load, true, 0..6)).collect();
     let keys = [key("window", &["1", "2"]), key("protocol", &["a", "b"])];
     let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
-    let figure = sweep::figure("throughput-against-parameter", &sweep).expect("a figure");
-    assert_nothing_overlaps(&figure.svg);
+    let figure = sweep.draw(&preset("throughput-against-parameter")).expect("a figure");
+    assert_nothing_overlaps(&figure.svg());
     let rows: Vec<&str> = figure.csv.lines().collect();
     let expected = [
         "window,protocol,operations_per_s,operations_low,operations_high",
@@ -140,8 +140,8 @@ fn throughput_has_a_line_over_the_first_parameter_for_each_value_of_the_others()
         "2,b,40,40,40",
     ];
     assert_eq!(rows, expected);
-    let written: Vec<String> = texts(&figure.svg).into_iter().map(|(text, _)| text).collect();
-    assert!(["window", "a", "b"].iter().all(|text| written.iter().any(|all| all == text)), "{written:?}");
+    let written: Vec<String> = texts(&figure.svg()).into_iter().map(|(text, _)| text).collect();
+    assert!(["Window", "a", "b"].iter().all(|text| written.iter().any(|all| all == text)), "{written:?}");
 }
 
 #[test]
@@ -150,9 +150,9 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     let settings: Vec<Runs> = names.iter().map(|name| runs(&[name], 2, true, 0..2)).collect();
     let keys = [key("setting", &names.iter().map(String::as_str).collect::<Vec<_>>())];
     let sweep = SweepData { title: "Many", keys: &keys, settings: settings.iter().collect() };
-    let figure = sweep::figure("availability", &sweep).expect("a figure");
-    assert_nothing_overlaps(&figure.svg);
-    assert!(figure.svg.contains(" more"), "what does not fit is counted");
+    let figure = sweep.draw(&preset("availability")).expect("a figure");
+    assert_nothing_overlaps(&figure.svg());
+    assert!(figure.svg().contains(" more"), "what does not fit is counted");
     assert_eq!(sweep::suitable(&sweep), ["availability-against-staleness"]);
 }
 
@@ -164,24 +164,26 @@ fn a_figure_without_data_says_so() {
     for name in sweep::names() {
         let (keys, runs) = if name.starts_with("heat") { (&two[..], &other) } else { (&one[..], &nothing) };
         let figure =
-            sweep::figure(name, &SweepData { title: "Title", keys, settings: vec![runs] }).expect(name);
-        assert_well_formed(&figure.svg);
+            SweepData { title: "Title", keys, settings: vec![runs] }.draw(&preset(name)).expect(name);
+        assert_well_formed(&figure.svg());
         assert!(
-            figure.svg.contains(">\nno ")
-                || texts(&figure.svg).iter().any(|(text, _)| text.starts_with("no "))
+            figure.why_empty.is_some_and(|why| figure.svg().contains(&format!(">{why}</text>"))),
+            "{name}"
         );
     }
 }
 
 #[test]
 fn a_figure_that_does_not_apply_says_what_it_needs() {
-    let error = |name: &str, keys: &[Key]| sweep::applies(name, keys).expect_err(name).to_string();
+    let error = |name: &str, keys: &[Key]| preset(name).check(keys).expect_err(name).to_string();
     let two = [key("a", &["1"]), key("b", &["1"])];
     assert_eq!(error("heat-map-latency", &[]), "the figure `heat-map-latency` needs two varied keys");
-    assert!(error("latency-against-load", &two).contains("needs one varied key"));
     assert!(error("latency-against-load", &[key("model", &["abd", "dynamo"])]).contains("numbers"));
     assert!(error("pie", &two).starts_with("unknown figure `pie`: expected one of latency-cdf, "));
-    assert_eq!(sweep::applies("latency-against-load", &[key("a", &["{ constant = \"1ms\" }", "2"])]), Ok(()));
+    assert_eq!(
+        preset("latency-against-load").check(&[key("a", &["{ constant = \"1ms\" }", "2"])]).as_deref(),
+        Ok("latency-against-load")
+    );
 }
 
 /// Returns runs in which the only operation never ends.
@@ -195,11 +197,11 @@ fn without_an_end(value: &str) -> Runs {
     runs
 }
 
-fn figure(name: &str, key: Key, settings: &[Runs]) -> Figure {
+fn figure(name: &str, key: Key, settings: &[Runs]) -> Drawing {
     let sweep = SweepData { title: "Load 0.8", keys: &[key], settings: settings.iter().collect() };
-    let figure = sweep::figure(name, &sweep).expect(name);
-    assert_well_formed(&figure.svg);
-    assert_nothing_overlaps(&figure.svg);
+    let figure = sweep.draw(&preset(name)).expect(name);
+    assert_well_formed(&figure.svg());
+    assert_nothing_overlaps(&figure.svg());
     figure
 }
 
@@ -210,12 +212,10 @@ fn latencies_are_hollow_where_many_operations_did_not_take_place() {
         figure("latency-against-load", key("clients", &["1", "3"]), &settings)
     };
     let (flattered, all) = (load(false), load(true));
-    // One ring for each percentile and one in the legend. Each dash is a line of its own.
-    assert_eq!(flattered.svg.matches(r#"r="4""#).count(), 4);
-    assert!(flattered.svg.contains("fewer than 99 % succeeded"));
-    assert!(flattered.svg.matches("<polyline").count() > all.svg.matches("<polyline").count() + 30);
-    assert!(!all.svg.contains(r#"r="4""#) && !all.svg.contains("99 %"));
-    assert!(all.svg.contains("of successful operations"));
+    // One ring for each percentile and one in the legend.
+    assert_eq!(flattered.svg().matches(r#"r="4""#).count(), 4);
+    assert!(flattered.svg().contains("under 99 % available"));
+    assert!(!all.svg().contains(r#"r="4""#) && !all.svg().contains("99 %"));
     let rows: Vec<&str> = flattered.csv.lines().collect();
     assert!(rows[0].ends_with(",p99_high_ms,availability,availability_low,availability_high"));
     assert!(rows[1].ends_with(",0.8,0.8,0.8") && rows[2].ends_with(",1,1,1"), "{rows:?}");
@@ -238,31 +238,14 @@ fn a_setting_in_which_nothing_ended_and_a_gap_are_named() {
     for name in ["latency-cdf", "latency-over-time", "availability", "latency-against-load"] {
         let settings = [without_an_end("5ms"), runs(&["80ms"], 20, false, 0..6)];
         let figure = figure(name, back_off(), &settings);
-        assert!(figure.svg.contains("5ms: nothing finished"), "{name}");
-        let gap = figure.svg.contains("no line: nothing succeeded");
+        assert!(figure.svg().contains("5ms: nothing finished"), "{name}");
+        let gap = figure.svg().contains("no line: nothing succeeded");
         assert_eq!(gap, name == "latency-over-time", "{name}: the crash leaves nothing to measure");
-        assert_eq!(figure.svg.contains("time of invocation (s)"), figure.csv.contains("window_start_s"));
+        assert_eq!(figure.svg().contains("Time (s)"), figure.csv.contains("window_start_s"));
     }
     let settings = [runs(&["5ms"], 20, true, 0..6), runs(&["80ms"], 20, true, 0..6)];
     let whole = figure("latency-over-time", back_off(), &settings);
-    assert!(!whole.svg.contains("no line") && !whole.svg.contains("nothing"));
-}
-
-#[test]
-fn a_figure_says_what_is_varied_and_that_its_band_is_that_of_the_median() {
-    let clients = key("clients", &["1", "3"]);
-    let settings = [runs(&["1"], 10, true, 0..6), runs(&["3"], 30, true, 0..5)];
-    let sweep = SweepData { title: "Load 0.8", keys: &[clients], settings: settings.iter().collect() };
-    for name in sweep::suitable(&sweep) {
-        let svg = sweep::figure(name, &sweep).expect(name).svg;
-        assert!(svg.contains("varied: clients"), "{name}");
-        // Settings have different numbers of seeds after an interrupted sweep.
-        let median = "median over 5 to 6 seeds, with the 95 % confidence band of the median";
-        assert_eq!(svg.contains(median), name != "latency-cdf", "{name}");
-        let of_the_trade = ["over the whole run of 10s", "better: up and left"];
-        let is_trade = name == "availability-against-staleness";
-        assert!(of_the_trade.iter().all(|text| svg.contains(text) == is_trade), "{name}");
-    }
+    assert!(!whole.svg().contains("no line") && !whole.svg().contains("nothing"));
 }
 
 #[test]
@@ -277,15 +260,14 @@ fn better_cells_are_lighter_and_an_empty_cell_says_none() {
     settings.push(none);
     let keys = [key("clients", &clients), key("kind", &["a", "b"])];
     let sweep = SweepData { title: "Two keys", keys: &keys, settings: settings.iter().collect() };
-    // Checks the number beside the lightest square of the legend. The slowest setting takes more than 190 ms.
-    for (name, best) in [("availability", "1"), ("latency", "ms"), ("staleness", "0")] {
-        let figure = sweep::figure(&format!("heat-map-{name}"), &sweep).expect(name);
-        assert_nothing_overlaps(&figure.svg);
-        assert!(figure.svg.contains("(lighter is better)"), "{name}");
-        let lightest = figure.svg.split("#FDE725").nth(1).expect(name);
-        let beside = texts(&format!("<text{}", lightest.split("<text").nth(1).expect(name)));
-        assert!(beside[0].0.ends_with(best) && !beside[0].0.starts_with("19"), "{name}: {beside:?}");
-        assert_eq!(texts(&figure.svg).iter().filter(|(text, _)| text == "none").count(), 1, "{name}");
+    // Checks the number in the lightest cell. The slowest setting takes more than 180 ms.
+    for (name, best) in [("availability", 100.0..101.0), ("latency", 100.0..110.0), ("staleness", 0.0..0.1)] {
+        let figure = sweep.draw(&preset(&format!("heat-map-{name}"))).expect(name);
+        let svg = figure.svg();
+        assert_nothing_overlaps(&svg);
+        let inside = &texts(svg.split("#FDE725").nth(1).expect(name))[0].0;
+        assert!(best.contains(&inside.parse().expect("a number")), "{name}: {inside}");
+        assert_eq!(texts(&figure.svg()).iter().filter(|(text, _)| text == "none").count(), 1, "{name}");
     }
 }
 
@@ -304,7 +286,7 @@ fn with_many_points_only_the_pareto_optimal_ones_are_labelled() {
             settings[place].add(&run.metrics, Some(0.2 + place as f64 / 100.0));
         }
         let keys = key("quorum", &names[..count].iter().map(String::as_str).collect::<Vec<_>>());
-        figure("availability-against-staleness", keys, &settings).svg
+        figure("availability-against-staleness", keys, &settings).svg()
     };
     let written = |svg: &str| -> Vec<String> {
         texts(svg).into_iter().map(|(text, _)| text).filter(|text| text.starts_with('q')).collect()
@@ -333,8 +315,8 @@ fn gauges_have_a_line_for_each_setting() {
                     1,line,0,1,1,1,6\n1,line,1,6,4,9,6\n1,line,2,6,4,9,6\n1,line,3,2,2,2,6\n\
                     2,line,0,5,5,5,6\n2,line,1,22,20,25,6\n2,line,2,22,20,25,6\n2,line,3,10,10,10,6\n";
     assert_eq!(figure.csv, expected);
-    for text in ["line, all nodes together", "time (s)", "3: no values"] {
-        assert!(figure.svg.contains(text), "{text}");
+    for text in [">Line<", "Time (s)", "3: no values"] {
+        assert!(figure.svg().contains(text), "{text}");
     }
     let keys = [key("clients", &["1", "2", "3"])];
     let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
@@ -352,7 +334,7 @@ fn settings_whose_lines_would_hide_each_other_have_panels() {
     };
     let vertical_axes = |heights: [u64; 2]| {
         let settings = [setting("a", heights[0]), setting("b", heights[1])];
-        let svg = figure("gauges-over-time", key("policy", &["a", "b"]), &settings).svg;
+        let svg = figure("gauges-over-time", key("policy", &["a", "b"]), &settings).svg();
         texts(&svg).iter().filter(|(text, _)| text == "0").count() - 1
     };
     assert_eq!([vertical_axes([2, 2]), vertical_axes([2, 1])], [2, 1]);
@@ -370,19 +352,19 @@ fn the_second_gauge_has_a_dashed_line_in_the_colour_of_its_setting() {
         runs.add(&run.metrics, None);
         runs
     };
-    let dashed = |figure: &Figure, colour: &str| {
-        let line = format!(r##"stroke="#{colour}" stroke-width="3""##);
-        figure.svg.matches(&line).count() > 20
+    let dashed = |figure: &Drawing, colour: &str| {
+        let line = format!(r##"stroke="#{colour}""##);
+        figure.svg().matches(&line).count() > 20
     };
     let settings = ["1", "2"].map(|value| setting(Some(value)));
     let varied = figure("gauges-over-time", key("clients", &["1", "2"]), &settings);
     assert!(dashed(&varied, "0072B2") && dashed(&varied, "D55E00"), "each setting has a dashed line");
     let alone = setting(None);
     let sweep = SweepData { title: "Title", keys: &[], settings: vec![&alone] };
-    let alone = sweep::figure("gauges-over-time", &sweep).expect("a figure");
+    let alone = sweep.draw(&preset("gauges-over-time")).expect("a figure");
     assert!(!dashed(&alone, "0072B2") && !dashed(&alone, "D55E00"), "each count has a colour");
-    for text in ["handed out", "line", "count, all nodes together"] {
-        assert!(varied.svg.contains(text) && alone.svg.contains(text), "{text}");
+    for text in ["handed out", "line", ">Count<"] {
+        assert!(varied.svg().contains(text) && alone.svg().contains(text), "{text}");
     }
 }
 
@@ -403,8 +385,8 @@ fn a_gauge_against_another_has_a_point_for_each_setting() {
     let expected = "clients,line,line low,line high,handed out,handed out low,handed out high\n\
                     1,1,1,1,2,2,2\n2,5,5,5,2,2,2\n";
     assert_eq!(figure.csv, expected);
-    assert_nothing_overlaps(&figure.svg);
-    for text in ["line", "handed out", "better: down and left", "clients"] {
-        assert!(figure.svg.contains(text), "{text}");
+    assert_nothing_overlaps(&figure.svg());
+    for text in ["Line", "Handed out", "clients 2"] {
+        assert!(figure.svg().contains(text), "{text}");
     }
 }

@@ -171,7 +171,7 @@ impl Model for Queue {
     type Parameters = Parameters;
     const NAME: &'static str = "queue";
     const ABOUT: &'static str =
-        "a message queue as in Amazon SQS: producers, a broker, and consumers that acknowledge";
+        "a message queue as in Amazon SQS: producers, a broker, consumers; an operation is a publish";
 
     fn simulation(
         &self,

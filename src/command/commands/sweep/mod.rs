@@ -3,6 +3,7 @@
 //! Seeds run in parallel, and only their metrics are observed. The lowest failing seed of each check then runs again with
 //! its digest and story. The output is the same for any number of threads, and of [parts](part).
 
+pub(crate) mod figures;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod results;
@@ -59,10 +60,13 @@ pub(crate) struct Options {
 pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let Options { plan, part, resume, report, .. } = options;
     let out = report.out.as_deref();
-    let mut rows = plan.rows(models, out.is_some())?;
+    let mut rows = plan.rows(models, out.is_some(), &report.plots)?;
     let directory = match part {
+        Some(_) if !report.plots.plot.is_empty() => {
+            anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")
+        }
         Some(_) => out.map(Directory::for_failures).transpose()?,
-        None => report.directory()?,
+        None => report.directory(plan, &rows)?,
     };
     let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume));

@@ -18,6 +18,9 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Lines, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+/// The file with all runs of a sweep whose results are written, from which `netsplit merge` draws its figures again.
+pub(crate) const FINISHED: &str = "sweep.jsonl";
+
 /// The first line: which runs belong to the part, and how many of them are finished.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Progress {
@@ -27,6 +30,9 @@ pub(crate) struct Progress {
     runs: Range<u64>,
     /// The number of finished runs, which are the first ones.
     pub(crate) finished: u64,
+    /// The `--plot` flags of a finished sweep.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) plots: Vec<String>,
 }
 
 /// What all parts of a sweep have in common.
@@ -74,7 +80,7 @@ impl Progress {
             scenario_fingerprint: of_rows(str::to_string),
             meaning_fingerprint: Some(of_rows(meaning)),
         };
-        Ok(Progress { sweep, part: part.number, runs: part.share(0..runs), finished: 0 })
+        Ok(Progress { sweep, part: part.number, runs: part.share(0..runs), finished: 0, plots: Vec::new() })
     }
 
     pub(crate) fn plan(&self) -> &Plan {
@@ -117,7 +123,7 @@ impl Progress {
             && self.sweep.meaning_fingerprint == other.sweep.meaning_fingerprint;
         let [this, other] = [self, other].map(|progress| json!(progress.sweep));
         let differs = |key: &&String| match key.as_str() {
-            "scenario" | "set" | "meaning_fingerprint" | "netsplit" | "engine" => false,
+            "scenario" | "others" | "set" | "meaning_fingerprint" | "netsplit" | "engine" => false,
             "scenario_fingerprint" if has_same_meaning => false,
             key => this[key] != other[key],
         };
@@ -159,7 +165,9 @@ pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
     };
     if path.is_file() {
         let is_other = path.extension().is_none_or(|extension| extension != "jsonl")
-            || path.file_stem().is_some_and(|name| name.to_string_lossy().contains("-old"));
+            || path
+                .file_stem()
+                .is_some_and(|name| name.to_string_lossy().contains("-old") || name == "sweep");
         return Ok(if is_other { Vec::new() } else { vec![path.to_path_buf()] });
     }
     let files = match fs::read_dir(path) {

@@ -5,6 +5,7 @@ use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
+use std::path::PathBuf;
 
 /// What a sweep runs. All of its parts have the same plan.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
@@ -12,6 +13,10 @@ pub(crate) struct Plan {
     #[command(flatten)]
     #[serde(flatten)]
     pub(crate) input: ScenarioArguments,
+    /// More scenarios, to compare with the first in the table and in its figures. --set and --vary apply to all
+    #[arg(value_name = "SCENARIO")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) others: Vec<PathBuf>,
     /// The seeds, without B: 0..1000
     #[arg(long, value_name = "A..B", value_parser = seeds, required = false, required_unless_present = "time")]
     #[arg(default_value_if("time", ArgPredicate::IsPresent, "0..1000000000000"))]
@@ -19,6 +24,39 @@ pub(crate) struct Plan {
     /// Sweep once for each value of a key. Several --vary sweep all combinations
     #[arg(long, value_name = "KEY=A,B,C", value_parser = vary)]
     pub(crate) vary: Vec<Key>,
+}
+
+impl Plan {
+    /// Returns the varied keys. The last of them is `scenario` if there are several.
+    pub(crate) fn keys(&self) -> Vec<Key> {
+        let paths = || [&self.input.scenario].into_iter().chain(&self.others);
+        let name =
+            |path: &PathBuf| match paths().filter(|other| other.file_stem() == path.file_stem()).count() {
+                1 => path.file_stem().unwrap_or_default().display().to_string(),
+                _ => path.display().to_string(),
+            };
+        let scenarios = Key { name: "scenario".to_string(), values: paths().map(name).collect() };
+        self.vary.iter().cloned().chain((!self.others.is_empty()).then_some(scenarios)).collect()
+    }
+
+    /// Returns the scenario of the row with these values, and the values that change it.
+    pub(crate) fn input_of<'v>(
+        &self,
+        values: &'v [(String, String)],
+    ) -> (ScenarioArguments, &'v [(String, String)]) {
+        let ((varied, scenario), mut input) = (values.split_at(self.vary.len()), self.input.clone());
+        let names = self.keys().pop().map_or(Vec::new(), |key| key.values);
+        let other =
+            names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
+        other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
+        (input, varied)
+    }
+
+    /// Returns the command that runs a seed of a row again.
+    pub(crate) fn run_line(&self, seed: u64, values: &[(String, String)]) -> String {
+        let (input, varied) = self.input_of(values);
+        input.run_line(seed, varied)
+    }
 }
 
 pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {

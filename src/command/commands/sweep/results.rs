@@ -1,23 +1,24 @@
-//! Turns the runs of a sweep into its output: explains failures, draws figures, and writes the page.
+//! Turns the runs of a sweep into its output: explains failures, and writes the page.
 
+use super::figures;
+use super::part::{FINISHED, Progress};
 use super::plan::Plan;
 use super::summary;
 use super::tally::{FailingCheck, Row, SweepResults};
 use crate::Exit;
-use crate::arguments::{Jobs, ShrinkOptions};
+use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
 use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Found;
+use netsplit::check::seeds::Part;
 use netsplit::check::shrink::Shrunk;
 use netsplit::judge::Checked;
 use netsplit::page::{self, Page};
-use netsplit::plot::Figure;
-use netsplit::plot::sweep::{self, Runs, SweepData};
-use netsplit::time::Time;
+use netsplit::plot::Drawing;
 use netsplit_scenario::failure::{Reduction, Violation};
 use netsplit_scenario::page::{page, shown, whole};
 use netsplit_scenario::runner::{Observe, reason};
@@ -33,9 +34,11 @@ pub(crate) struct ReportOptions {
     /// Write the trace viewer, plots, a table, a summary and failures into this directory
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) plots: PlotOptions,
     /// Print one JSON object instead of the summary
     #[arg(long)]
-    json: bool,
+    pub(crate) json: bool,
     /// Print everything that was measured, with confidence intervals, and each check that holds
     #[arg(short, long)]
     verbose: bool,
@@ -48,9 +51,10 @@ pub(crate) struct ReportOptions {
 
 impl ReportOptions {
     /// Prepares the directory of `--out`.
-    pub(crate) fn directory(&self) -> Result<Option<Directory>> {
-        let files = ["index.html", "summary.json", "sweep.csv"];
-        self.out.as_deref().map(|out| Directory::prepare(out, &files, &sweep::names())).transpose()
+    pub(crate) fn directory(&self, plan: &Plan, rows: &[Row]) -> Result<Option<Directory>> {
+        ensure!(self.plots.plot.is_empty() || self.out.is_some(), "--plot needs --out DIR");
+        let files = ["index.html", "summary.json", "sweep.csv", FINISHED];
+        self.out.as_deref().map(|out| figures::prepare(out, &files, plan, rows)).transpose()
     }
 }
 
@@ -73,13 +77,19 @@ pub(crate) fn conclude(
         false => summary::print(&results, options.verbose),
     }
     if let Some(mut directory) = directory {
-        let written = draw(results.plan, &results.rows).and_then(|(figures, not_drawn)| {
-            figures.iter().try_for_each(|figure| directory.add_figure(figure))?;
-            directory.add_page(page_of(&results, figures)?)?;
-            directory.add("sweep.csv", summary::csv(&results.rows))?;
-            directory.add("summary.json", format!("{summary:#}\n"))?;
-            Ok((directory.finish()?, not_drawn))
-        });
+        let written =
+            figures::add(&mut directory, results.plan, &results.rows).and_then(|(figures, not_drawn)| {
+                directory.add_page(page_of(&results, figures)?)?;
+                directory.add("sweep.csv", summary::csv(&results.rows))?;
+                directory.add("summary.json", format!("{summary:#}\n"))?;
+                let (mut progress, mut runs) =
+                    (Progress::new(results.plan, &results.rows, Part::WHOLE)?, Vec::new());
+                progress.finished = results.rows.iter().map(|row| row.tally.seeds).sum();
+                progress.plots.clone_from(&options.plots.plot);
+                progress.write(&mut runs, &results.rows)?;
+                directory.add(FINISHED, runs)?;
+                Ok((directory.finish()?, if options.plots.plot.is_empty() { not_drawn } else { Vec::new() }))
+            });
         match written {
             Ok((written, not_drawn)) if !options.json => {
                 summary::print_written(&results, &written, &not_drawn);
@@ -97,36 +107,12 @@ pub(crate) fn conclude(
     })
 }
 
-/// Draws the plots of the scenario, or all suitable ones if it lists none. Also returns the names of the suitable plots
-/// that were not drawn.
-fn draw(plan: &Plan, rows: &[Row]) -> Result<(Vec<Figure>, Vec<&'static str>)> {
-    let scenario = &rows[0].runner.scenario;
-    let settings: Vec<Runs> = rows.iter().map(described).collect();
-    let sweep = SweepData { title: scenario.title(), keys: &plan.vary, settings: settings.iter().collect() };
-    let listed: Vec<&str> = scenario.content.plots.iter().map(|name| name.get_ref().as_str()).collect();
-    let suitable = sweep::suitable(&sweep);
-    let names = if listed.is_empty() { suitable.clone() } else { listed };
-    let others = suitable.into_iter().filter(|name| !names.contains(name)).collect();
-    let figures = names.into_iter().map(|name| sweep::figure(name, &sweep)).collect::<Result<_, _>>()?;
-    Ok((figures, others))
-}
-
-/// Returns the runs of a row, with what figures need beyond their metrics.
-fn described(Row { runner, tally, .. }: &Row) -> Runs {
-    let scenario = &runner.scenario;
-    let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
-    let victims = faults
-        .filter_map(|fault| Some((Time::ZERO + scenario.span(&fault.at).ok()?, fault.victim()?.to_string())));
-    let counted = tally.counts.clone().into_iter().collect();
-    tally.runs.clone().with_victims(victims.collect()).with_counted(counted)
-}
-
 /// The maximum number of rows without a failure from which the page of a sweep shows a run, for comparison.
 const MOST_COMPARED: usize = 4;
 
 /// Returns the page of a sweep: its figures, its failures, and a run of each row that holds.
-fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
-    let SweepResults { plan: Plan { input, seeds, .. }, rows, missing, .. } = results;
+fn page_of(results: &SweepResults<'_>, figures: Vec<Drawing>) -> Result<Page> {
+    let SweepResults { plan: plan @ Plan { seeds, .. }, rows, missing, .. } = results;
     let (mut failing, mut holding) = (Vec::new(), Vec::new());
     for row in rows {
         let values: Vec<&str> = row.values.iter().map(|(_, value)| value.as_str()).collect();
@@ -138,7 +124,7 @@ fn page_of(results: &SweepResults<'_>, figures: Vec<Figure>) -> Result<Page> {
         failing.extend(row.shown.iter().map(named));
         if row.holds() && holding.len() < MOST_COMPARED && !interrupt::happened() {
             let finished = row.runner.run(&Trial::of(seeds.start), &Observe::OVERVIEW)?;
-            let line = input.run_line(seeds.start, &row.values);
+            let line = plan.run_line(seeds.start, &row.values);
             holding
                 .push(page::Run { name: values, ..whole(&row.runner, &finished, seeds.start, line, &warn)? });
         }
@@ -196,11 +182,8 @@ fn explain(
         let Some(seed) = check.lowest_failing else { continue };
         if let Entry::Vacant(vacant) = runs.entry(seed) {
             let finished = row.runner.run(&Trial::of(seed), &Reduction::observe(has_page))?;
-            let violation = Violation::Seed {
-                seed,
-                finished: &finished,
-                command: plan.input.run_line(seed, &row.values),
-            };
+            let violation =
+                Violation::Seed { seed, finished: &finished, command: plan.run_line(seed, &row.values) };
             let found = reduce(&row.runner, &violation, search)?;
             let file = finished.violated().and_then(|_| save(&found.file, directory.as_deref_mut()));
             row.shown.extend(if has_page { found.runs(&warn)? } else { Vec::new() });

@@ -130,7 +130,7 @@ fn check_json(sweep: &SweepResults<'_>, row: &Row, check: &CheckTally) -> Json {
     if let Some(failure) = row.failures.iter().find(|failure| failure.check == check.name) {
         json["lowest_failing_seed"] = json!(failure.seed);
         json["reason"] = json!(failure.reason);
-        json["replay"] = json!(sweep.plan.input.run_line(failure.seed, &row.values));
+        json["replay"] = json!(sweep.plan.run_line(failure.seed, &row.values));
         json["failure_file"] = json!(failure.file);
         let case = failure.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());
         json["shrunk"] = json!(case.as_ref().map(|case| case.lines().collect::<Vec<_>>()));
@@ -328,10 +328,7 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     if !latencies.is_empty() {
         say_under("latency", [latencies.join("   ")]);
     }
-    let [p50, _, p99] = runs.percentiles();
     let mut per_seed = vec![
-        ("p50".to_string(), with_band(p50, BAND, latency)),
-        ("p99".to_string(), with_band(p99, BAND, latency)),
         (
             format!("availability{}", within(std::slice::from_ref(row))),
             with_band(runs.availability(), BAND, share_text),
@@ -397,7 +394,7 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
                 lines.push(format!(
                     "            in {violated} of {seeds} seeds; the lowest is {seed} ({reason})"
                 ));
-                lines.push(format!("            replay  {}", sweep.plan.input.run_line(*seed, &row.values)));
+                lines.push(format!("            replay  {}", sweep.plan.run_line(*seed, &row.values)));
                 lines.extend(file.iter().map(|file| format!("            replay  {}", replay_line(file))));
                 if let Some(Shrunk { case, before, after, .. }) = shrunk {
                     lines.push(format!("            shrunk  from {}", describe_size(before)));

@@ -2,9 +2,9 @@
 
 use super::tally::Row;
 use super::values::{SIDES, latency, mean, ok_per_second, with_band, within};
-use crate::commands::run::rounded;
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_wrapped};
+use netsplit::plot::Measure;
 use netsplit::plot::sweep::share_text;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,7 +54,8 @@ impl Column {
 /// those that the figures of the scenario show.
 pub(crate) fn print_brief(rows: &[Row]) {
     let plots = &rows[0].runner.scenario.content.plots;
-    let place = |column: &Column| plots.iter().position(|plot| plot.get_ref().contains(column.figure));
+    let place =
+        |column: &Column| plots.iter().position(|plot| plot.get_ref().to_string().contains(column.figure));
     let (keys, mut columns) = (keys(rows, |row| row), measured(rows));
     columns.retain(|column| !column.is_empty() && column.figure != DETAIL);
     for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
@@ -76,7 +77,7 @@ pub(crate) fn print(rows: &[Row]) {
         columns.into_iter().partition(|column| column.common().is_some());
     say_columns(&keys(rows, |row| row), &different);
     if different.iter().flat_map(|column| &column.cells).any(|cell| cell.ends_with(']')) {
-        say("\n  in brackets: 95 % confidence interval of the median over seeds");
+        say("\n  in brackets: 95 % confidence interval");
     }
     if !common.is_empty() {
         say("\n  the same in every row:");
@@ -114,9 +115,8 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         of_operations("unknown", &|row| Some(row.tally.operations.unknown.to_string())),
         of_operations("open", &|row| Some(row.tally.operations.open.to_string())),
         of_operations("ok per second", &|row| Some(ok_per_second(row))).of("throughput"),
-        column("p50", &|row| row.tally.runs.latency(0.5).map(rounded)).of("latency"),
-        column("p99", &|row| row.tally.runs.latency(0.99).map(rounded)).of("latency"),
-        column("p99 per seed", &|row| with_band(row.tally.runs.percentiles()[2], " ", latency)),
+        column("p50", &|row| with_band(row.tally.runs.value(&Measure::P50), " ", latency)).of("latency"),
+        column("p99", &|row| with_band(row.tally.runs.value(&Measure::P99), " ", latency)).of("latency"),
         column(&format!("available{}", within(rows)), &|row| {
             with_band(row.tally.runs.availability(), " ", share_text)
         })

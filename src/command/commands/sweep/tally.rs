@@ -1,9 +1,10 @@
 //! The results of a sweep, merged over its seeds. The order in which runs are added does not matter.
 
 use super::plan::Plan;
+use crate::arguments::PlotOptions;
 use crate::results::operations::Operations;
 use crate::results::received::Received;
-use anyhow::{Result, bail};
+use anyhow::{Result, anyhow, bail};
 use netsplit::check::Way;
 use netsplit::check::opening::Found;
 use netsplit::check::shrink::Shrunk;
@@ -25,16 +26,21 @@ impl Plan {
     /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
     ///
     /// Values over time are only kept for figures.
-    pub(crate) fn rows(&self, models: &Models, has_figures: bool) -> Result<Vec<Row>> {
+    pub(crate) fn rows(&self, models: &Models, has_figures: bool, plots: &PlotOptions) -> Result<Vec<Row>> {
         let set = self.input.set.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
         if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
             bail!("seed: use --seeds to choose the seeds of a sweep");
         }
-        let keys = Content::names();
+        let (keys, varied) = (Content::names(), self.keys());
         let mut combinations: Vec<Vec<(String, String)>> = vec![Vec::new()];
-        for (index, Key { name, values }) in self.vary.iter().enumerate() {
+        for (index, Key { name, values }) in varied.iter().enumerate() {
+            if let Some(twice) =
+                values.iter().find(|value| values.iter().filter(|it| it == value).count() > 1)
+            {
+                bail!("the {name} {twice} is given twice");
+            }
             let is_same = |earlier: &Key| path_of(&earlier.name, &keys) == path_of(name, &keys);
-            if self.vary[..index].iter().any(is_same) {
+            if varied[..index].iter().any(is_same) {
                 bail!("--vary {name}: the key is varied twice; give all of its values in one --vary");
             }
             if set.clone().any(|key| path_of(key.trim(), &keys) == path_of(name, &keys)) {
@@ -46,9 +52,18 @@ impl Plan {
             }
         }
         let row = |values: Vec<(String, String)>| {
-            let scenario = self.input.read(&values)?;
-            scenario.check_plots(Some(&self.vary))?;
-            let runner = Runner::new(models, scenario)?;
+            let (input, changes) = self.input_of(&values);
+            let mut scenario = plots.apply(input.read(changes)?)?;
+            if input.scenario != self.input.scenario {
+                scenario.plots.listed.clear();
+            }
+            scenario.plots.check(Some(&varied))?;
+            let runner = Runner::new(models, scenario).map_err(|error| match error.to_string() {
+                text if text.contains("unknown role") && changes.iter().any(|(key, _)| key == "model") => {
+                    anyhow!("{text}; to compare models with different roles, sweep a scenario for each: a.toml b.toml")
+                }
+                _ => error,
+            })?;
             let scenario = &runner.scenario;
             let content = &scenario.content;
             let varied: Vec<String> = values.iter().map(|(_, value)| value.clone()).collect();

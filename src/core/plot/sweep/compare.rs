@@ -1,404 +1,256 @@
-//! Figures that compare settings by totals over whole runs: load, latency, availability and staleness.
+//! The charts that compare settings by measures over whole runs: lines, bars, points, heat maps and distributions.
 
-use super::counts::{Counts, OverSeeds, curves, estimate_cells, share_text};
+use super::counts::estimate_cells;
 use super::data::SweepData;
-use super::runs::{BILLION, PERCENTILES, Runs, plain};
-use crate::base::time::Duration;
-use crate::plot::axis::{Axis, three_digits};
-use crate::plot::colour::{BLUE, GREY, ORANGE, VERMILLION, line_colour, scale_colour};
-use crate::plot::figure::{Drawing, PlotError};
-use crate::plot::frame::{DrawResult, Frame, LINE, Mark, Plot};
-use crate::plot::page::LEFT;
-use crate::plot::text::text_width;
-use plotters::style::RGBColor;
+use super::runs::Runs;
+use crate::plot::axis::{Keys, number};
+use crate::plot::chart::{
+    Chart, Form, LINE, Mark, Point, Quantity, Series, Value, milliseconds, significant,
+};
+use crate::plot::colour::{GREY, PALE, line_colour, scale_colour};
+use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::measure::Measure;
+use crate::plot::presets::Complete;
+use crate::plot::run::{cdf, cumulative};
+use crate::plot::values::Kind;
 use std::fmt::Write;
 
 /// Below this availability, in billionths, latencies are marked as unreliable: the operations that failed have none.
 const RELIABLE_FROM: u64 = 990_000_000;
+/// With more points than this, only the Pareto-optimal ones are named.
+const MAX_NAMES: usize = 12;
+/// The share of the room of a value that its bars take.
+const FILLED: f64 = 0.8;
 
-/// Draws latency percentiles over the offered load, which is the number of operations invoked per second. Points are
-/// hollow and lines dashed where many operations failed.
-pub(super) fn latency_against_load(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
-    let columns = PERCENTILES.map(|(name, _)| format!("{name}_ms,{name}_low_ms,{name}_high_ms"));
-    let available = "availability,availability_low,availability_high";
-    let mut csv = sweep.csv_header(&format!("invocations_per_s,{},{available}", columns.join(",")));
-    let mut settings: Vec<(&Runs, u64)> =
-        sweep.settings.iter().filter_map(|runs| Some((*runs, runs.load()?.median))).collect();
-    settings.sort_by_key(|(_, load)| *load);
-    for (runs, load) in &settings {
-        let percentiles = runs.percentiles().map(|percentile| estimate_cells(percentile, 1e6)).join(",");
-        let available = estimate_cells(runs.availability(), BILLION);
-        let _ = writeln!(csv, "{}{},{percentiles},{available}", runs.csv_values(), *load as f64 / BILLION);
-    }
-    let (measured, empty): (Vec<_>, Vec<_>) =
-        settings.iter().copied().partition(|(runs, _)| runs.latencies().total() > 0);
-    let is_reliable: Vec<bool> = measured
-        .iter()
-        .map(|(runs, _)| runs.availability().is_none_or(|share| share.median >= RELIABLE_FROM))
-        .collect();
-    let lines = [0, 1, 2].map(|percentile| -> Vec<(f64, OverSeeds)> {
-        let point = |(runs, load): &(&Runs, u64)| Some((*load as f64, runs.percentiles()[percentile]?));
-        measured.iter().filter_map(point).collect()
-    });
-    let colours = [BLUE, ORANGE, VERMILLION];
-    let names = PERCENTILES.iter().zip(colours);
-    let mut legend: Vec<(Mark, String)> =
-        names.map(|((name, _), colour)| (Mark::Line(colour), name.to_string())).collect();
-    legend.push((Mark::TextOnly, "of successful operations".to_string()));
-    if is_reliable.contains(&false) {
-        legend.push((Mark::Ring(GREY), format!("fewer than 99 % succeeded{}", sweep.within_deadline())));
-    }
-    let why_empty = |(runs, _): &(&Runs, u64)| format!("{}: {}", sweep.label(runs), runs.why_no_latency());
-    legend.extend(empty.iter().map(|setting| (Mark::TextOnly, why_empty(setting))));
-    legend.push((Mark::TextOnly, format!("each point: {}", sweep.medians())));
-    let highest_load = settings.last().map_or(1, |(_, load)| *load);
-    let x_title = "offered load (operations per second)";
-    let latencies = || lines.iter().flatten().flat_map(|(_, latency)| <[u64; 2]>::from(latency.range()));
-    let frame = Frame {
-        legend,
-        placeholder: sweep.placeholder(latencies().next().is_none()),
-        ..sweep.frame(Axis::quantity(x_title, 0, highest_load), Axis::latency(latencies(), 0.05))
-    };
-    let drawing = frame.draw(&|plot| {
-        if measured.is_empty() {
-            return Ok(());
-        }
-        let lines = || lines.iter().map(|line| curves(line, 1.0)).zip(colours);
-        lines().try_for_each(|([_, low, high], colour)| plot.fill_between(colour, &low, &high))?;
-        lines().try_for_each(|([medians, ..], colour)| draw_percentile(plot, colour, &medians, &is_reliable))
-    })?;
-    Ok((drawing, csv))
-}
-
-/// Draws the operations that succeed per second over those that are invoked per second. The line leaves the diagonal where
-/// the system is overloaded.
-pub(super) fn throughput_against_load(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
-    let mut csv = sweep.csv_header("invocations_per_s,operations_per_s,operations_low,operations_high");
-    let mut points: Vec<(u64, OverSeeds)> = Vec::new();
-    for runs in &sweep.settings {
-        if let (Some(load), Some(throughput)) = (runs.load(), runs.throughput()) {
-            let cells = estimate_cells(Some(throughput), BILLION);
-            let _ = writeln!(csv, "{}{},{cells}", runs.csv_values(), load.median as f64 / BILLION);
-            points.push((load.median, throughput));
-        }
-    }
-    points.sort_by_key(|(load, _)| *load);
-    let highest = points.last().map_or(BILLION as u64, |(load, _)| *load);
-    let legend = vec![
-        (Mark::Line(BLUE), format!("successful operations, {}", sweep.medians())),
-        (Mark::Thin(GREY), "offered load".to_string()),
-    ];
-    let x_title = "offered load (operations per second)";
-    let frame = Frame {
-        legend,
-        placeholder: sweep.placeholder(points.is_empty()),
-        ..sweep
-            .frame(Axis::quantity(x_title, 0, highest), Axis::quantity("operations per second", 0, highest))
-    };
-    let drawing = frame.draw(&|plot| {
-        if points.is_empty() {
-            return Ok(());
-        }
-        let points: Vec<_> = points.iter().map(|(load, throughput)| (*load as f64, *throughput)).collect();
-        let [medians, low, high] = curves(&points, 1.0);
-        plot.fill_between(BLUE, &low, &high)?;
-        plot.line(GREY, 1, &[(0.0, 0.0), (highest as f64, highest as f64)])?;
-        draw_medians(plot, BLUE, &medians)
-    })?;
-    Ok((drawing, csv))
-}
-
-/// Draws the operations that succeed per second over the values of the first varied key, with a line for each combination
-/// of the others.
-pub(super) fn throughput_against_parameter(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
-    let mut csv = sweep.csv_header("operations_per_s,operations_low,operations_high");
-    let mut lines: Vec<(String, Vec<(f64, OverSeeds)>)> = Vec::new();
-    for runs in &sweep.settings {
-        let throughput = runs.throughput();
-        let _ = writeln!(csv, "{}{}", runs.csv_values(), estimate_cells(throughput, BILLION));
-        let place = sweep.keys[0].values.iter().position(|value| *value == runs.values[0]).unwrap_or(0);
-        let name = runs.values[1..].iter().map(|value| plain(value)).collect::<Vec<_>>().join(", ");
-        if lines.iter().all(|(known, _)| *known != name) {
-            lines.push((name.clone(), Vec::new()));
-        }
-        let line = lines.iter_mut().find(|(known, _)| *known == name).expect("it was added");
-        line.1.extend(throughput.map(|throughput| (place as f64 + 0.5, throughput)));
-    }
-    let colour = |index| line_colour(index, lines.len());
-    let captions = lines.iter().enumerate().filter(|(_, (name, _))| !name.is_empty());
-    let mut legend: Vec<(Mark, String)> =
-        captions.map(|(index, (name, _))| (Mark::Line(colour(index)), name.clone())).collect();
-    legend.push((Mark::TextOnly, sweep.medians()));
-    let highest = || lines.iter().flat_map(|(_, line)| line).map(|(_, throughput)| throughput.range().1);
-    let values: Vec<String> = sweep.keys[0].values.iter().map(|value| plain(value)).collect();
-    let frame = Frame {
-        legend,
-        placeholder: sweep.placeholder(highest().next().is_none()),
-        ..sweep.frame(
-            Axis::categories(&sweep.keys[0].name, &values),
-            Axis::count("operations per second", highest()),
-        )
-    };
-    let drawing = frame.draw(&|plot| {
-        for (index, (_, line)) in lines.iter().enumerate().filter(|(_, (_, line))| !line.is_empty()) {
-            let [medians, low, high] = curves(line, 1.0);
-            plot.fill_between(colour(index), &low, &high)?;
-            draw_medians(plot, colour(index), &medians)?;
-        }
-        Ok(())
-    })?;
-    Ok((drawing, csv))
-}
-
-fn draw_medians(plot: &Plot, colour: RGBColor, medians: &[(f64, f64)]) -> DrawResult {
-    plot.line(colour, LINE, medians)?;
-    medians.iter().try_for_each(|point| plot.mark(Mark::Disc(colour), plot.pixel(*point)))
-}
-
-/// Draws a latency percentile, with hollow marks and dashed lines where it is unreliable.
-fn draw_percentile(
-    plot: &Plot,
-    colour: RGBColor,
-    medians: &[(f64, f64)],
-    is_reliable: &[bool],
-) -> DrawResult {
-    for (ends, are_reliable) in medians.windows(2).zip(is_reliable.windows(2)) {
-        match are_reliable.contains(&false) {
-            false => plot.line(colour, LINE, ends)?,
-            true => plot.dashed_line(colour, ends)?,
-        }
-    }
-    medians.iter().zip(is_reliable).try_for_each(|(point, is_reliable)| {
-        let mark = if *is_reliable { Mark::Disc(colour) } else { Mark::Ring(colour) };
-        plot.mark(mark, plot.pixel(*point))
-    })
-}
-
-/// Returns whether the loads of the settings differ by more than 5 %, so that a line over them is useful.
-pub(super) fn loads_differ(sweep: &SweepData) -> bool {
-    let loads = || sweep.settings.iter().filter_map(|runs| Some(runs.load()?.median));
-    let (least, most) = (loads().min().unwrap_or(0), loads().max().unwrap_or(0));
-    most > least + least / 20
-}
-
-/// With more points than this, only the Pareto-optimal ones are labelled.
-const MAX_LABELS: usize = 12;
-
-/// Draws a point for each setting that has reads: its availability over its share of stale reads.
-pub(super) fn availability_against_staleness(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
-    availability_against(sweep, &STALENESS, |_, most| {
-        // From zero to at least 1 %.
-        Axis::quantity("fraction of stale reads", 0, most.max(BILLION as u64 / 100))
-    })
-}
-
-/// Draws a point for each setting: its availability over its latency.
-pub(super) fn availability_against_latency(sweep: &SweepData) -> Result<(Drawing, String), PlotError> {
-    availability_against(sweep, &LATENCY, |low, high| {
-        let mut axis = Axis::latency([low, high].into_iter(), 0.05);
-        axis.title.insert_str(0, "99th percentile of ");
-        axis
-    })
-}
-
-/// Draws a point for each setting, with error bars for its availability and `other`, whose axis begins and ends at its lowest
-/// and highest value.
-fn availability_against(
+/// Returns the CSV table of `measures`, each with the ends of its band. A measure `x` has none.
+fn table(
     sweep: &SweepData,
-    other: &Total,
-    axis: fn(u64, u64) -> Axis,
-) -> Result<(Drawing, String), PlotError> {
-    let column = other.column;
-    let short = column.split('_').next().unwrap_or(column);
-    let mut csv = sweep.csv_header(&format!(
-        "{column},{short}_low,{short}_high,availability,availability_low,availability_high"
-    ));
-    let mut points = Vec::new();
-    for (index, runs) in sweep.settings.iter().enumerate() {
-        let (value, available) = ((other.value)(runs), runs.availability());
-        let cells = [estimate_cells(value, other.scale), estimate_cells(available, BILLION)].join(",");
-        let _ = writeln!(csv, "{}{cells}", runs.csv_values());
-        if let (Some(value), Some(available)) = (value, available) {
-            let stale = runs.stale().filter(|_| column != STALENESS.column);
-            let label = sweep.label(runs) + &stale.map_or(String::new(), described);
-            points.push((sweep.colour(index), label, value, available));
-        }
-    }
-    let legend =
-        [format!("each point: {}", sweep.medians()), sweep.whole_run(), "better: up and left".to_string()];
-    let values = || points.iter().map(|(_, _, value, _)| value.range());
-    let lowest = values().map(|(low, _)| low).min().unwrap_or(0);
-    let highest = values().map(|(_, high)| high).max().unwrap_or(0);
-    let least = points.iter().map(|(_, _, _, available)| available.range().0).min().unwrap_or(0);
-    let whole = BILLION as u64;
-    // An axis over less than 1 % would show differences that do not matter.
-    let least = if whole - least < whole / 100 { 0 } else { least };
-    let frame = Frame {
-        legend: legend.into_iter().map(|text| (Mark::TextOnly, text)).collect(),
-        placeholder: points.is_empty().then_some(other.placeholder),
-        ..sweep.frame(axis(lowest, highest), Axis::quantity(&sweep.availability(), least, whole))
+    settings: &[&Runs],
+    x: Option<&Measure>,
+    measures: &[Measure],
+    kind: Kind,
+) -> String {
+    // The names of the ends are those of the released files.
+    let columns = |measure: &Measure| {
+        let (column, _) = measure.column();
+        let ends = ["low", "high"].map(|end| match (kind, measure.quantity(), column.split_once('_')) {
+            (_, "gauge" | "count", _) => format!("{column} {end}"),
+            (Kind::Line | Kind::Bars, "latency", _) => format!("{measure}_{end}_ms"),
+            (Kind::HeatMap, ..) | (.., None) => format!("{column}_{end}"),
+            (.., Some((first, _))) => format!("{first}_{end}"),
+        });
+        [&column, &ends[0], &ends[1]].map(|name| csv_cell(name)).join(",")
     };
-    Ok((draw_points(frame, &points, dominates)?, csv))
+    let head = x.map(|x| csv_cell(&x.column().0)).into_iter().chain(measures.iter().map(columns));
+    let mut csv = sweep.csv_header(&Vec::from_iter(head).join(","));
+    for runs in settings {
+        let first = x.map(|x| {
+            runs.value(x).map(|it| (it.median as f64 / x.column().1).to_string()).unwrap_or_default()
+        });
+        let cells =
+            first.into_iter().chain(measures.iter().map(|it| estimate_cells(runs.value(it), it.column().1)));
+        let _ = writeln!(csv, "{}{}", runs.csv_values(), Vec::from_iter(cells).join(","));
+    }
+    csv
 }
 
-/// Describes the fraction of stale reads, behind the name of a point.
-fn described(stale: OverSeeds) -> String {
-    match stale.median {
-        0 => ": no stale reads".to_string(),
-        share => format!(": {:.1} % of reads are stale", share as f64 / 1e7),
-    }
+/// Returns the measure at `place` of those that one stands for, with its axis. Without one, it has no values.
+fn single(sweep: &SweepData, measure: &Measure, place: usize) -> Result<(Measure, Quantity), PlotError> {
+    let (all, axis) = sweep.axis(std::slice::from_ref(measure))?;
+    let Some(one) = all.get(place) else {
+        return Ok((measure.clone(), axis));
+    };
+    Ok((one.clone(), sweep.axis(std::slice::from_ref(one))?.1))
 }
 
-/// A point with its colour, its name, and its place on both axes.
-pub(super) type Placed = (RGBColor, String, OverSeeds, OverSeeds);
-
-/// Draws points with error bars. If there are many, only those are named that no other `beats`.
-pub(super) fn draw_points(
-    mut frame: Frame<'_>,
-    points: &[Placed],
-    beats: fn((u64, u64), (u64, u64)) -> bool,
-) -> Result<Drawing, PlotError> {
-    let medians: Vec<_> = points.iter().map(|(_, _, x, y)| (x.median, y.median)).collect();
-    let has_many = points.len() > MAX_LABELS;
-    if has_many {
-        frame.legend.push((Mark::TextOnly, "labelled: the Pareto front".to_string()));
+/// Returns lines or bars along one key, for each measure and each combination of the other keys.
+pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
+    let ((y, mut y_axis), key) = (sweep.axis(&it.y)?, it.along.map(|key| &sweep.keys[key]));
+    let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, &it.x, 0)).transpose()?;
+    let (x_axis, places) = match (&measured, key) {
+        (Some((_, axis)), _) => (axis.clone(), Vec::new()),
+        (None, Some(key)) => {
+            key.numbers().filter(|_| it.kind == Kind::Line).unwrap_or_else(|| key.categories())
+        }
+        (None, None) => (Quantity::names("", vec![String::new()]), Vec::new()),
+    };
+    let measured = measured.map(|(x, _)| x);
+    let x = |runs: &Runs| match &measured {
+        Some(x) => runs.value(x).map(|value| Value::from(value).middle),
+        None => Some(it.along.map_or(1.0, |key| places[sweep.place(runs, key)])),
+    };
+    let mut names: Vec<String> = Vec::new();
+    for name in sweep.settings.iter().map(|runs| sweep.label(runs, it.along)) {
+        names.extend((!names.contains(&name)).then_some(name));
     }
-    frame.draw(&|plot| {
-        let mut drawn = Vec::new();
-        for (colour, _, x, y) in points {
-            let middle = (x.median as f64, y.median as f64);
-            let [(left, right), (low, high)] =
-                [x, y].map(|value| (value.range().0 as f64, value.range().1 as f64));
-            let error_bars = [[(left, middle.1), (right, middle.1)], [(middle.0, low), (middle.0, high)]];
-            for [from, to] in error_bars.into_iter().filter(|[from, to]| from != to) {
-                plot.error_bar(*colour, from, to)?;
+    let mut settings = sweep.settings.clone();
+    settings.sort_by(|a, b| x(a).unwrap_or(0.0).total_cmp(&x(b).unwrap_or(0.0)));
+    let (is_latency, count, mut series) =
+        (it.y[0].quantity() == "latency", names.len() * y.len(), Vec::new());
+    let is_unreliable =
+        |runs: &Runs| is_latency && runs.availability().is_some_and(|it| it.median < RELIABLE_FROM);
+    for (index, (line, place)) in
+        (0..names.len()).flat_map(|line| (0..y.len()).map(move |it| (line, it))).enumerate()
+    {
+        let point = |runs: &&Runs| {
+            let (mut x, width) = (Value::from(x(runs)?), FILLED / count as f64);
+            if it.kind == Kind::Bars {
+                let left = x.middle - FILLED / 2.0 + index as f64 * width;
+                x = Value { middle: left + width / 2.0, ends: [left, left + width] };
             }
-            plot.mark(Mark::Disc(*colour), plot.pixel(middle))?;
-            drawn.extend(error_bars);
-        }
-        let mut labels = Vec::new();
-        for (index, median) in medians.iter().enumerate() {
-            let equal = medians.iter().filter(|other| *other == median).count();
-            let label = match has_many {
-                true if medians.iter().any(|other| beats(*other, *median)) => continue,
-                true if medians[..index].contains(median) => continue,
-                true if equal > 1 => format!("{} and {} more", points[index].1, equal - 1),
-                _ => points[index].1.clone(),
-            };
-            labels.push(((median.0 as f64, median.1 as f64), label));
-        }
-        plot.label_points(&labels, &drawn)
-    })
-}
-
-/// Returns whether a point (measure, availability) is at least as good as `other` in both, and better in one.
-fn dominates(point: (u64, u64), other: (u64, u64)) -> bool {
-    point != other && point.0 <= other.0 && point.1 >= other.1
-}
-
-/// The colour of a cell without a value.
-const NO_VALUE: RGBColor = RGBColor(235, 235, 235);
-
-/// A measure over whole runs.
-pub(super) struct Total {
-    title: fn(&SweepData) -> String,
-    column: &'static str,
-    /// The unit of the column, in billionths.
-    scale: f64,
-    value: fn(&Runs) -> Option<OverSeeds>,
-    text: fn(u64) -> String,
-    /// Returns the axis from the lowest to the highest value, which may be logarithmic.
-    axis: fn(u64, u64) -> Axis,
-    placeholder: &'static str,
-    /// Whether lower values are better. Better values have lighter colours.
-    lower_is_better: bool,
-}
-
-pub(super) const AVAILABILITY: Total = Total {
-    title: |sweep| sweep.availability(),
-    column: "availability",
-    scale: BILLION,
-    value: Runs::availability,
-    text: share_text,
-    axis: |low, high| Axis::quantity("", low, high),
-    placeholder: "no operations finished",
-    lower_is_better: false,
-};
-pub(super) const LATENCY: Total = Total {
-    title: |_| "99th percentile of latency".to_string(),
-    column: "p99_ms",
-    scale: 1e6,
-    value: |runs| runs.percentiles()[2],
-    text: |latency| three_digits(Duration::from_nanos(latency)),
-    axis: |low, high| Axis::latency([low, high].into_iter(), 0.0),
-    placeholder: "no operation succeeded",
-    lower_is_better: true,
-};
-pub(super) const STALENESS: Total = Total {
-    title: |_| "fraction of stale reads".to_string(),
-    column: "stale_share",
-    scale: BILLION,
-    value: Runs::stale,
-    text: share_text,
-    axis: |low, high| Axis::quantity("", low, high),
-    placeholder: "no reads of keys and values",
-    lower_is_better: true,
-};
-
-/// Draws a cell for each combination of two parameters, with its median over seeds as colour and number.
-pub(super) fn heat_map(sweep: &SweepData, map: &Total) -> Result<(Drawing, String), PlotError> {
-    let column = map.column;
-    let mut csv = sweep.csv_header(&format!("{column},{column}_low,{column}_high"));
-    let mut medians = Counts::default();
-    for runs in &sweep.settings {
-        let value = (map.value)(runs);
-        let _ = writeln!(csv, "{}{}", runs.csv_values(), estimate_cells(value, map.scale));
-        value.into_iter().for_each(|value| medians.add(value.median));
+            Some(Point { x, y: runs.value(&y[place])?.into(), is_hollow: is_unreliable(runs) })
+        };
+        let points =
+            settings.iter().filter(|runs| sweep.label(runs, it.along) == names[line]).filter_map(point);
+        let parts = [names[line].clone(), if y.len() > 1 { y[place].label() } else { String::new() }];
+        let name = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(", ");
+        let (mark, colour) = match it.kind {
+            Kind::Bars => (Mark::Bar, line_colour(index, count)),
+            _ if names.len() == 1 => (Mark::Joined(place, 0), line_colour(place, y.len())),
+            _ => (Mark::Joined(line, place), line_colour(line, names.len())),
+        };
+        series.push(Series::new(name, mark, colour, points.collect()));
     }
-    let is_empty = medians.total() == 0;
-    let (low, high) = (medians.at_rank(0.0).unwrap_or(0), medians.at_rank(1.0).unwrap_or(0));
-    let axis = (map.axis)(low, high);
-    let colour = |value: u64| -> RGBColor {
-        let share = axis.share_of(value as f64, (low as f64, high as f64));
-        scale_colour(match (low == high, map.lower_is_better) {
-            (true, _) => 0.5,
-            (false, true) => 1.0 - share,
-            (false, false) => share,
-        })
-    };
-    let [x_labels, y_labels] = [0, 1]
-        .map(|key: usize| sweep.keys[key].values.iter().map(|value| plain(value)).collect::<Vec<String>>());
-    let widest = y_labels.iter().map(|label| text_width(label, 16.0)).max().unwrap_or(0);
-    let title = format!("{}, {} (lighter is better):", (map.title)(sweep), sweep.median());
-    let mut legend = vec![(Mark::TextOnly, title)];
-    if !is_empty {
-        let mut ends = vec![low, high];
-        ends.dedup();
-        legend.extend(ends.into_iter().map(|end| (Mark::Square(colour(end)), (map.text)(end))));
+    let (with, without): (Vec<&Runs>, _) =
+        settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
+    let unreliable =
+        Vec::from_iter(with.iter().filter(|runs| is_unreliable(runs)).map(|runs| sweep.label(runs, None)));
+    if it.kind == Kind::Bars {
+        y_axis.form = if is_latency { Form::Linear } else { y_axis.form };
+        series.extend(
+            (!unreliable.is_empty())
+                .then(|| Series::note(format!("under 99 % available: {}", unreliable.join("; ")))),
+        );
+    } else if !unreliable.is_empty() {
+        series.push(Series::new("under 99 % available", Mark::Ring, GREY, Vec::new()));
     }
-    let frame = Frame {
-        legend,
-        left: LEFT.max(56 + widest).min(3 * LEFT),
-        placeholder: is_empty.then_some(map.placeholder),
-        ..sweep.frame(
-            Axis::categories(&sweep.keys[0].name, &x_labels),
-            Axis::categories(&sweep.keys[1].name, &y_labels),
-        )
-    };
-    let drawing = frame.draw(&|plot| {
-        for runs in &sweep.settings {
-            let [x, y] = [0, 1].map(|key: usize| {
-                let values = &sweep.keys[key].values;
-                values.iter().position(|value| *value == runs.values[key]).unwrap_or(0) as f64
-            });
-            let (colour, text) = match (map.value)(runs) {
-                Some(value) => (colour(value.median), (map.text)(value.median)),
-                None if is_empty => continue,
-                None => (NO_VALUE, "none".to_string()),
-            };
-            plot.cell(colour, (x, y), (x + 1.0, y + 1.0), &text)?;
+    let why = |runs: &Runs| if is_latency { runs.why_no_latency() } else { "no value" };
+    series.extend(
+        without
+            .iter()
+            .filter(|_| !with.is_empty())
+            .map(|runs| Series::note(format!("{}: {}", sweep.label(runs, None), why(runs)))),
+    );
+    let columns = Vec::from_iter(y.iter().cloned().chain(is_latency.then_some(Measure::Availability)));
+    let mut csv = table(
+        sweep,
+        if measured.is_some() { &settings } else { &sweep.settings },
+        measured.as_ref(),
+        &columns,
+        it.kind,
+    );
+    if it.y == [Measure::Counts] {
+        csv = sweep.csv_header("counted,total,seeds");
+        for (runs, (name, total)) in
+            sweep.settings.iter().flat_map(|runs| runs.counted.iter().map(move |it| (runs, it)))
+        {
+            let _ = writeln!(csv, "{}{},{total},{}", runs.csv_values(), csv_cell(name), runs.count());
         }
-        Ok(())
-    })?;
-    Ok((drawing, csv))
+    }
+    Ok(Chart::new(x_axis, y_axis, series, csv))
+}
+
+/// Returns 1 if higher values of a measure are better, and else -1.
+fn direction(measure: &Measure) -> f64 {
+    if measure.quantity() == "rate" || measure.quantity() == "fraction" && *measure != Measure::StaleReads {
+        1.0
+    } else {
+        -1.0
+    }
+}
+
+/// Returns a named point for each setting. Of all gauges, `y` is the first and `x` the second.
+pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
+    let ((x, x_axis), (y, mut y_axis)) = (
+        single(
+            sweep,
+            &it.x,
+            usize::from(it.x == it.y[0] && matches!(it.x, Measure::Gauges | Measure::Counts)),
+        )?,
+        single(sweep, &it.y[0], 0)?,
+    );
+    let (mut series, mut notes) = (Vec::new(), Vec::new());
+    for (index, runs) in sweep.settings.iter().enumerate() {
+        let stale = runs.stale().filter(|_| x.quantity() == "latency" && y == Measure::Availability);
+        let stale =
+            stale.map(|share| format!(": {} % stale reads", significant(share.median as f64 / 1e7, 2)));
+        let (name, colour) = (sweep.label(runs, None), line_colour(index, sweep.settings.len()));
+        match runs.value(&x).zip(runs.value(&y)) {
+            Some((x, y)) => series.push(Series::new(
+                name + &stale.unwrap_or_default(),
+                Mark::Named,
+                colour,
+                vec![Point::new(x, y)],
+            )),
+            None => notes.push(Series::note(name + ": no value")),
+        }
+    }
+    let all = Vec::from_iter(
+        series
+            .iter()
+            .map(|it| (it.points[0].x.middle * direction(&x), it.points[0].y.middle * direction(&y))),
+    );
+    for (index, point) in all.iter().enumerate().filter(|_| all.len() > MAX_NAMES) {
+        let is_beaten = all.iter().any(|other| other != point && other.0 >= point.0 && other.1 >= point.1);
+        match all.iter().filter(|other| *other == point).count() - 1 {
+            _ if is_beaten || all[..index].contains(point) => series[index].name.clear(),
+            0 => {}
+            equal => series[index].name += &format!(" and {equal} more"),
+        }
+    }
+    // An axis over less than 1 % would show differences that do not matter.
+    if y == Measure::Availability && all.iter().any(|point| point.1 < 0.99) {
+        y_axis.includes = vec![1.0];
+    }
+    series.extend((all.len() > MAX_NAMES).then(|| Series::note("labelled: the Pareto front")));
+    series.extend(notes.into_iter().filter(|_| !all.is_empty()));
+    Ok(Chart::new(x_axis, y_axis, series, table(sweep, &sweep.settings, None, &[x, y], Kind::Points)))
+}
+
+/// Returns a cell for each combination of two keys, with its value as a number and as a colour. Better values are lighter.
+pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
+    let ((measure, axis), across) = (single(sweep, &it.y[0], 0)?, it.along.unwrap_or(0));
+    let keys = Keys('y', None, None, None, None);
+    let ((unit, _), label) =
+        (keys.unit(&axis).map_err(PlotError::Invalid)?, keys.label(&axis).map_err(PlotError::Invalid)?);
+    let value = |runs: &Runs| runs.value(&measure).map(|value| Value::from(value).middle / unit);
+    let values = sweep.settings.iter().filter_map(|runs| value(runs));
+    let (low, high) = values.fold((f64::MAX, f64::MIN), |(low, high), it| (low.min(it), high.max(it)));
+    let position = |it: f64| {
+        if axis.form == Form::Wide && low > 0.0 && high >= 20.0 * low { libm::log10(it) } else { it }
+    };
+    let mut series = vec![Series::note(label)];
+    for runs in sweep.settings.iter().filter(|_| low <= high) {
+        let [x, y] = [across, 1 - across].map(|key| sweep.place(runs, key) as f64 + 1.0);
+        let [x, y] = [x, y].map(|middle| Value { middle, ends: [middle - 0.5, middle + 0.5] });
+        let (text, colour) = value(runs).map_or(("none".to_string(), PALE), |value| {
+            let share = if low < high {
+                (position(value) - position(low)) / (position(high) - position(low))
+            } else {
+                0.5
+            };
+            (number(value), scale_colour(0.5 + (share - 0.5) * direction(&measure)))
+        });
+        series.push(Series::new(text, Mark::Cell, colour, vec![Point::new(x, y)]));
+    }
+    let [x, y] = [across, 1 - across].map(|key| sweep.keys[key].categories().0);
+    Ok(Chart::new(x, y, series, table(sweep, &sweep.settings, None, &[measure], Kind::HeatMap)))
+}
+
+/// Returns the distribution of the latencies of each setting.
+pub(super) fn distributions(sweep: &SweepData) -> Chart {
+    let (mut series, mut csv, count) =
+        (Vec::new(), sweep.csv_header("latency_ms,share"), sweep.settings.len());
+    for (index, runs) in sweep.settings.iter().enumerate() {
+        let (points, rows) = cumulative(runs.latencies().iter(), runs.operations(), &runs.csv_values());
+        let [p50, p99] = [0.5, 0.99].map(|rank| runs.latency(rank).map(|it| milliseconds(it.as_secs_f64())));
+        let name = match p50.zip(p99) {
+            _ if count == 1 => sweep.label(runs, None),
+            Some((p50, p99)) => format!("{}: p50 {p50}, p99 {p99}", sweep.label(runs, None)),
+            None => format!("{}: {}", sweep.label(runs, None), runs.why_no_latency()),
+        };
+        series.push(Series::new(name, Mark::Line(LINE, 0), line_colour(index, count), points));
+        csv += &rows;
+    }
+    cdf(series, csv, |rank| sweep.settings[0].latency(rank))
 }

@@ -1,6 +1,6 @@
 //! Value counts, which summarize any number of runs in little memory, and medians over seeds.
 
-use crate::plot::axis::rounded;
+use crate::plot::chart::Value;
 use std::collections::BTreeMap;
 
 /// A multiset of values, in billionths of a unit: of a second, of one, or of one per second. The order of additions
@@ -18,12 +18,13 @@ pub struct Counts {
 const MOST_EXACT: usize = 10_000;
 
 /// The number of significant digits of rounded values.
-pub(super) const DIGITS: u32 = 4;
+const DIGITS: u32 = 4;
 
 /// A median over seeds, with a 95 % confidence interval for the median over all possible seeds, in billionths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OverSeeds {
-    /// The median; of an even number of values, the lower one of the two in the middle.
+    /// The median; of an even number of values, the lower one of the two in the middle. For a latency from
+    /// [`Runs::value`](super::Runs::value), the value of all seeds together.
     pub median: u64,
     /// The confidence interval, or `None` for fewer than six seeds.
     pub band: Option<(u64, u64)>,
@@ -54,7 +55,7 @@ impl Counts {
     }
 
     fn add_times(&mut self, value: u64, count: u64) {
-        let value = if self.is_rounded { rounded(value, DIGITS) } else { value };
+        let value = if self.is_rounded { rounded(value) } else { value };
         *self.counts.entry(value).or_default() += count;
         if self.counts.len() > MOST_EXACT {
             self.round();
@@ -64,7 +65,7 @@ impl Counts {
     fn round(&mut self) {
         if !std::mem::replace(&mut self.is_rounded, true) {
             for (value, count) in std::mem::take(&mut self.counts) {
-                *self.counts.entry(rounded(value, DIGITS)).or_default() += count;
+                *self.counts.entry(rounded(value)).or_default() += count;
             }
         }
     }
@@ -122,12 +123,19 @@ fn median_ranks(count: u64) -> Option<(u64, u64)> {
     (below > 0).then(|| (below - 1, count - below))
 }
 
-/// Returns the points of three lines over the given positions: the medians, and the lower and the upper ends of their
-/// bands. A unit of the vertical axis is `unit` billionths.
-pub(super) fn curves(points: &[(f64, OverSeeds)], unit: f64) -> [Vec<(f64, f64)>; 3] {
-    let values: [fn(OverSeeds) -> u64; 3] =
-        [|value| value.median, |value| value.range().0, |value| value.range().1];
-    values.map(|value| points.iter().map(|(x, point)| (*x, value(*point) as f64 / unit)).collect())
+impl From<OverSeeds> for Value {
+    fn from(value: OverSeeds) -> Value {
+        Value {
+            middle: value.median as f64 / 1e9,
+            ends: <[u64; 2]>::from(value.range()).map(|end| end as f64 / 1e9),
+        }
+    }
+}
+
+/// Rounds to [`DIGITS`] significant digits.
+pub(super) fn rounded(value: u64) -> u64 {
+    let unit = 10u64.pow(value.max(1).ilog10().saturating_sub(DIGITS - 1));
+    value.saturating_add(unit / 2) / unit * unit
 }
 
 /// Formats a median and the ends of its band as three CSV cells, in units of `scale` billionths. Missing values are

@@ -1,19 +1,13 @@
-//! The settings of a sweep, and the texts about them that all figures share.
+//! The settings of a sweep, and their names in figures.
 
-use super::counts::BAND_FROM;
-use super::runs::{Runs, plain, shared};
-use crate::base::time::Time;
-use crate::base::time::format_span;
-use crate::observe::metrics::Band;
-use crate::plot::axis::Axis;
-use crate::plot::bands::kind;
-use crate::plot::colour::{COLOURS, GREY, line_colour};
-use crate::plot::figure::csv_cell;
-use crate::plot::frame::{Frame, LINE, Mark};
-use crate::plot::operations::placeholder;
-use plotters::style::RGBColor;
-
-const BAND: &str = "95 % confidence band";
+use super::runs::Runs;
+use crate::base::time::parse_span;
+use crate::plot::chart::{Form, Quantity};
+use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::measure::Measure;
+use crate::plot::run::each_named;
+use crate::plot::values::Unit;
+use std::collections::BTreeSet;
 
 /// A parameter that a sweep varies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,10 +19,69 @@ pub struct Key {
     pub values: Vec<String>,
 }
 
+impl Key {
+    /// Returns whether all values are numbers, durations or distributions, rather than names.
+    pub(super) fn has_quantities(&self) -> bool {
+        self.values.iter().all(|value| is_quantity(value))
+    }
+
+    /// Returns its name in words: `loss probability` for `network.loss_probability`.
+    fn words(&self) -> String {
+        match Vec::from_iter(self.name.split('.'))[..] {
+            ["faults", _, "for"] => "fault duration".to_string(),
+            ["faults", _, "at"] => "fault time".to_string(),
+            ["network" | "parameters" | "storage" | "workload", ref rest @ ..] if !rest.is_empty() => {
+                plain(&rest.join(" "))
+            }
+            ref all => plain(&all.join(" ")),
+        }
+    }
+
+    /// Returns an axis with the names of the values, and their positions.
+    pub(super) fn categories(&self) -> (Quantity, Vec<f64>) {
+        let label = if self.name == "scenario" { String::new() } else { self.words() };
+        let names = self.values.iter().map(|value| plain(value)).collect();
+        (Quantity::names(&label, names), (1..=self.values.len()).map(|place| place as f64).collect())
+    }
+
+    /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
+    pub(super) fn numbers(&self) -> Option<(Quantity, Vec<f64>)> {
+        let (mut forms, mut numbers) = (BTreeSet::new(), Vec::new());
+        for value in &self.values {
+            let value = plain(&value.replace('_', "").replace('µ', "u"));
+            let (form, last) = value.rsplit_once(' ').unwrap_or(("", &value));
+            let span = parse_span(last).ok().map(|span| span.as_secs_f64());
+            numbers.push(span.or(last.parse().ok().filter(|number: &f64| number.is_finite()))?);
+            forms.insert((form.to_string(), span.is_some()));
+        }
+        let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;
+        let is_share = self.name.ends_with("probability") || self.name.ends_with("share");
+        let (least, most) =
+            numbers.iter().fold((f64::MAX, 0.0), |(least, most), it| (it.min(least), it.max(most)));
+        let unit = match is_duration {
+            true => Quantity::time("", most).unit,
+            false => [Unit::Fraction, Unit::Percent][usize::from(is_share)],
+        };
+        let is_whole =
+            most < 20.0 * least.max(1.0) && !is_duration && numbers.iter().all(|it| it.fract() == 0.0);
+        Some((Quantity::new(&self.words(), unit, if is_whole { Form::Whole } else { Form::Wide }), numbers))
+    }
+}
+
+fn is_quantity(value: &str) -> bool {
+    value.trim_start_matches('"').starts_with(|c: char| c.is_ascii_digit() || "{.".contains(c))
+}
+
+/// Removes the TOML notation from a value: `{ exponential = "40ms" }` becomes `exponential 40ms`.
+fn plain(value: &str) -> String {
+    let plain = value.replace(['"', '{', '}', '[', ']'], "").replace(['=', '_'], " ");
+    plain.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 /// The data of a sweep's figures.
 #[derive(Clone, Debug)]
 pub struct SweepData<'a> {
-    /// The title of each figure.
+    /// The default title of each figure.
     pub title: &'a str,
     /// The varied parameters; empty for a single setting.
     pub keys: &'a [Key],
@@ -37,142 +90,53 @@ pub struct SweepData<'a> {
 }
 
 impl SweepData<'_> {
-    /// Returns a frame with the title and the names of the varied parameters.
-    pub(super) fn frame(&self, x: Axis, y: Axis) -> Frame<'_> {
-        let subtitle = (!self.keys.is_empty()).then(|| format!("varied: {}", self.key_names()));
-        Frame { subtitle, ..Frame::new(self.title, x, y) }
-    }
-
-    /// Returns the values of the varied parameters without their notation: `exponential 40ms`. Numbers and truth values, which
-    /// say little alone, follow the name of their parameter: `replicas 5`.
-    pub(super) fn label(&self, runs: &Runs) -> String {
-        let needs_name = |value: &str| value.parse::<f64>().is_ok() || value.parse::<bool>().is_ok();
-        let named = |(key, value): (&Key, &String)| match needs_name(value) {
-            true => format!("{} {value}", key.name.replace('_', " ")),
-            false => plain(value),
-        };
-        self.keys.iter().zip(&runs.values).map(named).collect::<Vec<_>>().join(", ")
-    }
-
-    /// Returns the colour of the setting at `index`.
-    pub(super) fn colour(&self, index: usize) -> RGBColor {
-        line_colour(index, self.settings.len())
-    }
-
-    /// Returns the line width of the setting at `index` in figures in which lines often coincide: those drawn later are
-    /// narrower, so that all stay visible.
-    pub(super) fn line_width(&self, index: usize) -> u32 {
-        let above = (self.settings.len() - 1 - index) as u32;
-        match self.settings.len() {
-            2..=4 => 2 + 2 * above,
-            5..=COLOURS => 2 + above,
-            _ => LINE,
-        }
-    }
-
-    /// Returns a legend with a line for each setting.
-    pub(super) fn legend(&self, caption: impl Fn(usize, &Runs) -> String) -> Vec<(Mark, String)> {
-        let settings = self.settings.iter().enumerate();
-        settings.map(|(index, runs)| (Mark::Line(self.colour(index)), caption(index, runs))).collect()
-    }
-
-    /// Returns a legend for lines that are medians, and their confidence bands.
-    pub(super) fn legend_of_medians(&self, caption: impl Fn(usize, &Runs) -> String) -> Vec<(Mark, String)> {
-        if self.keys.is_empty() {
-            let line = (Mark::Line(self.colour(0)), self.median());
-            let band = (Mark::Area(self.colour(0)), format!("{BAND} of the median"));
-            return [line].into_iter().chain(self.has_bands().then_some(band)).collect();
-        }
-        let mut legend = self.legend(caption);
-        legend.push(self.legend_of_bands());
-        legend
-    }
-
-    /// Returns the legend entry for medians and confidence bands in any colour.
-    pub(super) fn legend_of_bands(&self) -> (Mark, String) {
-        (if self.has_bands() { Mark::Area(GREY) } else { Mark::TextOnly }, self.medians())
-    }
-
-    /// Describes the values: `median over 8 seeds, with the 95 % confidence band of the median`.
-    pub(super) fn medians(&self) -> String {
-        let band = if self.has_bands() { format!(", with the {BAND} of the median") } else { String::new() };
-        self.median() + &band
-    }
-
-    pub(super) fn median(&self) -> String {
-        let is_single = self.settings.iter().all(|runs| runs.count() == 1);
-        format!("{} {}", if is_single { "run of" } else { "median over" }, self.seeds())
-    }
-
-    fn has_bands(&self) -> bool {
-        self.settings.iter().any(|runs| runs.count() >= BAND_FROM)
-    }
-
-    /// Describes availability, with the deadline if there is one.
-    pub(super) fn availability(&self) -> String {
-        format!("availability{}", self.within_deadline())
-    }
-
-    /// Returns ` within 1s` if all settings have this deadline, and an empty string otherwise.
-    pub(super) fn within_deadline(&self) -> String {
-        let deadline = self.settings.first().and_then(|runs| runs.deadline);
-        let same = deadline.filter(|_| self.settings.iter().all(|runs| runs.deadline == deadline));
-        same.map(|deadline| format!(" within {}", format_span(deadline))).unwrap_or_default()
-    }
-
-    /// Describes the period of values that cover whole runs.
-    pub(super) fn whole_run(&self) -> String {
-        match self.settings.split_first() {
-            Some((first, rest)) if rest.iter().all(|runs| runs.duration == first.duration) => {
-                format!("over the whole run of {}", format_span(first.duration))
+    /// Returns the values of a setting, but that of the key at `without`. Those that say little alone follow the name of their
+    /// key: `replicas 5`.
+    pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
+        let values =
+            self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
+        let named = values.map(|(_, (key, value))| {
+            match value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{') {
+                true if key.name != "scenario" => format!("{} {}", key.words(), plain(value)),
+                _ => plain(value),
             }
-            _ => "over whole runs".to_string(),
-        }
+        });
+        named.collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the names of the varied parameters.
-    pub(super) fn key_names(&self) -> String {
-        self.keys.iter().map(|key| key.name.as_str()).collect::<Vec<_>>().join(", ")
+    /// Returns the place of the value that a setting has for the key at `key`.
+    pub(super) fn place(&self, runs: &Runs, key: usize) -> usize {
+        self.keys[key].values.iter().position(|value| Some(value) == runs.values.get(key)).unwrap_or(0)
     }
 
-    /// Returns the number of seeds for each setting: `8 seeds`, or a range if the sweep was interrupted.
-    pub(super) fn seeds(&self) -> String {
-        let counts = || self.settings.iter().map(|runs| runs.count());
-        match (counts().min().unwrap_or(0), counts().max().unwrap_or(0)) {
-            (1, 1) => "1 seed".to_string(),
-            (fewest, most) if fewest == most => format!("{most} seeds"),
-            (fewest, most) => format!("{fewest} to {most} seeds"),
+    /// Returns the sorted names of all of a quantity: `gauge` or `count`.
+    pub(super) fn names(&self, quantity: &str) -> Vec<&str> {
+        let gauges = self.settings.iter().flat_map(|runs| runs.gauges()).map(|(name, _)| name);
+        let counts = self.settings.iter().flat_map(|runs| &runs.counted).map(|(name, _)| &**name);
+        Vec::from_iter(if quantity == "gauge" { BTreeSet::from_iter(gauges) } else { counts.collect() })
+    }
+
+    /// Returns the single measures that `measures` stand for, and their axis.
+    pub(super) fn axis(&self, measures: &[Measure]) -> Result<(Vec<Measure>, Quantity), PlotError> {
+        let quantity = measures[0].quantity();
+        let single = |it: Measure| if it == Measure::Latency { Measure::P50 } else { it };
+        let measures = Vec::from_iter(each_named(measures, &self.names(quantity))?.into_iter().map(single));
+        let deadline = self.settings.first().and_then(|runs| runs.deadline);
+        let mut axis = Quantity::of(
+            &measures,
+            deadline.filter(|_| self.settings.iter().all(|it| it.deadline == deadline)),
+        );
+        if let Some(seeds) =
+            self.settings.iter().map(|runs| runs.count()).max().filter(|it| *it > 1 && quantity == "count")
+        {
+            axis.label += &format!(", total of {seeds} seeds");
         }
+        Ok((measures, axis))
     }
 
     /// Returns the header of a CSV table with a column for each varied parameter, followed by `columns`.
     pub(super) fn csv_header(&self, columns: &str) -> String {
         let keys: String = self.keys.iter().map(|key| csv_cell(&key.name) + ",").collect();
         format!("{keys}{columns}\n")
-    }
-
-    /// Returns the text that replaces the data if there is none.
-    pub(super) fn placeholder(&self, is_empty: bool) -> Option<&'static str> {
-        placeholder(is_empty, self.settings.iter().any(|runs| runs.availability().is_some()))
-    }
-
-    /// Returns the faults that began at the same time in every run of every setting, up to the first repair.
-    pub(super) fn bands(&self) -> Vec<Band> {
-        let mut settings = self.settings.iter().filter(|runs| runs.count() > 0).map(|runs| runs.bands());
-        let first = settings.next().unwrap_or_default().to_vec();
-        let mut bands = settings.fold(first, |bands, others| shared(&bands, others));
-        for band in bands.iter_mut().filter(|band| kind(&band.label) == band.label) {
-            if let Some(victim) = self.victim(band.from) {
-                band.label = format!("{} {victim}", band.label);
-            }
-        }
-        bands
-    }
-
-    /// Returns whom the faults at this time hit, if all settings name the same one.
-    fn victim(&self, at: Time) -> Option<&str> {
-        let victims = self.settings.iter().flat_map(|runs| &runs.victims);
-        let mut names = victims.filter(|(time, _)| *time == at).map(|(_, name)| name.as_str());
-        names.next().filter(|first| names.all(|name| name == *first))
     }
 }

@@ -1,142 +1,145 @@
-//! Figures of medians over time, with their confidence bands and gaps.
+//! The chart of medians over time, with their confidence bands, their gaps, and the faults.
 
-use super::counts::{curves, estimate_cells};
+use super::counts::estimate_cells;
 use super::data::SweepData;
-use super::runs::{BILLION, Measure, Runs, Step};
-use crate::base::time::{Duration, Time};
-use crate::plot::axis::Axis;
-use crate::plot::figure::{Drawing, PlotError};
-use crate::plot::frame::{Frame, LINE, Mark};
-use plotters::style::RGBColor;
+use super::runs::{Runs, Step, shared};
+use crate::base::time::Time;
+use crate::observe::metrics::Band;
+use crate::plot::bands::kind;
+use crate::plot::chart::{Chart, LINE, Mark, Panel, Quantity, Series, steps};
+use crate::plot::colour::{COLOURS, GREY, line_colour};
+use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::measure::Measure;
+use crate::plot::run::{gap, time_column};
 use std::fmt::Write;
 
 /// With more settings than this, panels would be too low.
-pub(super) const PANELS: usize = 5;
+const PANELS: usize = 5;
 
-/// A line with gaps in the windows where too few runs have a value.
-pub(super) struct Line {
-    pub colour: RGBColor,
-    pub width: u32,
-    pub is_dashed: bool,
-    /// The panel on which the line is drawn.
-    pub panel: usize,
-    steps: Vec<Step>,
-    /// Whether some runs have values in a gap.
-    hides_values: bool,
-}
-
-impl Line {
-    /// Creates a line from the steps in which at least half of the runs have a value.
-    pub fn new(colour: RGBColor, width: u32, runs: &Runs, steps: &[Step]) -> Line {
-        let shown: Vec<Step> = steps.iter().filter(|step| 2 * step.seeds >= runs.count()).copied().collect();
-        let hides_values = shown.len() < steps.len();
-        Line { colour, width, is_dashed: false, panel: 0, hides_values, steps: shown }
-    }
-
-    /// Splits the line at its gaps.
-    fn parts(&self) -> impl Iterator<Item = &[Step]> {
-        self.steps.chunk_by(|a, b| a.to == b.from)
-    }
-
-    /// Returns whether another line hides this one: they are equal for more than half of the time in which one of them is
-    /// above the axis. `highest` is the end of the axis.
-    pub fn hides(&self, other: &Line, highest: u64) -> bool {
-        let near = highest / 40;
-        let steps = self.steps.iter().zip(&other.steps).map(|(a, b)| (a.value.median, b.value.median));
-        let above: Vec<(u64, u64)> = steps.filter(|(a, b)| *a.max(b) > near).collect();
-        2 * above.iter().filter(|(a, b)| a.abs_diff(*b) <= near).count() > above.len()
-    }
-
-    fn has_gap(&self, end: Time) -> bool {
-        let (Some(first), Some(last)) = (self.steps.first(), self.steps.last()) else { return false };
-        first.from > Time::ZERO || last.to < end || self.parts().count() > 1
-    }
-}
-
-/// Returns the ends of the confidence band in each step of all lines.
-pub(super) fn values(lines: &[Line]) -> impl Iterator<Item = u64> + '_ {
-    lines.iter().flat_map(|line| &line.steps).flat_map(|step| <[u64; 2]>::from(step.value.range()))
-}
-
-/// Draws a line for each setting, with the value of `measure` in each window of time.
-pub(super) fn by_window(sweep: &SweepData, measure: Measure) -> Result<(Drawing, String), PlotError> {
-    let (column, scale, gap) = match measure {
-        Measure::Availability => ("share", BILLION, "nothing finished"),
-        Measure::Latency => ("latency_ms", 1e6, "nothing succeeded"),
-        Measure::Throughput => ("operations_per_s", BILLION, "nothing succeeded"),
+/// Returns a line for each setting and measure. With several settings, each has a colour, and all measures but the first are
+/// dashed. If lines would hide each other, each setting has a panel.
+pub(super) fn chart(sweep: &SweepData, measures: &[Measure]) -> Result<Chart, PlotError> {
+    let ((y, axis), (column, unit), count) =
+        (sweep.axis(measures)?, time_column(measures), sweep.settings.len());
+    let is_gauge = measures[0].quantity() == "gauge";
+    let first = if is_gauge {
+        "gauge,"
+    } else if y.len() > 1 {
+        "measure,"
+    } else {
+        ""
     };
-    let mut csv = sweep.csv_header(&format!("window_start_s,{column},{column}_low,{column}_high,seeds"));
-    // Latencies differ; what takes place is often the same, and lines would hide each other.
-    let has_panels = measure != Measure::Latency && (2..=PANELS).contains(&sweep.settings.len());
-    let mut lines = Vec::new();
+    let mut csv =
+        sweep.csv_header(&format!("{first}window_start_s,{column},{column}_low,{column}_high,seeds"));
+    let end = Time::ZERO + sweep.settings.iter().map(|runs| runs.duration).max().unwrap_or_default();
+    let (mut series, mut panels, mut has_gap, mut hides_values) = (Vec::new(), Vec::new(), false, false);
     for (index, runs) in sweep.settings.iter().enumerate() {
-        let steps = runs.by_window(measure);
-        for Step { from, value, seeds, .. } in &steps {
-            let cells = estimate_cells(Some(*value), scale);
-            let _ = writeln!(csv, "{}{},{cells},{seeds}", runs.csv_values(), from.as_seconds());
+        let mut name = sweep.label(runs, None);
+        for (place, measure) in y.iter().enumerate() {
+            let all = runs.by_window(measure)?;
+            let cells = runs.csv_values()
+                + &if first.is_empty() { String::new() } else { csv_cell(&measure.label()) + "," };
+            for Step { from, value, seeds, .. } in &all {
+                let _ = writeln!(
+                    csv,
+                    "{cells}{},{},{seeds}",
+                    from.as_seconds(),
+                    estimate_cells(Some(*value), unit)
+                );
+            }
+            let shown = Vec::from_iter(all.iter().filter(|step| 2 * step.seeds >= runs.count()));
+            let covered = shown.iter().fold(Time::ZERO, |time, step| time + (step.to - step.from));
+            has_gap |=
+                !shown.is_empty() && covered < Time::ZERO + runs.duration && *measure != Measure::Throughput;
+            hides_values |= shown.len() < all.len();
+            // Lines that are drawn later are narrower, so that equal ones stay visible.
+            let above = (count - 1 - index) as i32;
+            let width =
+                if measure.quantity() == "latency" || count > COLOURS { LINE } else { LINE + above.min(4) };
+            let points = steps(shown.iter().map(|step| (step.from, step.to, step.value.into())));
+            series.push(match count {
+                1 => Series::new("", Mark::Line(LINE, 0), line_colour(place, y.len()), points),
+                _ => Series {
+                    panel: index,
+                    ..Series::new("", Mark::Line(width, place), line_colour(index, count), points)
+                },
+            });
         }
-        let width = match measure {
-            Measure::Availability if !has_panels => sweep.line_width(index),
-            _ => LINE,
+        if series[index * y.len()..].iter().all(|line| line.points.is_empty()) && !name.is_empty() {
+            name +=
+                &format!(": {}", if is_gauge || hides_values { "no values" } else { runs.why_no_latency() });
+        }
+        panels.push(Panel { name, shaded: runs.bands().to_vec() });
+    }
+    let (lanes, common) = faults(sweep);
+    let hide_each_other = |(place, line): (usize, &Series)| {
+        series[..place].iter().rev().skip(y.len() - 1).step_by(y.len()).any(|other| hides(line, other))
+    };
+    let has_panels = (2..=PANELS).contains(&count)
+        && match measures[0].quantity() {
+            "gauge" => series.iter().enumerate().any(hide_each_other),
+            quantity => quantity != "latency",
         };
-        let mut line = Line::new(sweep.colour(index), width, runs, &steps);
-        line.panel = if has_panels { index } else { 0 };
-        lines.push(line);
-    }
-    let caption = |index: usize, runs: &Runs| match &lines[index] {
-        line if !line.steps.is_empty() => sweep.label(runs),
-        line if line.hides_values => format!("{}: values in too few seeds", sweep.label(runs)),
-        _ => format!("{}: {}", sweep.label(runs), runs.why_no_latency()),
-    };
-    let (panels, mut legend) = match has_panels {
-        true => (sweep.legend(caption), vec![sweep.legend_of_bands()]),
-        false => (Vec::new(), sweep.legend_of_medians(caption)),
-    };
-    let end = end(sweep);
-    if lines.iter().any(|line| line.has_gap(end)) {
-        let most = if lines.iter().any(|line| line.hides_values) { " in most seeds" } else { "" };
-        legend.push((Mark::TextOnly, format!("no line: {gap}{most}")));
-    }
-    let (y, unit) = match measure {
-        Measure::Availability if has_panels => {
-            (Axis::quantity(&sweep.availability(), 0, BILLION as u64), 1.0)
+    for (place, line) in series.iter_mut().enumerate() {
+        match line.mark {
+            Mark::Line(_, pattern) if has_panels => line.mark = Mark::Line(LINE, pattern),
+            _ if count == 1 && y.len() > 1 => line.name = y[place].label(),
+            _ if place % y.len() == 0 => line.name = panels[std::mem::take(&mut line.panel)].name.clone(),
+            _ => line.panel = 0,
         }
-        Measure::Availability => (Axis::share(&sweep.availability()), BILLION),
-        Measure::Latency => {
-            let mut axis = Axis::latency(values(&lines), 0.05);
-            axis.title = format!("median {}", axis.title);
-            (axis, 1.0)
-        }
-        Measure::Throughput => (Axis::count("operations per second", values(&lines)), 1.0),
-    };
-    let x = match measure {
-        Measure::Throughput => Axis::time("time", end),
-        Measure::Availability | Measure::Latency => Axis::invocations(end),
-    };
-    let bands = sweep.bands();
-    let placeholder = sweep.placeholder(values(&lines).next().is_none());
-    let frame = Frame { legend, panels, bands: &bands, placeholder, ..sweep.frame(x, y) };
-    Ok((draw(&frame, &lines, unit)?, csv))
+    }
+    if count > 1 && y.len() > 1 {
+        series.extend(
+            y.iter()
+                .enumerate()
+                .map(|(place, it)| Series::new(it.label(), Mark::Line(LINE, place), GREY, Vec::new())),
+        );
+    }
+    let most = if hides_values { " in most seeds" } else { "" };
+    series.extend(has_gap.then(|| Series::note(format!("{}{most}", gap(&measures[0])))));
+    let panels = if has_panels { panels } else { vec![Panel { shaded: common, ..Panel::default() }] };
+    Ok(Chart { panels, lanes, ..Chart::new(Quantity::time("time", end.as_seconds()), axis, series, csv) })
 }
 
-/// Draws lines with their confidence bands. A unit of the vertical axis is `unit` billionths.
-pub(super) fn draw(frame: &Frame, lines: &[Line], unit: f64) -> Result<Drawing, PlotError> {
-    let ends = |step: &Step| [step.from, step.to].map(|time| (time.as_nanoseconds() as f64, step.value));
-    let part = |steps: &[Step]| curves(&steps.iter().flat_map(ends).collect::<Vec<_>>(), unit);
-    let parts: Vec<_> =
-        lines.iter().flat_map(|line| line.parts().map(move |steps| (line, part(steps)))).collect();
-    frame.draw(&|plot| {
-        parts.iter().try_for_each(|(line, [_, low, high])| {
-            plot.panel(line.panel).fill_between(line.colour, low, high)
-        })?;
-        parts.iter().try_for_each(|(line, [medians, ..])| match line.is_dashed {
-            true => plot.panel(line.panel).dashed_line(line.colour, medians),
-            false => plot.panel(line.panel).line(line.colour, line.width, medians),
-        })
-    })
+/// Returns whether two lines are equal for more than half of the time in which one of them is above the axis.
+fn hides(one: &Series, other: &Series) -> bool {
+    let pairs = one.points.iter().zip(&other.points).map(|(a, b)| (a.y.middle, b.y.middle));
+    let near = pairs.clone().map(|(a, b)| a.max(b)).fold(0.0, f64::max) / 40.0;
+    let above = pairs.filter(|(a, b)| a.max(*b) > near);
+    2 * above.clone().filter(|(a, b)| (a - b).abs() <= near).count() > above.count()
 }
 
-/// Returns where the time axis ends.
-pub(super) fn end(sweep: &SweepData) -> Time {
-    Time::ZERO + sweep.settings.iter().map(|runs| runs.duration).max().unwrap_or(Duration::ZERO)
+/// Returns the faults to name above the plot, and the time that they have in common in all settings. A fault whose time depends on
+/// the setting is named once for each.
+fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
+    let settings = Vec::from_iter(sweep.settings.iter().filter(|runs| runs.count() > 0));
+    let first = settings.first().map_or(Vec::new(), |runs| runs.bands().to_vec());
+    let common = settings.iter().fold(first, |bands, runs| shared(&bands, runs.bands()));
+    let is_in = |band: &Band, runs: &Runs| {
+        runs.bands()
+            .iter()
+            .any(|it| (it.from, it.to, kind(&it.label)) == (band.from, band.to, kind(&band.label)))
+    };
+    let is_everywhere = |band: &&Band| settings.iter().all(|runs| is_in(band, runs));
+    // A fault that hits different nodes in different runs is named by its target, such as `leader`.
+    let named = |band: &Band, runs: &[&&Runs], setting: &str| {
+        let mut victims =
+            runs.iter().flat_map(|runs| &runs.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
+        let victim =
+            victims.next().filter(|first| victims.all(|it| it == *first) && kind(&band.label) == band.label);
+        let victim = victim.map(|victim| format!(" {victim}")).unwrap_or_default();
+        Band { label: format!("{}{victim}{setting}", band.label), ..band.clone() }
+    };
+    let mut lanes =
+        Vec::from_iter(common.iter().filter(is_everywhere).map(|band| named(band, &settings, "")));
+    for runs in &settings {
+        let setting = format!(" ({})", sweep.label(runs, None));
+        lanes.extend(
+            runs.bands()
+                .iter()
+                .filter(|band| !is_everywhere(band))
+                .map(|band| named(band, &[runs], &setting)),
+        );
+    }
+    (lanes, common)
 }

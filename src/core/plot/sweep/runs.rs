@@ -1,16 +1,20 @@
 //! The runs of one setting, summarized as value counts, so that memory does not grow with operations or seeds.
 
-use super::counts::{Counts, DIGITS, OverSeeds};
+use super::counts::{Counts, OverSeeds, rounded};
+use super::pooled::Spread;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::{Band, Metrics, Operation, percentile};
-use crate::plot::axis::{billionths, rounded};
+use crate::observe::metrics::{Band, Metrics, percentile};
 use crate::plot::bands::kind;
-use crate::plot::figure::csv_cell;
+use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::measure::Measure;
 use std::ops::Range;
 
-/// Values are stored as integers, in billionths of a unit.
-pub(super) const BILLION: f64 = 1e9;
+/// The measures that are kept for each window of time.
+const BY_WINDOW: [Measure; 9] = {
+    use Measure::{Availability, LargerSide, Load, Mean, SmallerSide, Throughput};
+    [Availability, Measure::P50, Throughput, Measure::P90, Measure::P99, Mean, Load, SmallerSide, LargerSide]
+};
 
 /// A summary of the runs of one setting under many seeds. The order in which runs are added does not matter.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -20,11 +24,16 @@ pub struct Runs {
     pub(super) duration: Duration,
     window: Option<Duration>,
     count: u64,
-    /// For each [`Measure`], and for each window of time by its index: one value for each run that has operations in it.
+    /// For the first measures of [`BY_WINDOW`], and for each window of time by its index: one value for each run that has operations in it.
     windows: [Map<u64, Counts>; 3],
+    /// The same for the others, which netsplit 0.1.1 did not save.
+    #[cfg_attr(feature = "data", serde(default))]
+    more_windows: [Map<u64, Counts>; 6],
     /// The number of operations of all runs.
     operations: u64,
     latencies: Counts,
+    #[cfg_attr(feature = "data", serde(default))]
+    spread: Spread,
     percentiles: [Counts; 3],
     load: Counts,
     throughput: Counts,
@@ -63,20 +72,6 @@ pub(super) struct Step {
     pub seeds: u64,
 }
 
-/// A measure that is computed for each window of time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Measure {
-    /// The share of operations that succeeded.
-    Availability,
-    /// The median latency of the operations that succeeded.
-    Latency,
-    /// The number of operations that succeeded per second.
-    Throughput,
-}
-
-/// The latency percentiles that are kept for each run.
-pub(super) const PERCENTILES: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)];
-
 impl Runs {
     /// Creates an empty summary for the setting with these `values` of the varied parameters. Each run lasts
     /// `duration`. Values over time are kept only if there is a `window`.
@@ -107,10 +102,10 @@ impl Runs {
         self.deadline = metrics.deadline();
         self.operations += metrics.operations().len() as u64;
         let latencies = metrics.latencies();
-        for latency in &latencies {
-            self.latencies.add(rounded(nanoseconds_of(*latency), DIGITS));
-        }
-        for ((_, rank), counts) in PERCENTILES.iter().zip(&mut self.percentiles) {
+        let short = Vec::from_iter(latencies.iter().map(|latency| rounded(nanoseconds_of(*latency))));
+        short.iter().for_each(|latency| self.latencies.add(*latency));
+        self.spread.add(&short);
+        for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
             percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(nanoseconds_of(latency)));
         }
         let seconds = self.duration.as_secs_f64();
@@ -135,7 +130,7 @@ impl Runs {
             let end = Time::ZERO + self.duration;
             for (index, span) in time_windows(window, end) {
                 let mean = billionths(gauge.over(span).mean);
-                levels.windows.entry(index).or_default().add(rounded(mean, DIGITS));
+                levels.windows.entry(index).or_default().add(rounded(mean));
             }
         }
         self.add_bands(metrics.bands());
@@ -150,6 +145,7 @@ impl Runs {
         self.deadline = self.deadline.or(others.deadline);
         self.operations += others.operations;
         self.latencies.merge(&others.latencies);
+        self.spread.merge(&others.spread);
         self.load.merge(&others.load);
         self.throughput.merge(&others.throughput);
         self.availability.merge(&others.availability);
@@ -159,7 +155,10 @@ impl Runs {
             .iter_mut()
             .zip(&others.percentiles)
             .for_each(|(counts, others)| counts.merge(others));
-        self.windows.iter_mut().zip(&others.windows).for_each(|(windows, others)| merge(windows, others));
+        let windows = self.windows.iter_mut().chain(&mut self.more_windows);
+        windows
+            .zip(others.windows.iter().chain(&others.more_windows))
+            .for_each(|(windows, others)| merge(windows, others));
         for (name, others) in &others.gauges {
             let levels = self.gauges.entry(name.clone()).or_default();
             levels.mean.merge(&others.mean);
@@ -242,6 +241,28 @@ impl Runs {
         self.bands.as_deref().unwrap_or_default()
     }
 
+    /// Returns a measure over whole runs as figures show it, in billionths. Latencies are in nanoseconds.
+    pub fn value(&self, measure: &Measure) -> Option<OverSeeds> {
+        let pooled = |rank| self.spread.estimate(&self.latencies, self.count, rank);
+        match measure {
+            Measure::Time | Measure::Parameter(_) | Measure::Gauges | Measure::Counts => None,
+            Measure::Load => self.load(),
+            Measure::Throughput => self.throughput(),
+            Measure::Availability => self.availability(),
+            Measure::SmallerSide => self.sides()[0],
+            Measure::LargerSide => self.sides()[1],
+            Measure::StaleReads => self.stale(),
+            Measure::Latency => pooled(Some(0.5)),
+            Measure::Mean => pooled(None),
+            Measure::Percentile(rank) => pooled(Some(rank / 100.0)),
+            Measure::Gauge(name) => self.gauges.get(name)?.mean.over_seeds(),
+            Measure::Count(name) => {
+                let (_, total) = self.counted.iter().find(|(other, _)| other == name)?;
+                Some(OverSeeds { median: total.saturating_mul(1_000_000_000), band: None })
+            }
+        }
+    }
+
     /// Explains why no operation has a latency.
     pub(super) fn why_no_latency(&self) -> &'static str {
         if self.availability().is_none() { "nothing finished" } else { "nothing succeeded" }
@@ -253,16 +274,20 @@ impl Runs {
     }
 
     /// Returns the measure in each window in which some run has a value.
-    pub(super) fn by_window(&self, measure: Measure) -> Vec<Step> {
-        self.steps(&self.windows[measure as usize], self.window.unwrap_or_default())
-    }
-
-    /// Returns the mean of a gauge in each window.
-    pub(super) fn gauge_by_window(&self, name: &str) -> Vec<Step> {
-        match self.gauges.get(name) {
-            Some(levels) => self.steps(&levels.windows, self.gauge_window()),
-            None => Vec::new(),
+    pub(super) fn by_window(&self, measure: &Measure) -> Result<Vec<Step>, PlotError> {
+        if let Measure::Gauge(name) = measure {
+            return Ok(self
+                .gauges
+                .get(name)
+                .map_or(Vec::new(), |it| self.steps(&it.windows, self.gauge_window())));
         }
+        let kept = BY_WINDOW
+            .iter()
+            .zip(self.windows.iter().chain(&self.more_windows))
+            .find(|(it, _)| *it == measure);
+        let unkept =
+            || PlotError::Invalid(format!("a sweep has no {measure} over time: expected p50, p90 or p99"));
+        Ok(self.steps(kept.ok_or_else(unkept)?.1, self.window.unwrap_or_default()))
     }
 
     fn steps(&self, counts: &Map<u64, Counts>, window: Duration) -> Vec<Step> {
@@ -282,39 +307,30 @@ impl Runs {
     }
 
     fn add_windows(&mut self, metrics: &Metrics, window: Duration) {
-        let width = nanoseconds_of(window);
-        let index = |time: Time| time.as_nanoseconds() / width;
-        let mut add = |measure: Measure, at: Time, value: u64| {
-            self.windows[measure as usize].entry(index(at)).or_default().add(value);
-        };
-        for (from, share) in metrics.availability(window) {
-            add(Measure::Availability, from, billionths(share));
-        }
-        // The last window may be shorter than the others.
-        let is_whole = |(from, _): &(Time, f64)| *from + window <= Time::ZERO + self.duration;
-        for (from, rate) in metrics.throughput(window).into_iter().filter(is_whole) {
-            add(Measure::Throughput, from, billionths(rate));
-        }
-        let together = |a: &Operation, b: &Operation| index(a.invoked) == index(b.invoked);
-        for operations in metrics.operations().chunk_by(together) {
-            let mut latencies: Vec<Duration> = operations.iter().filter_map(Operation::latency).collect();
-            latencies.sort_unstable();
-            if let Some(median) = percentile(&latencies, 0.5) {
-                add(Measure::Latency, operations[0].invoked, rounded(nanoseconds_of(median), DIGITS));
+        for (measure, windows) in BY_WINDOW.iter().zip(self.windows.iter_mut().chain(&mut self.more_windows))
+        {
+            for (from, value) in measure.by_window(metrics, window) {
+                // The last window may be shorter than the others.
+                if measure.quantity() != "rate" || from + window <= Time::ZERO + self.duration {
+                    let value = if measure.quantity() == "latency" {
+                        rounded(billionths(value))
+                    } else {
+                        billionths(value)
+                    };
+                    windows.entry(from.as_nanoseconds() / nanoseconds_of(window)).or_default().add(value);
+                }
             }
         }
     }
 }
 
+fn billionths(value: f64) -> u64 {
+    (value * 1e9).round() as u64
+}
+
 /// Adds the values of each window of time.
 fn merge(windows: &mut Map<u64, Counts>, others: &Map<u64, Counts>) {
     others.iter().for_each(|(index, counts)| windows.entry(*index).or_default().merge(counts));
-}
-
-/// Removes the TOML notation from a value: `{ exponential = "40ms" }` becomes `exponential 40ms`.
-pub(super) fn plain(value: &str) -> String {
-    let plain = value.replace(['"', '{', '}', '[', ']'], "").replace('=', " ");
-    plain.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the index and the range of each window of time up to `end`; none if the window is zero.

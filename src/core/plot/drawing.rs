@@ -1,19 +1,61 @@
-//! The `Figure` type, and the errors of drawing one.
+//! A finished figure, and the errors of drawing one.
 
-use std::fmt;
+use super::canvas::Canvas;
+use super::{pdf, raster};
+use std::path::Path;
+use std::{fmt, fs, io};
 
-/// A figure, with the data it shows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Figure {
-    /// The name of the figure: one of [`plot::NAMES`](super::NAMES) or [`sweep::names`](super::sweep::names), `decided`,
-    /// or `spans`.
-    pub name: &'static str,
-    /// The figure as an SVG document.
-    pub svg: String,
-    /// The same figure as a PNG file, with two pixels for each pixel of the SVG in both directions.
-    pub png: Vec<u8>,
-    /// The complete data of the figure, with a header row of column names and units.
+/// A figure, with the data that it shows.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Drawing {
+    /// The name of its files, without an extension.
+    pub name: String,
+    /// The complete data, with a header row of column names and units.
     pub csv: String,
+    /// The text that the figure shows instead of data, such as `no operations finished`.
+    pub why_empty: Option<&'static str>,
+    /// Each part of the data or the description that the figure cannot show.
+    pub warnings: Vec<String>,
+    pub(super) canvas: Canvas,
+}
+
+/// Begins the description of an SVG without data.
+pub(super) const EMPTY: &str = "<desc>Empty: ";
+
+impl Drawing {
+    /// The extensions of the formats.
+    pub const FORMATS: [&str; 4] = ["svg", "png", "pdf", "csv"];
+
+    /// Returns the figure as an SVG document.
+    pub fn svg(&self) -> String {
+        self.canvas.svg(&self.why_empty.map(|why| format!("{EMPTY}{why}</desc>\n")).unwrap_or_default())
+    }
+
+    /// Returns the file in one of the [`FORMATS`](Self::FORMATS), or `None` for another extension.
+    pub fn file(&self, extension: &str) -> Option<Vec<u8>> {
+        match extension {
+            "svg" => Some(self.svg().into_bytes()),
+            "png" => Some(raster::png(&self.canvas)),
+            "pdf" => Some(pdf::pdf(&self.canvas)),
+            "csv" => Some(self.csv.clone().into_bytes()),
+            _ => None,
+        }
+    }
+
+    /// Writes the figure in the format that the extension of `path` names. Prints its warnings on stderr, and why it is empty.
+    ///
+    /// # Errors
+    /// If the extension is not one of the [`FORMATS`](Self::FORMATS), or the file cannot be written.
+    pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        let (path, shown) = (path.as_ref(), path.as_ref().display());
+        let file = path.extension().and_then(|end| self.file(&end.to_str()?.to_lowercase()));
+        let expected = || io::Error::other(format!("{shown}: expected the extension svg, png, pdf or csv"));
+        fs::write(path, file.ok_or_else(expected)?)?;
+        let warnings = self.warnings.iter().map(String::as_str).chain(self.why_empty);
+        warnings.for_each(|warning| eprintln!("warning: {shown}: {warning}"));
+        Ok(())
+    }
 }
 
 /// An error from drawing a figure.
@@ -38,6 +80,10 @@ pub enum PlotError {
     EmptyWindow,
     /// Drawing or encoding the image failed.
     Drawing(String),
+    /// The description is invalid.
+    Invalid(String),
+    /// The description needs other varied parameters.
+    Unfit(String),
 }
 
 impl std::error::Error for PlotError {}
@@ -53,27 +99,8 @@ impl fmt::Display for PlotError {
                 f.write_str("the availability window is 0: expected a duration, such as 1s")
             }
             PlotError::Drawing(why) => write!(f, "could not draw the figure: {why}"),
+            PlotError::Invalid(why) | PlotError::Unfit(why) => f.write_str(why),
         }
-    }
-}
-
-/// A drawn page.
-pub(super) struct Drawing {
-    pub svg: String,
-    pub png: Vec<u8>,
-}
-
-/// Begins the description of an SVG without data.
-pub(super) const EMPTY: &str = "<desc>Empty: ";
-
-impl Figure {
-    /// Returns the text that the figure shows instead of data, such as `no operations finished`, or `None` if it has data.
-    pub fn why_empty(&self) -> Option<&str> {
-        self.svg.split_once(EMPTY)?.1.split('<').next()
-    }
-
-    pub(super) fn new(name: &'static str, Drawing { svg, png }: Drawing, csv: String) -> Figure {
-        Figure { name, svg, png, csv }
     }
 }
 

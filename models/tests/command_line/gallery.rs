@@ -1,0 +1,134 @@
+//! The gallery of `docs/figures.md`: its commands draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
+
+use serde_json::Value as Json;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+fn docs() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs")
+}
+
+/// Returns the gallery, and a new directory with its scenarios.
+fn gallery(name: &str) -> (String, PathBuf) {
+    let page = fs::read_to_string(docs().join("figures.md")).expect("the page");
+    let gallery = page.split("\n## ").find(|section| section.starts_with("Gallery")).expect("a gallery");
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("gallery-{name}"));
+    let _ = fs::remove_dir_all(&directory);
+    fs::create_dir_all(&directory).expect("a directory");
+    for (name, text) in
+        gallery.split("```").filter_map(|block| block.strip_prefix("toml\n# ")?.split_once('\n'))
+    {
+        fs::write(directory.join(name), text).expect("a file");
+    }
+    (gallery.to_string(), directory)
+}
+
+/// Runs a command whose arguments may be in single quotes, without the searches that no figure depends on.
+fn netsplit(directory: &Path, line: &str) -> Output {
+    let line = line.replace("\\\n", "");
+    let words = line.split('\'').enumerate().flat_map(|(place, part)| match place % 2 {
+        0 => part.split_whitespace().collect(),
+        _ => vec![part],
+    });
+    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+    let search = if line.starts_with("run") { None } else { Some("--search-states=0") };
+    command.current_dir(directory).args(words).args(search).output().expect("the command starts")
+}
+
+fn succeeds(directory: &Path, line: &str) -> String {
+    let output = netsplit(directory, line);
+    assert!(output.status.success() && output.stderr.is_empty(), "{line}: {output:?}");
+    String::from_utf8(output.stdout).expect("text")
+}
+
+#[test]
+fn each_picture_is_what_the_command_above_it_writes() {
+    let ((gallery, directory), mut pictures) = (gallery("pictures"), 0);
+    for example in gallery.split("```sh\nnetsplit ").skip(1) {
+        let (line, below) = example.split_once("```").expect("the end of the block");
+        let name =
+            below.split("](figures/").nth(1).and_then(|rest| rest.split_once(".svg)")).expect("a picture").0;
+        let text = succeeds(&directory, line);
+        let written = text.lines().find_map(|line| {
+            line.strip_prefix("  wrote ")?.strip_suffix(&format!("/{name}.{{svg,png,pdf,csv}}"))
+        });
+        let drawn = fs::read(directory.join(written.expect(name)).join(format!("{name}.svg"))).expect(name);
+        let path = docs().join(format!("figures/{name}.svg"));
+        if std::env::var_os("NETSPLIT_BLESS").is_some() {
+            fs::write(&path, &drawn).expect("a file");
+        }
+        assert!(
+            fs::read(&path).is_ok_and(|kept| kept == drawn),
+            "{name}.svg is stale; NETSPLIT_BLESS=1 rewrites it"
+        );
+        pictures += 1;
+    }
+    assert_eq!(pictures, fs::read_dir(docs().join("figures")).expect("the pictures").count());
+}
+
+#[test]
+fn the_table_the_files_and_the_figures_state_one_p99() {
+    let (_, directory) = gallery("p99");
+    let plots = "--plot name=line,y=p99 --plot latency-cdf";
+    let text = succeeds(
+        &directory,
+        &format!(
+            "sweep mm1.toml --seeds 0..3 --set duration=30s --vary arrivals.exponential=1s,125ms {plots} --out out"
+        ),
+    );
+    let read = |name: &str| fs::read_to_string(directory.join("out").join(name)).expect(name);
+    let last = |name: &str, column: &str| {
+        let table = read(name);
+        let place =
+            table.lines().next().and_then(|head| head.split(',').position(|it| it == column)).expect(column);
+        table.lines().last().and_then(|row| row.split(',').nth(place)?.parse::<f64>().ok()).expect("a number")
+    };
+    let p99 = last("sweep.csv", "p99_ms");
+    assert!(
+        p99 > 1_000.0 && p99 != last("sweep.csv", "seed_p99_median_ms"),
+        "the test needs a sweep in which they differ"
+    );
+    assert!((last("line.csv", "p99_ms") - p99).abs() < 1e-6);
+    let json: Json = serde_json::from_str(&read("summary.json")).expect("JSON");
+    assert_eq!(json["rows"][1]["metrics"]["latency"]["p99_ms"], p99);
+    assert!(read("latency-cdf.svg").contains(&format!("p99 {} ms", (p99 / 10.0).round() * 10.0)));
+    assert!(text.contains(&format!(" {}s", p99.round() / 1e3)), "{p99}: {text}");
+    let csv = read("line.csv");
+    succeeds(&directory, "merge out --plot title=Again");
+    assert!(read("line.svg").contains(">Again<") && read("line.csv") == csv);
+}
+
+#[test]
+fn a_figure_that_cannot_be_drawn_loses_no_runs() {
+    let (_, directory) = gallery("errors");
+    let error = |line: &str| {
+        let output = netsplit(&directory, line);
+        assert_eq!(output.status.code(), Some(2), "{line}: {output:?}");
+        String::from_utf8(output.stderr).expect("text")
+    };
+    let sweep = "sweep paxos.toml commit.toml --set duration=1s --vary clients=1,2 --seeds";
+    // These are found before any run.
+    for (flags, cause) in [
+        ("--plot y=p99", "needs --out"),
+        ("--plot y=p99,name=../a --out out", "expected letters"),
+        ("--plot y=p99,name=sweep --out out", "another `name`"),
+        ("--plot y=p99 --plot y=p99,size=slide --out out", "another `name`"),
+        ("--plot y=p99,reference=none.csv --out out", "none.csv"),
+        ("--set 'plots=[{y=\"p99\",titel=\"\"}]'", "did you mean \"title\""),
+    ] {
+        assert!(error(&format!("{sweep} 0..1000000000 {flags}")).contains(cause), "{flags}");
+    }
+    assert!(
+        error(&format!("{sweep} 0..1 --plot y=gauge:doubt --out out"))
+            .contains("the model has [\"in doubt\"]")
+    );
+    fs::write(directory.join("goal.csv"), "clients,ms\n1,100\n2,120\n").expect("a file");
+    succeeds(&directory, "merge out --plot y=p50,reference=goal.csv");
+    let svg = fs::read_to_string(directory.join("out/p50-against-clients.svg")).expect("a figure");
+    assert!([">paxos<", ">commit<", ">goal.csv<"].iter().all(|text| svg.contains(text)));
+    fs::write(directory.join("commit.toml"), "model = \"abd\"\nduration = \"1s\"").expect("a file");
+    assert!(error("merge out").contains("differs from the scenario as it is now"));
+    let output = netsplit(&directory, "run paxos.toml --set duration=1s --json --out one");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("no figure: add --plot"));
+}

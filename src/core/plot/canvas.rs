@@ -1,0 +1,146 @@
+//! The shapes that a figure consists of, and their SVG.
+
+use super::colour::{BLACK, Colour};
+use super::text::outline;
+use ab_glyph::{OutlineCurve, Point, point};
+use std::fmt::Write;
+
+/// A position from the upper left corner. The unit is a twentieth of the type size, so lines and marks grow with the type.
+pub(super) type Pixel = (i32, i32);
+
+/// The distance of the control points from the ends of a quarter circle, in radii.
+const CIRCLE: f32 = 0.552_284_8;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Shape {
+    /// A line with its width.
+    Line(Vec<Pixel>, i32),
+    Polygon(Vec<Pixel>),
+    /// A disc with its radius.
+    Disc(Pixel, i32),
+    /// A text with its size, at a point of its baseline.
+    Text(String, i32, Pixel, Anchor),
+}
+
+/// The part of a text that is at its position.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Anchor {
+    Start,
+    Middle,
+    End,
+    /// The middle of a text that runs upwards.
+    Upright,
+}
+
+/// A white page.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Canvas {
+    pub size: Pixel,
+    /// The size on paper, in points.
+    pub points: (f64, f64),
+    /// Each shape with its colour and its opacity, from the bottom up.
+    pub shapes: Vec<(Shape, Colour, f32)>,
+}
+
+impl Canvas {
+    pub fn draw(&mut self, shape: Shape, colour: Colour) {
+        self.shapes.push((shape, colour, 1.0));
+    }
+
+    /// Writes black text whose small letters are centred on `y`.
+    pub fn write(&mut self, text: &str, size: i32, (x, y): Pixel, anchor: Anchor) {
+        let at = if anchor == Anchor::Upright { (x + size / 3, y) } else { (x, y + size / 3) };
+        self.draw(Shape::Text(text.to_string(), size, at, anchor), BLACK);
+    }
+
+    /// Returns the SVG document, which ends with the elements in `more`.
+    pub fn svg(&self, more: &str) -> String {
+        let ((width, height), (across, down)) = (self.size, self.points);
+        let mut svg = format!(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{across}pt\" height=\"{down}pt\" viewBox=\"0 0 {width} {height}\" \
+             font-family=\"sans-serif\" stroke-linejoin=\"round\">\n<rect width=\"{width}\" height=\"{height}\" fill=\"#FFFFFF\"/>\n"
+        );
+        let list = |points: &[Pixel]| points.iter().map(|(x, y)| format!("{x},{y} ")).collect::<String>();
+        for (shape, [red, green, blue], opacity) in &self.shapes {
+            let opacity = if *opacity < 1.0 { format!(" opacity=\"{opacity}\"") } else { String::new() };
+            let paint = format!("\"#{red:02X}{green:02X}{blue:02X}\"{opacity}");
+            let _ = match shape {
+                Shape::Line(points, width) => {
+                    let points = list(points);
+                    writeln!(
+                        svg,
+                        r#"<polyline fill="none" stroke={paint} stroke-width="{width}" points="{points}"/>"#
+                    )
+                }
+                Shape::Polygon(points) => {
+                    writeln!(svg, r#"<polygon fill={paint} points="{}"/>"#, list(points))
+                }
+                Shape::Disc((x, y), r) => {
+                    writeln!(svg, r#"<circle fill={paint} cx="{x}" cy="{y}" r="{r}"/>"#)
+                }
+                Shape::Text(text, size, (x, y), anchor) => {
+                    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+                    let turn = format!(r#" transform="rotate(270 {x} {y})""#);
+                    let turn = if *anchor == Anchor::Upright { &*turn } else { "" };
+                    let anchor = ["start", "middle", "end", "middle"][*anchor as usize];
+                    let place = format!(r#"x="{x}" y="{y}" text-anchor="{anchor}"{turn}"#);
+                    writeln!(svg, r#"<text {place} font-size="{size}" fill={paint}>{text}</text>"#)
+                }
+            };
+        }
+        svg + more + "</svg>\n"
+    }
+}
+
+impl Shape {
+    pub fn rectangle((left, top): Pixel, (right, bottom): Pixel) -> Shape {
+        Shape::Polygon(vec![(left, top), (right, top), (right, bottom), (left, bottom)])
+    }
+
+    /// Returns the closed curves around the shape, enlarged by `scale`.
+    pub fn outline(&self, scale: f32) -> Vec<OutlineCurve> {
+        let scaled = |&(x, y): &Pixel| point(x as f32 * scale, y as f32 * scale);
+        match self {
+            Shape::Line(path, width) => {
+                stroke(&Vec::from_iter(path.iter().map(scaled)), *width as f32 * scale / 2.0)
+            }
+            Shape::Polygon(corners) => polygon(&Vec::from_iter(corners.iter().map(scaled))),
+            Shape::Disc(centre, radius) => circle(scaled(centre), *radius as f32 * scale).into(),
+            Shape::Text(text, size, at, anchor) => {
+                let (at, size) = (scaled(at), *size as f32 * scale);
+                outline(text, [0.0, 0.5, 1.0, 0.5][*anchor as usize], |x, y| match anchor {
+                    Anchor::Upright => at + point(-y * size, -x * size),
+                    _ => at + point(x * size, -y * size),
+                })
+            }
+        }
+    }
+}
+
+/// Returns the outline of a line with round joins.
+fn stroke(path: &[Point], radius: f32) -> Vec<OutlineCurve> {
+    let mut outline = Vec::new();
+    for ends in path.windows(2).filter(|ends| ends[0] != ends[1]) {
+        let along = ends[1] - ends[0];
+        let length = (along.x * along.x + along.y * along.y).sqrt();
+        let aside = point(-along.y * radius / length, along.x * radius / length);
+        outline.extend(polygon(&[ends[0] + aside, ends[1] + aside, ends[1] - aside, ends[0] - aside]));
+    }
+    outline.extend(path.windows(3).flat_map(|corner| circle(corner[1], radius)));
+    outline
+}
+
+fn polygon(corners: &[Point]) -> Vec<OutlineCurve> {
+    let next = corners.iter().cycle().skip(1);
+    corners.iter().zip(next).map(|(from, to)| OutlineCurve::Line(*from, *to)).collect()
+}
+
+/// Returns a circle with the same orientation as the segments of a stroke, so that overlaps add up.
+fn circle(centre: Point, radius: f32) -> [OutlineCurve; 4] {
+    [(1.0, 0.0), (0.0, -1.0), (-1.0, 0.0), (0.0, 1.0)].map(|(x, y)| {
+        let (from, to) = (point(x, y), point(y, -x));
+        let at = |p: Point| centre + point(p.x * radius, p.y * radius);
+        let towards = |p: Point, q: Point| at(point(p.x + q.x * CIRCLE, p.y + q.y * CIRCLE));
+        OutlineCurve::Cubic(at(from), towards(from, to), towards(to, from), at(to))
+    })
+}

@@ -1,0 +1,221 @@
+//! The data of a figure as series of points, which runs and sweeps produce, and which `frame` draws.
+
+use super::colour::{BLACK, Colour};
+use super::measure::Measure;
+use super::values::Unit;
+use crate::base::time::{Duration, Time, format_span, seconds};
+use crate::observe::metrics::Band;
+
+/// The width of a line.
+pub(super) const LINE: i32 = 3;
+
+/// The deadline of scenarios that set none. Labels do not name it.
+const USUAL_DEADLINE: Duration = seconds(10);
+
+/// A value with the ends of its confidence band. Durations are in seconds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Value {
+    pub middle: f64,
+    pub ends: [f64; 2],
+}
+
+impl From<f64> for Value {
+    fn from(middle: f64) -> Value {
+        Value { middle, ends: [middle; 2] }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Point {
+    pub x: Value,
+    /// Not a number where a line has a gap.
+    pub y: Value,
+    pub is_hollow: bool,
+}
+
+impl Point {
+    pub fn new(x: impl Into<Value>, y: impl Into<Value>) -> Point {
+        Point { x: x.into(), y: y.into(), is_hollow: false }
+    }
+}
+
+/// How a series is drawn.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Mark {
+    /// Only its name in the legend.
+    Text,
+    /// A line with its width, and the number of its pattern of dashes, which is 0 for none.
+    Line(i32, usize),
+    /// A line with the number of the symbol at its points, and that of its pattern.
+    Joined(usize, usize),
+    /// A point with error bars, and the name beside it instead of in the legend.
+    Named,
+    /// The ends of the x value of a point are the sides of its bar.
+    Bar,
+    /// A cell of a heat map, with the name inside.
+    Cell,
+    Band,
+    Ring,
+    Dot,
+    Cross,
+    Stroke,
+    Triangle,
+}
+
+/// Points with the same mark. A series with a name is in the legend, also without points.
+#[derive(Clone, Debug)]
+pub(super) struct Series {
+    pub name: String,
+    pub mark: Mark,
+    pub colour: Colour,
+    pub points: Vec<Point>,
+    /// The place of its panel, or `usize::MAX` for all.
+    pub panel: usize,
+}
+
+impl Series {
+    pub fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
+        Series { name: name.into(), mark, colour, points, panel: 0 }
+    }
+
+    /// Returns a remark for the legend.
+    pub fn note(text: impl Into<String>) -> Series {
+        Series::new(text, Mark::Text, BLACK, Vec::new())
+    }
+}
+
+/// Returns the points of a line that has a value from one time to another, with gaps between these.
+pub(super) fn steps(steps: impl IntoIterator<Item = (Time, Time, Value)>) -> Vec<Point> {
+    let (mut points, mut end) = (Vec::new(), None);
+    for (from, to, value) in steps {
+        if end.replace(to).is_some_and(|end| end != from) {
+            points.push(Point::new(from.as_seconds(), f64::NAN));
+        }
+        points.extend([from, to].map(|time| Point::new(time.as_seconds(), value)));
+    }
+    points
+}
+
+/// What an axis shows, before a description changes it.
+#[derive(Clone, Debug)]
+pub(super) struct Quantity {
+    /// The label without the unit.
+    pub label: String,
+    pub unit: Unit,
+    /// Values that a linear axis includes beside those of the data.
+    pub includes: Vec<f64>,
+    /// The names at the positions 1, 2 and so on, if the axis has no numbers.
+    pub names: Vec<String>,
+    pub form: Form,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Form {
+    Linear,
+    /// It ends where the data does, and not at a tick.
+    Time,
+    /// It has ticks at whole numbers only.
+    Whole,
+    /// It is logarithmic if the values are far apart.
+    Wide,
+}
+
+impl Quantity {
+    pub fn new(label: &str, unit: Unit, form: Form) -> Quantity {
+        let mut rest = label.chars();
+        let label =
+            rest.next().into_iter().flat_map(|first| [first.to_ascii_uppercase()]).chain(rest).collect();
+        Quantity { label, unit, includes: vec![0.0], names: Vec::new(), form }
+    }
+
+    pub fn names(label: &str, names: Vec<String>) -> Quantity {
+        Quantity { names, ..Quantity::new(label, Unit::Fraction, Form::Linear) }
+    }
+
+    /// Returns an axis of durations from zero to `end` seconds, in the largest unit that fits at least twice.
+    pub fn time(label: &str, end: f64) -> Quantity {
+        let unit =
+            [Unit::Seconds, Unit::Milliseconds].into_iter().find(|unit| Some(end / 2.0) >= unit.seconds());
+        Quantity {
+            includes: vec![0.0, end],
+            ..Quantity::new(label, unit.unwrap_or(Unit::Microseconds), Form::Time)
+        }
+    }
+
+    pub fn share(label: &str) -> Quantity {
+        Quantity { includes: vec![0.0, 1.0], ..Quantity::new(label, Unit::Percent, Form::Linear) }
+    }
+
+    /// Returns the axis of measures of one quantity. Operations that miss the deadline are unavailable.
+    pub fn of(measures: &[Measure], deadline: Option<Duration>) -> Quantity {
+        let label = if let [only] = measures { only.label() } else { String::new() };
+        let within = deadline.filter(|deadline| *deadline != USUAL_DEADLINE).map(format_span);
+        let within = within.map(|deadline| format!(" within {deadline}")).unwrap_or_default();
+        let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
+        match (measures.first().map_or("gauge", Measure::quantity), &*label) {
+            ("latency", "" | "latency") => Quantity::new("latency", Unit::Milliseconds, Form::Wide),
+            ("latency", _) => {
+                Quantity { label: format!("Latency, {label}"), ..Quantity::of(&[Measure::Latency], None) }
+            }
+            ("rate", "") => plain("operations per second", Form::Linear),
+            ("rate", _) => plain(&format!("{label} (ops/s)"), Form::Linear),
+            ("fraction", "stale reads") => Quantity { includes: vec![0.0, 0.01], ..Quantity::share(&label) },
+            ("fraction", "") if measures.contains(&Measure::StaleReads) => Quantity::share("operations"),
+            ("fraction", "" | "availability") => Quantity::share(&format!("availability{within}")),
+            ("fraction", _) => Quantity::share(&format!("availability{within}, {label}")),
+            (_, "") => plain("count", Form::Whole),
+            _ => plain(&label, Form::Whole),
+        }
+    }
+}
+
+/// One of several plots above each other with the same axes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Panel {
+    pub name: String,
+    /// The faults that are shaded in it.
+    pub shaded: Vec<Band>,
+}
+
+pub(super) struct Chart {
+    pub x: Quantity,
+    pub y: Quantity,
+    pub series: Vec<Series>,
+    /// At least one.
+    pub panels: Vec<Panel>,
+    /// The faults and the leaders that are named above the plot. The horizontal axis is time.
+    pub lanes: Vec<Band>,
+    /// The text that is shown instead of data.
+    pub why_empty: Option<&'static str>,
+    pub csv: String,
+}
+
+impl Chart {
+    pub fn new(x: Quantity, y: Quantity, series: Vec<Series>, csv: String) -> Chart {
+        Chart { x, y, series, panels: vec![Panel::default()], lanes: Vec::new(), why_empty: None, csv }
+    }
+
+    /// Gives a chart without points the reason why `measures` have no values.
+    pub fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
+        let has = |wanted: Measure| measures.contains(&wanted);
+        let why = match measures.first().map_or("gauge", Measure::quantity) {
+            "gauge" => "no node has a gauge",
+            "count" => "no counts: the model has none",
+            _ if has(Measure::StaleReads) => "no reads of keys and values",
+            _ if has(Measure::SmallerSide) || has(Measure::LargerSide) => "no partition separates clients",
+            _ if any_finished => "no operation succeeded",
+            _ => "no operations finished",
+        };
+        Chart { why_empty: self.series.iter().all(|series| series.points.is_empty()).then_some(why), ..self }
+    }
+}
+
+/// Rounds to a number of significant digits.
+pub(super) fn significant(value: f64, digits: usize) -> f64 {
+    format!("{value:.0$e}", digits - 1).parse().unwrap_or(value)
+}
+
+/// Formats a latency in seconds with three significant digits.
+pub(super) fn milliseconds(latency: f64) -> String {
+    format!("{} ms", significant(latency * 1e3, 3))
+}

@@ -1,0 +1,166 @@
+//! The description of a figure, which is the same in a scenario, on the command line and in Rust.
+
+use super::drawing::PlotError;
+use super::measure::Measure;
+use super::reference::Reference;
+use super::values::{Kind, Names, Parse, Scale, Size, Unit};
+use std::str::FromStr;
+
+/// Declares each key once: as a field, a method that sets it, and a name to read it by.
+macro_rules! keys {
+    ($(#[doc = $help:literal] $key:ident: $type:ty,)+) => {
+        /// The description of a figure. Each method sets the key that has its name in a scenario and in `--plot`.
+        ///
+        /// ```
+        /// use netsplit::plot::{Measure, Plot, Size};
+        ///
+        /// let typed = Plot::new("replicas", Measure::P99).title("More replicas").size(Size::Slide);
+        /// assert_eq!(typed, "x=replicas, y=p99, title=More replicas, size=slide".parse()?);
+        /// # Ok::<(), netsplit::plot::PlotError>(())
+        /// ```
+        #[derive(Clone, Debug, Default, PartialEq)]
+        pub struct Plot {
+            $(pub(super) $key: Option<$type>,)+
+        }
+
+        impl Plot {
+            /// Each key with its meaning.
+            pub const KEYS: &[(&str, &str)] = &[$((stringify!($key), $help.trim_ascii()),)+];
+
+            $(#[doc = $help]
+            #[must_use]
+            pub fn $key(self, $key: impl Into<$type>) -> Plot {
+                Plot { $key: Some($key.into()), ..self }
+            })+
+
+            /// Takes the keys that are not set from `defaults`.
+            #[must_use]
+            pub fn or(self, defaults: &Plot) -> Plot {
+                Plot { $($key: self.$key.or_else(|| defaults.$key.clone()),)+ }
+            }
+
+            /// Sets a key from text: one value, or the items of a list.
+            ///
+            /// # Errors
+            /// If the key is unknown or set already, or the value is invalid.
+            pub fn set(&mut self, key: &str, texts: &[&str]) -> Result<(), PlotError> {
+                let invalid = |why| PlotError::Invalid(format!("{key} is `{}`: {why}", texts.join(", ")));
+                let is_new = match key {
+                    $(stringify!($key) => self.$key.replace(Parse::parse(texts).map_err(invalid)?).is_none(),)+
+                    _ => {
+                        let known = [$(stringify!($key)),+].join(", ");
+                        return Err(PlotError::Invalid(format!("unknown key `{key}`: expected one of {known}")));
+                    }
+                };
+                is_new.then_some(()).ok_or_else(|| invalid("the key is set twice; use a list, as in [a, b]".into()))
+            }
+        }
+    };
+}
+
+keys! {
+    /// The built-in figure to start from.
+    preset: String,
+    /// The name of the files. Default: the preset, or `Y-against-X`.
+    name: String,
+    /// `time`, a varied key or a measure. Default: the first varied key.
+    x: Measure,
+    /// A measure, or a list of measures with the same unit.
+    y: Vec<Measure>,
+    /// If `x` is a measure: the varied key whose values get a line each. Default: all but the first with numbers.
+    lines: String,
+    /// `line`, `points`, `bars`, `cdf` or `heat-map`. Default: `bars` if `x` has names as values, and else `line`.
+    kind: Kind,
+    /// The title; empty for none. Default: the description of the scenario.
+    title: String,
+    /// The whole label of the horizontal axis; empty for none.
+    x_label: String,
+    /// The whole label of the vertical axis; empty for none.
+    y_label: String,
+    /// `h`, `min`, `s`, `ms`, `us`, `%`, `fraction`, or a number that divides the values.
+    x_unit: Unit,
+    /// Like `x_unit`. Default: `ms` for latencies, `%` for fractions.
+    y_unit: Unit,
+    /// `linear` or `log`. Default: `log` for latencies and keys that span a factor of 20.
+    x_scale: Scale,
+    /// Like `x_scale`.
+    y_scale: Scale,
+    /// The ends of the axis in its unit: `[0, 100]`.
+    x_range: (f64, f64),
+    /// Like `x_range`.
+    y_range: (f64, f64),
+    /// Other names for the values along `x`, in bars and heat maps.
+    x_names: Names,
+    /// Other names for the first entries of the legend; `[]` for no legend.
+    legend: Names,
+    /// `false` leaves out confidence bands and error bars.
+    bands: bool,
+    /// A dashed curve or a list of them, each `"LABEL: FORMULA"` or `"LABEL: FILE.csv"`.
+    reference: Vec<Reference>,
+    /// `screen`, `slide`, `column`, or `[WIDTH, HEIGHT]` in points. Default: `screen`.
+    size: Size,
+    /// The type size in points. Lines and marks grow with it.
+    font_size: f64,
+}
+
+impl Plot {
+    /// Describes a figure of `y` against `x`. A string as `x` is the name of a varied parameter.
+    pub fn new(x: impl Into<Measure>, y: impl Into<Vec<Measure>>) -> Plot {
+        Plot::default().x(x).y(y)
+    }
+
+    /// Returns whether the description names no data, and so can only change the looks of another.
+    pub fn is_style(&self) -> bool {
+        self.preset.is_none() && self.x.is_none() && self.y.is_none() && self.kind.is_none()
+    }
+
+    /// Reads the CSV files of the reference curves. `read` returns the text of a file.
+    ///
+    /// # Errors
+    /// If `read` fails, or a file is no table of points.
+    pub fn read_files(
+        &mut self,
+        mut read: impl FnMut(&str) -> Result<String, String>,
+    ) -> Result<(), PlotError> {
+        self.reference
+            .iter_mut()
+            .flatten()
+            .try_for_each(|curve| curve.read(&mut read).map_err(PlotError::Invalid))
+    }
+}
+
+/// Reads the notation of `--plot`: `KEY=VALUE` pairs between commas, after an optional preset.
+impl FromStr for Plot {
+    type Err = PlotError;
+
+    fn from_str(text: &str) -> Result<Plot, PlotError> {
+        let mut plot = Plot::default();
+        for (place, pair) in split(text)?.into_iter().enumerate() {
+            let Some((key, value)) = pair.split_once('=').or((place == 0).then_some(("preset", pair))) else {
+                let hint = "a list needs brackets, and text with a comma needs double quotes";
+                return Err(PlotError::Invalid(format!("expected KEY=VALUE, not `{pair}`; {hint}")));
+            };
+            let list = value.trim().strip_prefix('[').and_then(|list| list.strip_suffix(']'));
+            let items = list.map_or(Ok(vec![value.trim()]), split)?.into_iter();
+            let items =
+                items.map(|item| item.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(item));
+            plot.set(key.trim(), &Vec::from_iter(items))?;
+        }
+        Ok(plot)
+    }
+}
+
+/// Splits a text at the commas outside of brackets and double quotes.
+fn split(text: &str) -> Result<Vec<&str>, PlotError> {
+    let (mut depth, mut is_quoted) = (0, false);
+    let parts = text.split(|character| {
+        is_quoted ^= character == '"';
+        if !is_quoted {
+            depth += i32::from("[(".contains(character)) - i32::from(")]".contains(character));
+        }
+        character == ',' && depth == 0 && !is_quoted
+    });
+    let parts = parts.map(str::trim).filter(|part| !part.is_empty()).collect();
+    let unclosed = || PlotError::Invalid(format!("a bracket or a quote has no partner in `{text}`"));
+    (depth == 0 && !is_quoted).then_some(parts).ok_or_else(unclosed)
+}

@@ -1,0 +1,271 @@
+//! Draws series of points inside the axes, and their symbols in the legend.
+
+use super::axis::{Axis, number};
+use super::canvas::{Anchor, Canvas, Pixel, Shape};
+use super::chart::{LINE, Mark, Point, Series};
+use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
+use super::labels::{self, Rect};
+use super::text::{EM, shorten, text_width};
+use std::collections::BTreeMap;
+
+/// The opacity of confidence bands.
+const BAND: f32 = 0.2;
+/// The length of a dash, and that with the gap after it, for each pattern but the solid line.
+const DASHES: [(f64, f64); 3] = [(11.0, 18.0), (3.0, 8.0), (24.0, 30.0)];
+/// The corners of the symbols after the disc: a square, a triangle and a diamond.
+const SYMBOLS: [&[Pixel]; 3] = [
+    &[(-6, -6), (6, -6), (6, 6), (-6, 6)],
+    &[(0, -10), (8, 6), (-8, 6)],
+    &[(0, -9), (9, 0), (0, 9), (-9, 0)],
+];
+/// A scatter plot shows at most two points in a cell of this width and height.
+const CELL: i32 = 4;
+
+/// A position on both axes, from 0 to 1 inside them.
+type Shares = (f64, f64);
+
+/// The area inside the axes.
+pub(super) struct Area<'a> {
+    pub x: &'a Axis,
+    pub y: &'a Axis,
+    pub rect: Rect,
+}
+
+impl Area<'_> {
+    /// Returns the pixel of a position, or the nearest one inside the area.
+    pub fn pixel(&self, (x, y): Shares) -> Pixel {
+        let ((left, top), (right, bottom)) = self.rect;
+        let along = |share: f64, length: i32| (share.clamp(0.0, 1.0) * f64::from(length)).round() as i32;
+        (left + along(x, right - left), bottom - along(y, bottom - top))
+    }
+
+    fn shares(&self, x: f64, y: f64) -> Shares {
+        (self.x.share(x), self.y.share(y))
+    }
+
+    /// Returns the pixel of a point, if the area includes it.
+    pub fn place(&self, point: &Point) -> Option<Pixel> {
+        Some(self.shares(point.x.middle, point.y.middle)).filter(is_inside).map(|shares| self.pixel(shares))
+    }
+
+    /// Returns the path through the points at the heights `y`, with more points where it crosses an edge.
+    fn path(&self, points: &[Point], y: impl Fn(&Point) -> f64) -> Vec<Shares> {
+        let mut path: Vec<Shares> = Vec::new();
+        for b in points.iter().map(|point| self.shares(point.x.middle, y(point))) {
+            if let Some(&a) = path.last().filter(|a| !is_inside(a) || !is_inside(&b)) {
+                let mut ways =
+                    [0.0, 1.0].map(|edge| [(edge - a.0) / (b.0 - a.0), (edge - a.1) / (b.1 - a.1)]).concat();
+                ways.retain(|way| *way > 0.0 && *way < 1.0);
+                ways.sort_by(f64::total_cmp);
+                path.extend(ways.iter().map(|way| (a.0 + way * (b.0 - a.0), a.1 + way * (b.1 - a.1))));
+            }
+            path.push(b);
+        }
+        path
+    }
+
+    /// Reduces a path to the first, the lowest, the highest and the last point in each column of pixels (Jugel et al.,
+    /// "M4: A Visualization-Oriented Time Series Data Aggregation", VLDB 2014).
+    fn pixels(&self, path: &[Shares]) -> Vec<Pixel> {
+        let pixels: Vec<Pixel> = path.iter().map(|shares| self.pixel(*shares)).collect();
+        let mut kept = Vec::new();
+        for column in pixels.chunk_by(|a, b| a.0 == b.0) {
+            let (all, height) = (0..column.len(), |index: &usize| column[*index].1);
+            let mut indices =
+                [Some(0), all.clone().max_by_key(height), all.clone().min_by_key(height), all.last()];
+            indices.sort_unstable();
+            kept.extend(indices.into_iter().flatten().map(|index| column[index]));
+        }
+        kept.dedup();
+        kept
+    }
+
+    /// Returns the parts of a line between its gaps. Gaps narrower than a pixel are closed.
+    fn lines(&self, points: &[Point]) -> Vec<Vec<Pixel>> {
+        let mut lines: Vec<Vec<Shares>> = Vec::new();
+        for part in
+            self.path(points, |point| point.y.middle).split(|at| !is_inside(at)).filter(|it| !it.is_empty())
+        {
+            match lines.last_mut().filter(|line| self.pixel(line[line.len() - 1]).0 == self.pixel(part[0]).0)
+            {
+                Some(line) => line.extend(part),
+                None => lines.push(part.to_vec()),
+            }
+        }
+        lines.iter().map(|line| self.pixels(line)).collect()
+    }
+
+    /// Draws the confidence bands, then the series, and then the names of single points where they cover nothing.
+    pub fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
+        for series in all.iter().filter(|series| matches!(series.mark, Mark::Line(..) | Mark::Joined(..))) {
+            let parts = series.points.split(|point| point.y.middle.is_nan());
+            for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
+                let [low, high] = [0, 1].map(|end| self.pixels(&self.path(part, |point| point.y.ends[end])));
+                canvas.shapes.push((
+                    Shape::Polygon(high.into_iter().chain(low.into_iter().rev()).collect()),
+                    series.colour,
+                    BAND,
+                ));
+            }
+        }
+        let mut taken: Vec<Rect> = Vec::new();
+        for series in all {
+            if let Mark::Line(_, pattern) | Mark::Joined(_, pattern) = series.mark {
+                for line in self.lines(&series.points) {
+                    taken.extend(line.windows(2).map(|ends| around(ends[0], ends[1], 2)));
+                    let width = if let Mark::Line(width, _) = series.mark { width } else { LINE };
+                    dashed(canvas, line, width, pattern, series.colour);
+                }
+            }
+            for (at, point) in self.marked(series) {
+                taken.extend(self.draw_point(canvas, series, point, at));
+            }
+        }
+        for series in all.iter().filter(|series| series.mark == Mark::Named && !series.name.is_empty()) {
+            let Some((x, y)) = series.points.first().and_then(|point| self.place(point)) else { continue };
+            let name = shorten(&series.name, EM, (self.rect.1.0 - self.rect.0.0) * 2 / 3);
+            let size = (text_width(&name, EM), EM + 4);
+            let (left, top) = labels::place((x, y), size, self.rect, &taken);
+            taken.push(((left, top), (left + size.0, top + size.1)));
+            let middle = top + size.1 / 2;
+            if (middle - y).abs() > size.1 {
+                let end = if left > x { left - 2 } else { left + size.0 + 2 };
+                canvas.draw(Shape::Line(vec![(x, y), (end, middle)], 1), GREY);
+            }
+            canvas.write(&name, EM, (left, middle), Anchor::Start);
+        }
+    }
+
+    /// Returns the points that get a mark: in each cell, the highest and the lowest.
+    fn marked<'s>(&self, series: &'s Series) -> Vec<(Pixel, &'s Point)> {
+        let mut cells: BTreeMap<Pixel, [(Pixel, &Point); 2]> = BTreeMap::new();
+        for point in series.points.iter().filter(|_| !matches!(series.mark, Mark::Line(..))) {
+            let top =
+                (series.mark == Mark::Bar).then(|| self.pixel(self.shares(point.x.middle, point.y.middle)));
+            let Some(at) = top.or(self.place(point)) else { continue };
+            let [high, low] = cells.entry((at.0 / CELL, at.1 / CELL)).or_insert([(at, point); 2]);
+            *high = if at.1 < high.0.1 { (at, point) } else { *high };
+            *low = if at.1 > low.0.1 { (at, point) } else { *low };
+        }
+        let mut marked: Vec<_> = cells.into_values().flatten().collect();
+        marked.dedup_by_key(|(at, _)| *at);
+        marked
+    }
+
+    /// Draws a point at its pixel, and returns what names must not cover.
+    fn draw_point(&self, canvas: &mut Canvas, series: &Series, point: &Point, (x, y): Pixel) -> Vec<Rect> {
+        let [(left, low), (right, high)] =
+            [0, 1].map(|end| self.pixel(self.shares(point.x.ends[end], point.y.ends[end])));
+        let error_bar = |canvas: &mut Canvas, from: Pixel, to: Pixel, colour| {
+            let (across, up) = if from.1 == to.1 { (0, 5) } else { (5, 0) };
+            let stop = |(x, y): Pixel| vec![(x - across, y - up), (x + across, y + up)];
+            for line in [stop(from), stop(to), vec![from, to]].into_iter().filter(|_| from != to) {
+                canvas.draw(Shape::Line(line, 2), colour);
+            }
+            around(from, to, 8)
+        };
+        let fitting = |text: &str, height: i32| {
+            [EM + 4, EM, 16, 13, 10]
+                .into_iter()
+                .find(|size| text_width(text, *size) < right - left && *size < height)
+        };
+        match series.mark {
+            Mark::Bar => {
+                let ground = self.pixel(self.shares(0.0, 0.0)).1;
+                canvas.draw(
+                    Shape::rectangle((left + 1, y.min(ground - 2)), (right - 1, ground)),
+                    series.colour,
+                );
+                error_bar(canvas, (x, low), (x, high), BLACK);
+                let text = number(point.y.middle / self.y.unit);
+                canvas.write(
+                    &text,
+                    fitting(&text, i32::MAX).unwrap_or(10),
+                    (x, high.min(y) - EM + 2),
+                    Anchor::Middle,
+                );
+            }
+            Mark::Cell => {
+                canvas.draw(Shape::rectangle((left + 1, high + 1), (right - 1, low - 1)), series.colour);
+                if let Some(size) = fitting(&series.name, low - high) {
+                    let text = Shape::Text(series.name.clone(), size, (x, y + size / 3), Anchor::Middle);
+                    canvas.draw(text, if is_light(series.colour) { BLACK } else { WHITE });
+                }
+            }
+            Mark::Named => {
+                canvas.draw(Shape::Disc((x, y), 7), series.colour);
+                let bars = [((left, y), (right, y)), ((x, low), (x, high))];
+                return bars.map(|(from, to)| error_bar(canvas, from, to, series.colour)).into();
+            }
+            mark => symbol(canvas, mark, series.colour, (x, y), point.is_hollow),
+        }
+        Vec::new()
+    }
+}
+
+fn is_inside(&(x, y): &Shares) -> bool {
+    [x, y].iter().all(|share| (-1e-9..=1.0 + 1e-9).contains(share))
+}
+
+fn around(a: Pixel, b: Pixel, margin: i32) -> Rect {
+    ((a.0.min(b.0) - margin, a.1.min(b.1) - margin), (a.0.max(b.0) + margin, a.1.max(b.1) + margin))
+}
+
+/// Draws a line with a pattern of dashes. A line of one pixel is widened to be visible.
+fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, colour: Colour) {
+    let line = if let [(x, y)] = line[..] { vec![(x - 1, y), (x + 1, y)] } else { line };
+    if pattern == 0 {
+        return canvas.draw(Shape::Line(line, width), colour);
+    }
+    let (dash, period) = DASHES[(pattern - 1) % DASHES.len()];
+    // How much of a dash and its gap the line has used when it turns.
+    let mut used = 0.0;
+    for ends in line.windows(2) {
+        let (x, y) = (f64::from(ends[1].0 - ends[0].0), f64::from(ends[1].1 - ends[0].1));
+        let length = (x * x + y * y).sqrt();
+        let at = |way: f64| {
+            let share = way.clamp(0.0, length) / length;
+            (ends[0].0 + (x * share).round() as i32, ends[0].1 + (y * share).round() as i32)
+        };
+        let mut begin = -used;
+        while begin < length {
+            match canvas.shapes.last_mut() {
+                _ if at(begin) == at(begin + dash) => {}
+                Some((Shape::Line(last, _), ..)) if begin < 0.0 && last.last() == Some(&ends[0]) => {
+                    last.push(at(begin + dash))
+                }
+                _ => canvas.draw(Shape::Line(vec![at(begin), at(begin + dash)], width), colour),
+            }
+            begin += period;
+        }
+        used = (length + period - begin) % period;
+    }
+}
+
+/// Draws the sample of a series in the legend, 30 wide.
+pub(super) fn sample(canvas: &mut Canvas, series: &Series, (x, y): Pixel) {
+    if let Mark::Line(_, pattern) | Mark::Joined(_, pattern) = series.mark {
+        dashed(canvas, vec![(x - 15, y), (x + 15, y)], LINE + 1, pattern, series.colour);
+    }
+    symbol(canvas, series.mark, series.colour, (x, y), series.mark == Mark::Ring);
+}
+
+fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Pixel, is_hollow: bool) {
+    let moved = |corners: &[Pixel]| corners.iter().map(|corner| (x + corner.0, y + corner.1)).collect();
+    let square = Shape::rectangle((x - 10, y - 9), (x + 10, y + 9));
+    let shape = match mark {
+        Mark::Text | Mark::Line(..) | Mark::Named | Mark::Cell => return,
+        Mark::Band => return canvas.shapes.push((square, colour, BAND)),
+        Mark::Bar => square,
+        Mark::Joined(symbol, _) if symbol % 4 > 0 => Shape::Polygon(moved(SYMBOLS[symbol % 4 - 1])),
+        Mark::Joined(..) | Mark::Ring => Shape::Disc((x, y), 7),
+        Mark::Dot => Shape::Disc((x, y), 3),
+        Mark::Cross => Shape::Line(moved(&[(-5, -5), (5, 5), (0, 0), (-5, 5), (5, -5)]), 2),
+        Mark::Stroke => Shape::Line(moved(&[(0, -6), (0, 6)]), 2),
+        Mark::Triangle => Shape::Polygon(moved(&[(0, -6), (5, 4), (-5, 4)])),
+    };
+    canvas.draw(shape, colour);
+    if is_hollow {
+        canvas.draw(Shape::Disc((x, y), 4), WHITE);
+    }
+}

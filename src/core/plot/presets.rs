@@ -1,0 +1,122 @@
+//! The built-in figures, and the defaults that complete a description.
+
+use super::description::Plot;
+use super::drawing::PlotError;
+use super::measure::{Measure, expected_measure};
+use super::values::Kind;
+
+/// The name and the description of each preset. Those that can show a single run come first.
+pub(super) const PRESETS: [(&str, &str); 15] = [
+    ("latency-cdf", "kind=cdf"),
+    ("latency-over-time", "x=time, y=latency"),
+    ("availability", "x=time, y=availability"),
+    ("throughput", "x=time, y=throughput"),
+    ("gauges-over-time", "x=time, y=gauges"),
+    ("gauge-against-gauge", "x=gauges, y=gauges, kind=points"),
+    ("counted", "y=counts, kind=bars"),
+    ("latency-against-load", "x=load, y=[p50, p90, p99], kind=line"),
+    ("throughput-against-load", "x=load, y=throughput, kind=line, reference=offered load: x"),
+    ("throughput-against-parameter", "y=throughput, kind=line"),
+    ("availability-against-staleness", "x=stale-reads, y=availability, kind=points"),
+    ("availability-against-latency", "x=p99, y=availability, kind=points"),
+    ("heat-map-availability", "y=availability, kind=heat-map"),
+    ("heat-map-latency", "y=p99, kind=heat-map"),
+    ("heat-map-staleness", "y=stale-reads, kind=heat-map"),
+];
+
+/// The presets that can show a single run.
+pub const NAMES: [&str; 5] = [PRESETS[0].0, PRESETS[1].0, PRESETS[2].0, PRESETS[3].0, PRESETS[4].0];
+
+/// A description with everything that chooses its data.
+pub(super) struct Complete {
+    pub plot: Plot,
+    pub name: String,
+    pub kind: Kind,
+    pub x: Measure,
+    pub y: Vec<Measure>,
+    /// The place of the varied key that changes along a line.
+    pub along: Option<usize>,
+}
+
+/// Completes a description for a sweep over `keys`, each with whether its values are numbers.
+pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, PlotError> {
+    let invalid = |why: String| Err(PlotError::Invalid(why));
+    let place = |name: &str| keys.iter().position(|(key, _)| *key == name);
+    let mut plot = plot.clone();
+    // A varied key hides a measure of the same name.
+    plot.x = plot.x.map(|x| place(&x.to_string()).map_or(x, |key| keys[key].0.into()));
+    let preset = PRESETS.iter().find(|(name, _)| Some(*name) == plot.preset.as_deref());
+    if let Some((_, description)) = preset {
+        plot = plot.or(&description.parse()?);
+    } else if let Some(name) = plot.preset {
+        return Err(PlotError::UnknownName { name, known: PRESETS.map(|(name, _)| name).into() });
+    }
+    let y = match plot.y.clone().unwrap_or_default() {
+        y if plot.kind == Some(Kind::Cdf)
+            && (plot.x.is_some() || y.iter().any(|y| *y != Measure::Latency)) =>
+        {
+            return invalid("kind=cdf shows all latencies; leave out x and y".into());
+        }
+        _ if plot.kind == Some(Kind::Cdf) => vec![Measure::Latency],
+        y if y.is_empty() => return invalid(format!("y is missing: {}", expected_measure())),
+        y => y,
+    };
+    let first = keys.first().map_or(Measure::Time, |(key, _)| (*key).into());
+    let x = plot.x.clone().unwrap_or(first);
+    let is_unknown = |it: &&Measure| matches!(it, Measure::Percentile(rank) if !(0.0..=100.0).contains(rank));
+    if let Some(wrong) = y.iter().find(|y| y.quantity().is_empty()).or(y.iter().chain([&x]).find(is_unknown))
+    {
+        return invalid(format!("unknown measure `{wrong}`: {}", expected_measure()));
+    }
+    if let Some(other) = y.iter().find(|other| other.quantity() != y[0].quantity()) {
+        return invalid(format!("{} and {other} cannot share an axis; draw two figures", y[0]));
+    }
+    let x_key = if let Measure::Parameter(name) = &x { Some(name) } else { None };
+    if let Some(name) = x_key.into_iter().chain(&plot.lines).find(|name| place(name).is_none()) {
+        let varied: String = keys.iter().map(|(key, _)| format!(" {key}")).collect();
+        let varied = if keys.is_empty() { " nothing" } else { &varied };
+        return Err(PlotError::Unfit(format!(
+            "`{name}` is no measure and no varied key; the sweep varies{varied}"
+        )));
+    }
+    let is_free = |(key, has_numbers): &(&str, bool)| *has_numbers && Some(*key) != plot.lines.as_deref();
+    let along = x_key.map_or(keys.iter().position(is_free).filter(|_| x != Measure::Time), |key| place(key));
+    let kind = plot.kind.unwrap_or(match along {
+        Some(key) if !keys[key].1 => Kind::Bars,
+        None if x != Measure::Time => Kind::Points,
+        _ => Kind::Line,
+    });
+    let needs = match kind {
+        _ if x_key.is_some() && x_key == plot.lines.as_ref() => "different keys as x and lines",
+        Kind::HeatMap if keys.len() != 2 => "two varied keys",
+        Kind::HeatMap | Kind::Points if y.len() > 1 => "a single measure as y",
+        Kind::HeatMap | Kind::Bars if x_key.is_none() && plot.x.is_some() => "a varied key as x",
+        Kind::Points if x.quantity().is_empty() => "a measure as x",
+        Kind::Line if along.is_none() && x != Measure::Time => {
+            "one varied key, whose values are numbers, durations or distributions"
+        }
+        Kind::Line if keys.is_empty() && plot.x.is_none() && preset.is_some() => "a varied key",
+        Kind::Line
+            if x == Measure::Time
+                && y.iter().any(|y| *y == Measure::StaleReads || y.quantity() == "count") =>
+        {
+            "a varied key as x, since stale reads and counts have one value for a whole run"
+        }
+        _ => "",
+    };
+    let y_names = Vec::from_iter(y.iter().map(Measure::label)).join("-");
+    let name = plot.name.clone().or(plot.preset.clone()).unwrap_or_else(|| {
+        let name = match (kind, &x) {
+            (Kind::Cdf, _) => "latency-cdf".to_string(),
+            (Kind::HeatMap, _) => format!("heat-map-{y_names}"),
+            (_, Measure::Time) => format!("{y_names}-over-time"),
+            _ => format!("{y_names}-against-{x}"),
+        };
+        name.replace(|c: char| !c.is_alphanumeric(), "-")
+    });
+    match preset {
+        _ if needs.is_empty() => Ok(Complete { plot, name, kind, x, y, along }),
+        Some((name, _)) => Err(PlotError::NotApplicable { name, needs }),
+        None => Err(PlotError::Unfit(format!("the figure `{name}` needs {needs}"))),
+    }
+}

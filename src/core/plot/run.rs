@@ -1,0 +1,246 @@
+//! The charts of a single run.
+
+use super::chart::{Chart, LINE, Mark, Panel, Point, Quantity, Series, milliseconds, significant, steps};
+use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
+use super::description::Plot;
+use super::drawing::{Drawing, PlotError, csv_cell};
+use super::frame::draw;
+use super::measure::Measure;
+use super::presets::{Complete, complete};
+use super::values::Kind;
+use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
+use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
+use crate::protocol::process::Outcome;
+use std::fmt::Write;
+
+impl Plot {
+    /// Returns whether the figure can show a single run: it is a CDF, or `x` is time.
+    pub fn shows_a_run(&self) -> bool {
+        complete(self, &[]).is_ok_and(|it| it.kind == Kind::Cdf || it.plot.x == Some(Measure::Time))
+    }
+
+    /// Draws a run that lasted `duration`, with the default `title`. Measures over time have a value for each `window`.
+    ///
+    /// [`Metrics::of_types`] selects the operations, and [`Metrics::with_limit`] adds a line.
+    ///
+    /// # Errors
+    /// If the description is invalid or needs a sweep, or if `window` is zero and the figure needs it.
+    pub fn draw(
+        &self,
+        metrics: &Metrics,
+        title: &str,
+        duration: Duration,
+        window: Duration,
+    ) -> Result<Drawing, PlotError> {
+        let Complete { plot, name, kind, y, .. } = complete(self, &[])?;
+        let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
+        let end = last.max(Time::ZERO + duration);
+        let mut chart = match &y[..] {
+            _ if !self.shows_a_run() => {
+                return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
+            }
+            _ if kind == Kind::Cdf => distribution(metrics),
+            [Measure::Latency] => each_operation(metrics, end),
+            [Measure::Gauge(_) | Measure::Gauges, ..] => gauges(metrics, &y, end)?,
+            _ if window.is_zero() => return Err(PlotError::EmptyWindow),
+            _ => by_window(metrics, &y, end, window),
+        };
+        chart =
+            chart.or_empty(&y, metrics.operations().iter().any(|operation| operation.responded.is_some()));
+        if kind != Kind::Cdf {
+            chart.lanes = [metrics.leaders(), metrics.bands()].concat();
+            chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
+        }
+        for limit in metrics.limits() {
+            let (value, text) = match (*limit, &y[0]) {
+                (Limit::Latency(span), y) if y.quantity() == "latency" => {
+                    (span.as_secs_f64(), format_span(span))
+                }
+                (Limit::Availability(share), Measure::Availability) => {
+                    (share, format!("{} %", significant(share * 100.0, 9)))
+                }
+                (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
+                (Limit::Gauge(value), y) if y.quantity() == "gauge" => (value as f64, value.to_string()),
+                _ => continue,
+            };
+            let point = |at: f64| {
+                if kind == Kind::Cdf {
+                    Point::new(value, at)
+                } else {
+                    Point::new(at * end.as_seconds(), value)
+                }
+            };
+            chart.series.push(Series::new(
+                format!("limit: {text}"),
+                Mark::Line(LINE, 1),
+                BLACK,
+                [0.0, 1.0].map(point).into(),
+            ));
+        }
+        let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
+        chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
+        draw(chart, &plot, &name, title)
+    }
+}
+
+/// Returns the points of a cumulative distribution and its rows of CSV, each after `cells`. `counts` has each latency in
+/// nanoseconds with its number of operations. The other operations, up to `total`, count as slower than all.
+pub(super) fn cumulative(
+    counts: impl Iterator<Item = (u64, u64)>,
+    total: u64,
+    cells: &str,
+) -> (Vec<Point>, String) {
+    let (mut points, mut csv, mut below) = (Vec::new(), String::new(), 0);
+    for (latency, count) in counts {
+        let shares = [below, below + count].map(|count| count as f64 / total as f64);
+        points.extend(shares.map(|share| Point::new(latency as f64 / 1e9, share)));
+        let _ = writeln!(csv, "{cells}{},{}", latency as f64 / 1e6, shares[1]);
+        below += count;
+    }
+    (points, csv)
+}
+
+/// Returns the chart of cumulative distributions. A single one gets marks at the median and the 99th percentile, which `at_rank`
+/// returns for the operations that succeeded.
+pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) -> Option<Duration>) -> Chart {
+    if let [Series { points, .. }] = &series[..] {
+        let succeeded = points.last().map_or(0.0, |point| point.y.middle);
+        series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
+            let latency = at_rank(rank / 100.0)?.as_secs_f64();
+            let point = Point::new(latency, rank / 100.0 * succeeded);
+            Some(Series::new(format!("p{rank} {}", milliseconds(latency)), Mark::Named, BLACK, vec![point]))
+        }));
+    }
+    Chart::new(Quantity::of(&[Measure::Latency], None), Quantity::share("operations completed"), series, csv)
+}
+
+fn distribution(metrics: &Metrics) -> Chart {
+    let latencies = metrics.latencies();
+    let counts =
+        latencies.chunk_by(|a, b| a == b).map(|equal| (nanoseconds_of(equal[0]), equal.len() as u64));
+    let (points, rows) = cumulative(counts, metrics.operations().len() as u64, "");
+    let series = vec![Series::new("", Mark::Line(LINE, 0), BLUE, points)];
+    cdf(series, format!("latency_ms,share\n{rows}"), |rank| percentile(&latencies, rank))
+}
+
+/// Returns the names and the metrics of the clients on each side of the first partition, if it separates any.
+fn sides(metrics: &Metrics) -> Vec<(String, Metrics)> {
+    let sides = metrics.sides().into_iter().take(1).flat_map(|(_, sides)| sides);
+    sides.map(|side| (metrics.names(&side.clients), metrics.of_clients(&side.clients))).collect()
+}
+
+/// Each outcome with its name and its mark, and the colour where colours do not tell clients apart. The rare ones come last, and
+/// so are on top.
+const OUTCOMES: [(Option<Outcome>, &str, Mark, Colour); 4] = [
+    (Some(Outcome::Ok), "ok", Mark::Dot, BLUE),
+    (Some(Outcome::Failed), "failed", Mark::Cross, VERMILLION),
+    (Some(Outcome::Unknown), "unknown", Mark::Stroke, BLACK),
+    (None, "open", Mark::Triangle, GREY),
+];
+
+/// Returns a point for each operation: how long its client waited, at the time of its invocation.
+fn each_operation(metrics: &Metrics, end: Time) -> Chart {
+    let outcome = |operation: &Operation| operation.responded.map(|(_, outcome)| outcome);
+    let mut csv = "invoked_s,waited_ms,outcome\n".to_string();
+    for operation in metrics.operations() {
+        let name = OUTCOMES.iter().find(|it| it.0 == outcome(operation)).map_or("", |it| it.1);
+        let waited = nanoseconds_of(metrics.waited(operation)) as f64 / 1e6;
+        let _ = writeln!(csv, "{},{waited},{name}", operation.invoked.as_seconds());
+    }
+    let sides = Vec::from_iter(sides(metrics).into_iter().zip([BLUE, VERMILLION]));
+    let mut series = Vec::from_iter(
+        sides.iter().map(|((name, _), colour)| Series::new(name, Mark::Bar, *colour, Vec::new())),
+    );
+    for (ended, name, mark, colour) in OUTCOMES {
+        let points = |metrics: &Metrics| {
+            let point =
+                |it: &Operation| Point::new(it.invoked.as_seconds(), metrics.waited(it).as_secs_f64());
+            Vec::from_iter(metrics.operations().iter().filter(|it| outcome(it) == ended).map(point))
+        };
+        let (all, colour) = (points(metrics), if sides.is_empty() { colour } else { BLACK });
+        let name = if all.is_empty() { String::new() } else { format!("{name} ({})", all.len()) };
+        series.push(Series::new(name, mark, colour, if sides.is_empty() { all } else { Vec::new() }));
+        series.extend(sides.iter().map(|((_, side), colour)| Series::new("", mark, *colour, points(side))));
+    }
+    let y = Quantity { label: "Waiting time".to_string(), ..Quantity::of(&[Measure::Latency], None) };
+    Chart::new(Quantity::time("time", end.as_seconds()), y, series, csv)
+}
+
+/// Returns a line for each measure. Availability alone has one for each side of a partition.
+fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> Chart {
+    let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };
+    let named = |measure: &Measure| if y.len() > 1 { measure.label() } else { String::new() };
+    let (first, lines): (_, Vec<_>) = match sides.is_empty() {
+        true => ("measure,", y.iter().map(|measure| (named(measure), metrics, measure)).collect()),
+        false => ("clients,", sides.iter().map(|(name, side)| (name.clone(), side, &y[0])).collect()),
+    };
+    let (column, unit) = time_column(y);
+    let mut csv = format!("{}window_start_s,{column}\n", if lines.len() > 1 { first } else { "" });
+    let (mut series, mut has_gap) = (Vec::new(), false);
+    for (index, (name, metrics, measure)) in lines.iter().enumerate() {
+        let mut windows = measure.by_window(metrics, window);
+        windows.retain(|(start, _)| *start < end || **measure != Measure::Throughput);
+        let cell = if lines.len() > 1 { csv_cell(name) + "," } else { String::new() };
+        for (start, value) in &windows {
+            let value = if unit == 1e9 { *value } else { (value * 1e9).round() / unit };
+            let _ = writeln!(csv, "{cell}{},{value}", start.as_seconds());
+        }
+        has_gap |=
+            (1..end.as_nanoseconds().div_ceil(nanoseconds_of(window))).contains(&(windows.len() as u64));
+        let points =
+            steps(windows.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
+        // Outside the partition, the second side is on top of the first.
+        let width = if index == 0 && !sides.is_empty() { 2 * LINE + 1 } else { LINE };
+        series.push(Series::new(name, Mark::Line(width, 0), line_colour(index, lines.len()), points));
+    }
+    series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
+    Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(y, metrics.deadline()), series, csv)
+}
+
+/// Returns the column of measures over time, and how many billionths its unit has.
+pub(super) fn time_column(y: &[Measure]) -> (&'static str, f64) {
+    match y[0].quantity() {
+        "latency" => ("latency_ms", 1e6),
+        "rate" => ("operations_per_s", 1e9),
+        "gauge" => ("mean", 1e9),
+        _ => ("share", 1e9),
+    }
+}
+
+/// Returns why the line of a measure has a gap.
+pub(super) fn gap(measure: &Measure) -> &'static str {
+    if measure.quantity() == "latency" { "no line: nothing succeeded" } else { "no line: nothing finished" }
+}
+
+/// Replaces all gauges or all counts by each of `names`, and checks that single ones are among these.
+pub(super) fn each_named(y: &[Measure], names: &[&str]) -> Result<Vec<Measure>, PlotError> {
+    let each = |measure: &Measure| match measure {
+        Measure::Gauges => Ok(names.iter().map(|name| Measure::Gauge(name.to_string())).collect()),
+        Measure::Counts => Ok(names.iter().map(|name| Measure::Count(name.to_string())).collect()),
+        Measure::Gauge(name) | Measure::Count(name) if !names.contains(&&**name) => Err(PlotError::Invalid(
+            format!("unknown {} `{name}`: the model has {names:?}", measure.quantity()),
+        )),
+        _ => Ok(vec![measure.clone()]),
+    };
+    Ok(y.iter().map(each).collect::<Result<Vec<_>, _>>()?.concat())
+}
+
+/// Returns a line for each gauge, with a step for each change.
+fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotError> {
+    let totals = metrics.totals();
+    let y = each_named(y, &Vec::from_iter(totals.keys().copied()))?;
+    let end = totals.values().filter_map(|gauge| Some(gauge.steps().last()?.0)).fold(end, Time::max);
+    let (mut series, mut csv) = (Vec::new(), "gauge,from_s,value\n".to_string());
+    for (index, name) in y.iter().map(Measure::label).enumerate() {
+        let (mut points, mut before) = (vec![Point::new(0.0, 0.0)], 0.0);
+        for &(time, value) in totals[&*name].steps() {
+            let _ = writeln!(csv, "{},{},{value}", csv_cell(&name), time.as_seconds());
+            points.extend([before, value as f64].map(|value| Point::new(time.as_seconds(), value)));
+            before = value as f64;
+        }
+        points.push(Point::new(end.as_seconds(), before));
+        let name = if y.len() > 1 { name } else { String::new() };
+        series.push(Series::new(name, Mark::Line(LINE, 0), line_colour(index, y.len()), points));
+    }
+    Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, None), series, csv))
+}
