@@ -7,8 +7,8 @@
 
 use crate::message::shortened;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail};
-use netsplit::checker::{Budget, Verdict};
-use netsplit::history::{Datum, History, Kind, Recorded, RecordedHistory};
+use netsplit::checker::{Budget, Verdict, Witness};
+use netsplit::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::process::Outcome;
 use netsplit::promise::Promise;
 use std::fmt::{self, Debug};
@@ -96,20 +96,20 @@ pub(crate) fn judge(
 ) -> Result<Verdict, CannotCheck> {
     let mut events = Vec::new();
     for operation in history.operations() {
-        let mut add = |at: u64, kind: Kind, event: &ClientEvent| {
-            let process = operation.client.node * 1_000 + u64::from(operation.client.number);
+        let mut add = |at: &Moment, kind: Kind, event: &ClientEvent| {
+            let process = operation.client.node * PROCESSES + u64::from(operation.client.number);
             let value = Datum::parse(&event.value).unwrap_or(Datum::Nil);
             let (key, value) = match value.list() {
                 Some([key, value]) if has_keys => (Some(key.clone()), value.clone()),
                 _ => (None, value),
             };
-            let line = at as usize;
-            events.push(Recorded { line, process, kind, f: event.f.clone(), value, key, time: None });
+            let (line, time) = (at.order as usize, at.time);
+            events.push(Recorded { line, process, kind, f: event.f.clone(), value, key, time });
         };
-        add(operation.invoked.order, Kind::Invoke, &operation.operation);
+        add(&operation.invoked, Kind::Invoke, &operation.operation);
         match (&operation.responded, &operation.response) {
-            (Some(at), Some(response)) => add(at.order, Kind::Ok, response),
-            (Some(at), None) => add(at.order, Kind::Fail, &operation.operation),
+            (Some(at), Some(response)) => add(at, Kind::Ok, response),
+            (Some(at), None) => add(at, Kind::Fail, &operation.operation),
             (None, _) => {}
         }
     }
@@ -120,5 +120,34 @@ pub(crate) fn judge(
     let file = RecordedHistory::new(events)?;
     let consistency = consistency.unwrap_or_else(|| Consistency::strongest_for(specification, &file));
     let (initial, fail) = (None, Fail::DidNotTakePlace);
-    CheckedFile { file: &file, specification, consistency, initial, fail }.check(&Budget::default())
+    let mut verdict =
+        CheckedFile { file: &file, specification, consistency, initial, fail }.check(&Budget::default())?;
+    if let Verdict::Violated(witness) = &mut verdict {
+        name_clients(witness);
+        if witness.draw().is_none() {
+            // The sentence says what the transactions did, so their names are enough: `T1`.
+            witness
+                .bars
+                .iter_mut()
+                .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
+        }
+    }
+    Ok(verdict)
+}
+
+/// The checker gets this many processes for each node.
+const PROCESSES: u64 = 1_000;
+
+/// Replaces the processes of the checker with the clients of the run, so that drawings find their operations.
+fn name_clients(witness: &mut Witness) {
+    let client = |process: u64| ClientId { node: process / PROCESSES, number: (process % PROCESSES) as u32 };
+    witness.bars.iter_mut().for_each(|bar| bar.client = client(bar.client.node));
+    let mut parts: Vec<String> = witness.sentence.split("client ").map(String::from).collect();
+    for part in &mut parts[1..] {
+        let digits = part.find(|c: char| !c.is_ascii_digit()).unwrap_or(part.len());
+        if let Ok(process) = part[..digits].parse() {
+            part.replace_range(..digits, &client(process).to_string());
+        }
+    }
+    witness.sentence = parts.join("client ");
 }

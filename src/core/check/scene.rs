@@ -7,7 +7,7 @@ use super::experiment::{Experiment, Trial};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
-use crate::base::time::Time;
+use crate::base::time::{Time, nanoseconds};
 use crate::judging::involved::{Seen, describe_nodes, named, needed};
 use crate::judging::judge::{Breach, Checked, Judge};
 use crate::judging::property::{Memory, Property, When};
@@ -50,6 +50,8 @@ struct Events {
     story: Story,
     /// The nodes that may have changed, each with the number of the line that shows the event.
     handled: Vec<(NodeId, usize)>,
+    /// The [moments](Breach::moments) that operations have if they get no response.
+    pending: Vec<(NodeId, Time)>,
 }
 
 impl Observer for Events {
@@ -64,6 +66,7 @@ impl Observer for Events {
                 let began = self.handled.iter().rev().find(|(other, _)| *other == node);
                 self.handled.extend(began.copied());
             }
+            What::Invoked { client, .. } => self.pending.push((client, record.time + nanoseconds(1))),
             What::Started { node } => self.handled.push((node, START)),
             What::Fault { fault, .. } => {
                 self.handled.extend(fault.nodes().into_iter().map(|node| (node, line)));
@@ -89,7 +92,7 @@ struct Follower {
 impl Follower {
     fn new(sim: &mut Engine) -> Self {
         let states = sim.world().ids().map(|node| (node, vec![(0, sim.world().state(node))])).collect();
-        let events = sim.observe(Events { story: Story::whole(), handled: Vec::new() });
+        let events = sim.observe(Events { story: Story::whole(), handled: Vec::new(), pending: Vec::new() });
         Follower { events, known: 0, states }
     }
 
@@ -171,6 +174,7 @@ impl Experiment<'_> {
         // The nodes whose state is shown, each with the line up to which it is followed.
         let mut shown: Map<NodeId, usize> = Map::new();
         let (mut moment, mut ends) = (Set::new(), Map::new());
+        let moments: Vec<_> = moments.iter().copied().filter(|it| !events.pending.contains(it)).collect();
         if moments.is_empty() {
             let needed = property.map(|property| needed(property, &before, world)).unwrap_or_default();
             shown.extend(named(&how, world).into_iter().chain(needed).map(|node| (node, usize::MAX)));

@@ -140,7 +140,9 @@ fn breach(verdict: Verdict, now: Time) -> Option<Breach> {
         Verdict::Violated(witness) => {
             let impossible = witness.bars.iter().find(|bar| bar.impossible);
             let at = impossible.and_then(|bar| bar.responded?.time);
-            let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), bar.responded?.time?));
+            let pending = |bar: &Bar| Some(bar.invoked.time? + Duration::from_nanos(1));
+            let time = |bar: &Bar| bar.responded.map_or_else(|| pending(bar), |moment| moment.time);
+            let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
             moments = witness.bars.iter().filter_map(seen).collect();
             let drawing = witness.draw().unwrap_or_default().trim_end().to_string();
             (witness.sentence, at, drawing)

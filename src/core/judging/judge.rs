@@ -27,7 +27,8 @@ pub struct Breach {
     pub at: Time,
     /// A drawing of the history, if a promise is violated.
     pub drawing: String,
-    /// If a promise is violated: the clients that saw it, and when.
+    /// If a promise is violated: the clients that saw it, and when. An operation without a response has the moment right
+    /// after its invocation.
     pub moments: Box<[(NodeId, Time)]>,
 }
 

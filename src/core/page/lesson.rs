@@ -106,13 +106,15 @@ impl Price {
         json.object(&[
             ("name", &|json| json.text(&price.name)),
             ("how", &|json| json.text(&price.how)),
-            ("moments", &|json| {
-                json.list(&price.moments, |json, (node, at)| {
-                    json.list([node.index() as u64, at.as_nanoseconds()], |json, number| json.plain(number));
-                });
-            }),
+            ("moments", &|json| write_moments(json, &price.moments)),
         ]);
     }
+}
+
+pub(super) fn write_moments(json: &mut Json, moments: &[(NodeId, Time)]) {
+    json.list(moments, |json, (node, at)| {
+        json.list([node.index() as u64, at.as_nanoseconds()], |json, number| json.plain(number));
+    });
 }
 
 impl Task {

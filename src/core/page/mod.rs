@@ -25,7 +25,7 @@
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, hints, solution, most, reached, now }],
-//!   checks:  [{ name, when, holds, judged, reached, at, how, drawing }],
+//!   checks:  [{ name, when, holds, judged, reached, at, how, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
 //!     end, full, nodes: [{ name, client }], kinds: [..], texts: [..],
@@ -188,6 +188,7 @@ impl Run {
             ("at", &|json| json.plain(breach.at.as_nanoseconds())),
             ("how", &|json| json.text(&breach.how)),
             ("drawing", &|json| json.text(&breach.drawing)),
+            ("moments", &|json| lesson::write_moments(json, &breach.moments)),
         ]);
     }
 }

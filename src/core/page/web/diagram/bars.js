@@ -109,7 +109,8 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
     const isSolid = isBad || prices.ofOperation[index] === 1;
     pen.box(from, y, width, 2 * bar, isBad ? colours.bad : isSolid ? colours.price : plain);
     if (outcome[index] && width > 3) frame(pen.context, from, y, width, 2 * bar, colours.fault);
-    if (index === violation?.missed) frame(pen.context, from, y, width, 2 * bar, colours.bad, 2.5);
+    if (index === violation?.missed || violation?.involved.includes(index))
+      frame(pen.context, from, y, width, 2 * bar, colours.bad, 2.5);
     if (width < 30 || bar < 7) continue;
     const ending = outcome[index] === OUTCOME.open ? ", pending" : outcome[index] ? ", no answer" : "";
     const name = labelOf(recording, operations, index);

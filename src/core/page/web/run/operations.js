@@ -99,6 +99,9 @@ function differing(operations, texts) {
  */
 export function labelOf({ texts, text, answer, number }, { row, keys, outcome }, index) {
   const operation = texts[text[row[index]]];
+  // The steps of a transaction in JSON: `txn r 6, append 3 17`.
+  const steps = /^\w+ \[\[/.test(operation) && operation.replace(/,null|"/g, "").replace(/,/g, " ");
+  if (steps) return steps.replace(/\] \[/g, ", ").replace(/[[\]]/g, "");
   const value = taken(operation);
   const parts = value ? value.items.filter((_, place) => keys.includes(place)).map(([, item]) => brief(item, 12)) : [];
   const name = [value ? value.name : brief(operation, 24), ...parts].filter(Boolean).join(" ");
@@ -117,6 +120,18 @@ export function answeredAt({ count, end, outcome }, time) {
     if (end[index] === time && outcome[index] !== OUTCOME.open) return index;
   }
   return -1;
+}
+
+/**
+ * Returns the operation of a client that ends at a time, or else the last one that began before it. The list is empty if there is none.
+ * @param {Operations} operations
+ * @param {number} node
+ * @param {number} time
+ */
+export function operationAt({ ofNode, begin, end }, node, time) {
+  const own = [...(ofNode[node]?.index ?? [])];
+  const ending = own.filter((index) => end[index] === time);
+  return (ending.length ? ending : own.filter((index) => begin[index] < time)).slice(-1);
 }
 
 /**

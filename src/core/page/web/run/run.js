@@ -8,7 +8,7 @@ import { HUES, huesOf } from "./hues.js";
 import { kindsOf } from "./kinds.js";
 import { messagesOf } from "./messages.js";
 import { gaugesOf } from "./gauges.js";
-import { answeredAt, missedBy, operationsOf } from "./operations.js";
+import { answeredAt, missedBy, operationAt, operationsOf } from "./operations.js";
 import { pricesOf } from "./prices.js";
 import { decode, stepAt } from "./recording.js";
 import { statesOf } from "./states.js";
@@ -36,6 +36,7 @@ import { statesOf } from "./states.js";
  * @property {number} at the time of the violation
  * @property {string} how
  * @property {string} drawing
+ * @property {[number, number][]} [moments] the client and a time of each operation that shows the violation
  */
 
 /** @typedef {{at: number, question: string, answer: string}} Moment */
@@ -79,6 +80,7 @@ import { statesOf } from "./states.js";
  * @property {number} step
  * @property {number} operation the impossible operation, or -1
  * @property {number} missed the operation that it contradicts, or -1
+ * @property {number[]} involved the other operations that show the violation, unless one is missed
  * @property {number} before the step in which the same was done for the first time, or -1
  * @property {Set<number>} causes the steps to draw, or an empty set if the violation has no moment
  */
@@ -146,12 +148,17 @@ function violationOf(run) {
   const [check] = json.checks.filter((it) => !it.holds).sort((a, b) => a.at - b.at);
   if (!check) return null;
   const step = stepAt(recording, check.at);
-  const operation = check.when === "history" ? answeredAt(operations, check.at) : -1;
+  const named = (check.moments ?? []).flatMap(([node, time]) => operationAt(operations, node, time));
+  const answered = check.when === "history" ? answeredAt(operations, check.at) : -1;
+  const operation = answered < 0 ? Math.max(-1, ...named) : answered;
   const missed = operation < 0 ? -1 : missedBy(recording, operations, operation);
-  const at = operation < 0 ? step : recording.step[recording.answer[operations.row[operation]]];
+  const involved = missed < 0 ? named.filter((index) => index !== operation) : [];
+  const lastStep = (/** @type {number} */ index) =>
+    recording.step[Math.max(operations.row[index], recording.answer[operations.row[index]])];
+  const at = operation < 0 ? step : lastStep(operation);
   const before = missed < 0 ? doneBefore(run, at, check.how) : [];
-  const response = missed < 0 ? before : [recording.step[recording.answer[operations.row[missed]]]];
+  const response = missed < 0 ? [...before, ...involved.map(lastStep)] : [lastStep(missed)];
   const hasMoment = check.when === "always" || operation >= 0;
   const causes = hasMoment ? causesOf(run, at, response) : new Set();
-  return { check, step: at, operation, missed, before: before[1] ?? -1, causes };
+  return { check, step: at, operation, missed, involved, before: before[1] ?? -1, causes };
 }

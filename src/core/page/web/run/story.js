@@ -91,7 +91,7 @@ function faultCaptions(run) {
  */
 function violationCaptions({ violation, operations, recording }) {
   if (!violation) return [];
-  const { check, step, operation, missed } = violation;
+  const { check, step, operation, missed, involved } = violation;
   const { nodes, answer } = recording;
   /** @type {Caption[]} */
   const captions = [{ at: check.at, step, text: `Violated: ${check.name}.`, weight: 10, isBad: true }];
@@ -104,13 +104,13 @@ function violationCaptions({ violation, operations, recording }) {
       weight: 9,
     });
   }
-  if (operation >= 0) {
-    const after = missed < 0 ? "" : `, ${duration(operations.begin[operation] - operations.end[missed])} later`;
-    const [name] = labelOf(recording, operations, operation).split(":");
-    const text = `${nodes[operations.node[operation]].name} begins ${name}${after}.`;
+  for (const index of operation < 0 ? [] : [...involved, operation]) {
+    const after = missed < 0 ? "" : `, ${duration(operations.begin[index] - operations.end[missed])} later`;
+    const [name] = labelOf(recording, operations, index).split(":");
+    const text = `${nodes[operations.node[index]].name} begins ${name}${after}.`;
     captions.push({
-      at: operations.begin[operation],
-      step: recording.step[operations.row[operation]],
+      at: operations.begin[index],
+      step: recording.step[operations.row[index]],
       text,
       weight: 8,
     });
