@@ -41,7 +41,7 @@ pub(crate) fn receiver(line: &str) -> Result<String, String> {
         let (what, text) = (error.to_string(), readable(line.as_bytes()));
         let why = what.split(" at line ").next().unwrap_or_default();
         let hint = if error.is_data() { "" } else { "; print logs to stderr" };
-        format!("printed {text:?}, which is not a message: {why}{hint}")
+        format!("printed {text:?} to stdout, which is not a message: {why}{hint}")
     })
 }
 

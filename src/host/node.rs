@@ -41,6 +41,7 @@ pub struct Host {
     running: Option<Running>,
     /// Its standard streams, if they carry messages.
     streams: Option<Streams>,
+    aborts_loops: bool,
     seen: Seen,
 }
 
@@ -107,6 +108,7 @@ impl Host {
             machine: None,
             running: None,
             streams: None,
+            aborts_loops: false,
             seen: Seen::default(),
         }
     }
@@ -220,6 +222,13 @@ impl Host {
         self.with(|program| program.call_time = span.as_nanos() as u64)
     }
 
+    /// Aborts the program once it computes for three seconds of CPU time without a syscall. By default, it goes on and simulated time
+    /// passes, which takes as long as in reality.
+    #[must_use]
+    pub fn abort_endless_loops(self) -> Host {
+        Host { aborts_loops: true, ..self }
+    }
+
     /// Returns what the program has printed since it started.
     pub fn lines(&self) -> &[Line] {
         &self.seen.lines
@@ -263,7 +272,8 @@ impl Host {
             all: ctx.nodes().map(|node| (address(node), vec![ctx.name(node), node.to_string()])).collect(),
             own: ctx.id().index(),
         };
-        let machine = self.machine.take().map_or_else(|| Machine::new(&self.program, hosts()), Ok);
+        let mut machine = self.machine.take().map_or_else(|| Machine::new(&self.program, hosts()), Ok);
+        machine.iter_mut().filter(|_| self.aborts_loops).for_each(Machine::abort_endless_loops);
         match machine.and_then(|mut machine| Ok((machine.boot(seed)?, machine))) {
             Ok((running, machine)) => (self.machine, self.running) = (Some(machine), Some(running)),
             Err(error) => self.fail(error, ctx),
@@ -473,6 +483,7 @@ impl Clone for Host {
             machine: self.machine.clone(),
             running: None,
             streams: self.streams.clone(),
+            aborts_loops: self.aborts_loops,
             seen: self.seen.clone(),
         }
     }

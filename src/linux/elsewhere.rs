@@ -16,6 +16,8 @@ impl Machine {
         Err(io::Error::other("programs as nodes need Linux on x86-64"))
     }
 
+    pub fn abort_endless_loops(&mut self) {}
+
     pub fn boot(&mut self, _: u64) -> io::Result<Running> {
         match *self {}
     }

@@ -14,6 +14,7 @@ pub struct Machine {
     container: Arc<Container>,
     /// The kernel of the last boot.
     kernel: Option<SharedKernel>,
+    aborts_loops: bool,
 }
 
 /// The processes of one boot. Dropping this kills them, as a power failure does.
@@ -28,7 +29,16 @@ impl Machine {
     /// # Errors
     /// Fails if the program or one of its files cannot be read.
     pub fn new(program: &Program, hosts: Hosts) -> io::Result<Machine> {
-        Ok(Machine { container: Arc::new(Container::new(program, hosts)?), kernel: None })
+        Ok(Machine {
+            container: Arc::new(Container::new(program, hosts)?),
+            kernel: None,
+            aborts_loops: false,
+        })
+    }
+
+    /// Sends `SIGABRT` to a thread that exceeds [`BUSY_SECONDS`](crate::limits::BUSY_SECONDS), instead of letting time pass.
+    pub fn abort_endless_loops(&mut self) {
+        self.aborts_loops = true;
     }
 
     /// Starts the program. Unless the previous boot ended with [`Event::Kill`], it ended with a power failure, and `seed` decides which
@@ -42,7 +52,8 @@ impl Machine {
             Some(kernel) => kernel.lock().remains(&mut random)?,
             None => self.container.image()?.into(),
         };
-        let (tracer, kernel) = TracerThread::start(self.container.clone(), remains, random)?;
+        let (tracer, kernel) =
+            TracerThread::start(self.container.clone(), remains, random, self.aborts_loops)?;
         self.kernel = Some(kernel.clone());
         Ok(Running { kernel, tracer })
     }

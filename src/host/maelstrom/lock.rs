@@ -64,14 +64,30 @@ pub(super) fn fenced(seen: &Seen<'_>) -> Verdict {
     let found = pair(&done(seen, "use"), |(_, first, newer), (_, second, older)| {
         older < newer && ended(first) < Some(began(second))
     });
+    // A release comes too late as soon as a newer token is granted.
+    let granted = done(seen, "acquire");
+    let found = found.or_else(|| {
+        done(seen, "release").into_iter().find_map(|release| {
+            let is_newer = |grant: &&Done<'_>| grant.2 > release.2 && ended(grant.1) < Some(began(release.1));
+            Some([*granted.iter().find(is_newer)?, release])
+        })
+    });
     found.map_or(Verdict::Holds, |[(other, first, newer), (index, second, older)]| {
+        let how = if second.operation.f() == "use" { "accepted" } else { "released" };
         let sentence = format!(
-            "the token {older} is accepted at {}, after the newer token {newer} at {}",
+            "the token {older} is {how} at {}, after the newer token {newer} at {}",
             at(second),
             at(first)
         );
         seen.violated(sentence, &[other], index)
     })
+}
+
+/// Returns whether the token of a request certainly has half of its lease left.
+pub(super) fn is_held(seen: &Seen<'_>, request: &Asked) -> bool {
+    let token = request.operation.value();
+    let is_recent = |grant: &Asked| began(request) < began(grant) + seen.test.lease / 2;
+    seen.done("acquire").any(|(_, grant, granted)| granted == token && is_recent(grant))
 }
 
 /// Returns whether nobody can hold the lock during a request. A lease may last half as long again, for nodes with coarse timers.

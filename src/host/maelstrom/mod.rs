@@ -8,8 +8,10 @@
 //! | `service.rs` | `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso` |
 //! | `seen.rs`, `judge.rs`, `kafka.rs`, `lock.rs` | what must be true of the answers |
 //! | `window.rs` | when nodes must answer |
+//! | `ending.rs` | why a program has ended |
 
 mod client;
+mod ending;
 mod judge;
 mod kafka;
 mod lock;
@@ -251,8 +253,9 @@ impl Test {
             Property::always("no node ends", |world: &World| {
                 let ended = world.ids().find_map(|node| {
                     let host = world.get::<Host>(node)?;
-                    let last = host.lines().last().map(|line| format!(": {}", line.text)).unwrap_or_default();
-                    Some(format!("{} ended with status {}{last}", world.name(node), host.exit_status()?))
+                    let status = host.exit_status()?;
+                    let stderr: Vec<&str> = host.lines().iter().map(|line| line.text.as_str()).collect();
+                    Some(format!("{} {}", world.name(node), ending::describe(status, &stderr)))
                 });
                 ended.map_or(Ok(()), Err)
             }),

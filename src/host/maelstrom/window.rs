@@ -14,10 +14,10 @@ use std::time::Duration;
 /// | workload | requests that must succeed |
 /// |---|---|
 /// | `txn-list-append`, `txn-rw-register` | those without a conflict whose keys are on these nodes; key `k` is on node `k % nodes` |
-/// | `lock` | `acquire`, if nobody can hold the lock |
+/// | `lock` | `acquire`, if nobody can hold the lock; `use` and `release`, in the first half of the lease |
 /// | `sharded-kv` | those for a key that certainly belongs to the group of the node; all, if no node is left out and moves have ended |
 /// | `election` | all, and they must name the same leader, which is one of these nodes |
-/// | others | all; `cas` may fail, but needs an answer |
+/// | others | all; `cas` may fail unless the value is certainly `from`, but needs an answer |
 #[derive(Clone, Debug)]
 pub struct Window {
     /// When the first request may begin.
@@ -76,9 +76,10 @@ impl Window {
     fn is_due(&self, seen: &Seen<'_>, index: usize) -> bool {
         let asked = &seen.all[index];
         match (asked.operation.f(), seen.test.workload) {
-            ("cas", _) if asked.outcome == Outcome::Failed => false,
+            ("cas", _) if asked.outcome == Outcome::Failed && !must_match(seen, index) => false,
             ("acquire", _) => lock::is_free(seen, index),
-            ("use" | "release" | "move", _) => false,
+            ("use" | "release", _) => lock::is_held(seen, asked),
+            ("move", _) => false,
             ("txn", _) => {
                 let is_here = |key: &u64| self.nodes.contains(&format!("n{}", key % seen.test.nodes as u64));
                 keys(asked).iter().all(is_here) && !has_conflict(seen, index)
@@ -91,6 +92,24 @@ impl Window {
             _ => true,
         }
     }
+}
+
+/// Returns whether a key certainly has the value that a `cas` expects: an earlier request has left it, and no other can have changed it.
+fn must_match(seen: &Seen<'_>, index: usize) -> bool {
+    let (asked, arguments) = (&seen.all[index], seen.all[index].operation.value());
+    let (key, from) = (&arguments[0], &arguments[1][0]);
+    let writes = seen.possible("write").map(|(_, other)| (other, other.operation.value()[1].take()));
+    let swaps = seen.possible("cas").map(|(_, other)| (other, other.operation.value()[1][1].take()));
+    let is_relevant =
+        |other: &Asked| other.operation.value()[0] == *key && began(other) <= seen.given_up(asked);
+    let (same, others): (Vec<_>, Vec<_>) =
+        writes.chain(swaps).filter(|(other, _)| is_relevant(other)).partition(|(_, value)| value == from);
+    same.iter()
+        .any(|(last, _)| is_before(last, asked) && others.iter().all(|(other, _)| is_before(other, last)))
+}
+
+fn is_before(first: &Asked, second: &Asked) -> bool {
+    ended(first).is_some_and(|end| end < began(second))
 }
 
 fn keys(transaction: &Asked) -> Vec<u64> {
@@ -116,7 +135,6 @@ fn owner(seen: &Seen<'_>, asked: &Asked) -> Option<u64> {
         |other: &&Asked| other.operation.value()[0] == key && began(other) <= seen.given_up(asked);
     let moves: Vec<&Asked> = seen.possible("move").map(|(_, other)| other).filter(is_relevant).collect();
     let Some((last, earlier)) = moves.split_last() else { return Some(key.as_u64()? % seen.test.groups()) };
-    let is_before = |first: &Asked, second: &Asked| ended(first).is_some_and(|end| end < began(second));
     let is_certain = is_before(last, asked) && earlier.iter().all(|other| is_before(other, last));
     last.operation.value()[1].as_u64().filter(|_| is_certain)
 }

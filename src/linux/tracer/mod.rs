@@ -42,6 +42,7 @@ impl TracerThread {
         container: Arc<Container>,
         remains: Remains,
         random: Random,
+        aborts_loops: bool,
     ) -> io::Result<(TracerThread, SharedKernel)> {
         let (requests, requested) = mpsc::channel();
         let (reply, replies) = mpsc::channel();
@@ -50,7 +51,7 @@ impl TracerThread {
         let shared = processor.clone();
         let thread = std::thread::Builder::new().name("tracer".into()).spawn(move || {
             shared.settle();
-            let (mut tracer, kernel) = match Tracer::start(&container, remains, random) {
+            let (mut tracer, kernel) = match Tracer::start(&container, remains, random, aborts_loops) {
                 Ok(both) => both,
                 Err(error) => return drop(started.send(Err(error))),
             };
@@ -124,6 +125,7 @@ impl Tracer {
         container: &Container,
         mut remains: Remains,
         mut random: Random,
+        aborts_loops: bool,
     ) -> io::Result<(Tracer, SharedKernel)> {
         sys::raise_file_limit();
         sys::traps::trap_instructions();
@@ -141,7 +143,7 @@ impl Tracer {
             stops: BTreeMap::new(),
             spins: BTreeMap::new(),
             page,
-            watch: Watch::new(),
+            watch: Watch::new(aborts_loops),
             call_time: container.call_time,
             horizon: 0,
             idleness: 0,

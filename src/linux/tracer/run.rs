@@ -1,7 +1,6 @@
 //! Runs one thread from stop to stop.
 
 use super::{Tracer, watch};
-use crate::Note;
 use crate::arch::clock::READ_TIME;
 use crate::arch::cpu;
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
@@ -10,6 +9,7 @@ use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::{RealThread, Status, is_kick};
 use crate::syscall::{self, Call, Progress, Reply};
 use crate::tracees::Site;
+use crate::{Note, limits};
 use std::io::Write;
 
 /// A thread that makes this many steps without blocking lets another one run.
@@ -153,7 +153,7 @@ impl Tracer {
                 return Next::Leave;
             }
             Status::Signal(libc::SIGSTOP) if is_kick(&real.siginfo()) => {
-                return self.interrupted(kernel);
+                return self.interrupted(kernel, tid);
             }
             Status::Signal(libc::SIGSEGV) if emulate(kernel, real) => {}
             Status::Signal(signal) => drop(self.stops.insert(tid, Stop::Signal(signal))),
@@ -258,14 +258,25 @@ impl Tracer {
     }
 
     /// The watch has interrupted a thread. If that is the only one that can run, it just goes on, so that real time has no influence.
-    fn interrupted(&mut self, kernel: &mut Kernel) -> Next {
+    fn interrupted(&mut self, kernel: &mut Kernel, tid: Tid) -> Next {
         let Some(was_computing) = self.watch.was_computing() else { return Next::Continue };
         if !was_computing {
             kernel.note(Note::Unrepeatable("a thread waits in the real kernel".into()));
             kernel.spend(REAL_WAIT);
             return Next::Yield;
         }
-        self.busy_seconds += self.watch.hasten();
+        let turns = self.watch.hasten();
+        if self.watch.aborts_loops {
+            // Many runtimes print a stack trace for this signal. A program that survives it is killed.
+            if turns < limits::BUSY_SECONDS {
+                self.end_node(kernel, 128 + libc::SIGKILL);
+                return Next::Leave;
+            }
+            kernel.print_last(limits::ENDLESS_LOOP.to_string());
+            self.stops.insert(tid, Stop::Signal(libc::SIGABRT));
+            return Next::Continue;
+        }
+        self.busy_seconds += turns;
         if self.busy_seconds >= ENDLESS {
             kernel.spend(watch::TURN);
         }

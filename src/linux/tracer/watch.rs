@@ -27,6 +27,8 @@ pub(super) struct Watch {
     interrupted: AtomicU64,
     /// Whether a thread has been interrupted because it computed.
     is_hasty: AtomicBool,
+    /// Whether the first such interruption ends the program.
+    pub(super) aborts_loops: bool,
     /// The processes of the node.
     pub(super) leaders: Mutex<Vec<RealThread>>,
     /// The count when their memory was last measured.
@@ -37,8 +39,8 @@ pub(super) struct Watch {
 static WATCHED: Mutex<Vec<Weak<Watch>>> = Mutex::new(Vec::new());
 
 impl Watch {
-    pub(super) fn new() -> Arc<Watch> {
-        let watch = Arc::new(Watch::default());
+    pub(super) fn new(aborts_loops: bool) -> Arc<Watch> {
+        let watch = Arc::new(Watch { aborts_loops, ..Watch::default() });
         let mut watched = WATCHED.lock().expect("nobody panics with it");
         if watched.is_empty() {
             std::thread::spawn(|| {
@@ -70,7 +72,8 @@ impl Watch {
     }
 
     fn turns(&self) -> u32 {
-        if self.is_hasty.load(Relaxed) { 1 } else { FIRST_TURNS }
+        let first = if self.aborts_loops { limits::BUSY_SECONDS } else { FIRST_TURNS };
+        if self.is_hasty.load(Relaxed) { 1 } else { first }
     }
 
     pub(super) fn end(&self) {

@@ -1,0 +1,78 @@
+//! Says why a program has ended, with the file and the line of its stack trace.
+
+use netsplit_linux::limits::{BUSY_SECONDS, ENDLESS_LOOP};
+
+/// Returns the rest of a sentence that begins with the name of the node.
+pub(super) fn describe(status: i32, stderr: &[&str]) -> String {
+    if let Some(start) = stderr.iter().position(|line| *line == ENDLESS_LOOP) {
+        // Python prints the innermost frame first, and only here.
+        let dump = &stderr[start..];
+        let current = dump.iter().skip_while(|line| !line.starts_with("Current thread"));
+        let place = current.copied().find_map(python_frame).or_else(|| go_frame(dump));
+        let place = place.map(|place| format!(" at {place}")).unwrap_or_default();
+        return format!(
+            "is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output"
+        );
+    }
+    match python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr)) {
+        Some((place, error)) if SYNTAX.iter().any(|name| error.starts_with(name)) => {
+            format!("does not compile: {place}: {error}")
+        }
+        Some((place, error)) => format!("ended with status {status}: {place}: {error}"),
+        None => {
+            let last = stderr.last().map(|line| format!(": {line}")).unwrap_or_default();
+            format!("ended with status {status}{last}")
+        }
+    }
+}
+
+/// Python compiles a program when it starts.
+const SYNTAX: [&str; 3] = ["SyntaxError:", "IndentationError:", "TabError:"];
+
+/// The innermost place outside of the standard library, such as `node.py:12`, and the error.
+type Cause<'a> = Option<(String, &'a str)>;
+
+/// Turns `/home/ada/node.rs:12:5` into `node.rs:12`.
+fn place(text: &str) -> Option<String> {
+    let (file, rest) = text.rsplit(['/', '(']).next()?.split_once(':')?;
+    let line: u32 = rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()?;
+    Some(format!("{}:{line}", file.trim()))
+}
+
+fn python_frame(line: &str) -> Option<String> {
+    let (file, rest) = line.strip_prefix("  File \"")?.split_once("\", line ")?;
+    let name = file.rsplit('/').next().filter(|_| !file.contains("/lib/python") && !file.starts_with('<'))?;
+    Some(format!("{name}:{}", rest.split([',', ' ']).next()?))
+}
+
+fn python<'a>(stderr: &[&'a str]) -> Cause<'a> {
+    let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
+    Some((python_frame(stderr[last])?, stderr[last..].iter().find(|line| !line.starts_with(' '))?))
+}
+
+/// A frame has a line with the function, and one with the place.
+fn go_frame(trace: &[&str]) -> Option<String> {
+    trace.windows(2).filter(|frame| frame[0].starts_with("main.")).find_map(|frame| place(frame[1]))
+}
+
+fn go<'a>(stderr: &[&'a str]) -> Cause<'a> {
+    let start =
+        stderr.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
+    Some((go_frame(&stderr[start..])?, stderr[start]))
+}
+
+fn rust<'a>(stderr: &[&'a str]) -> Cause<'a> {
+    let is_panic = |lines: &&[&str]| lines[0].starts_with("thread '") && lines[0].contains(" panicked at ");
+    let panic = stderr.windows(2).find(is_panic)?;
+    Some((place(panic[0].split_once(" panicked at ")?.1)?, panic[1]))
+}
+
+/// Node.js prints frames in the same way.
+fn java<'a>(stderr: &[&'a str]) -> Cause<'a> {
+    let is_frame = |line: &str| line.starts_with(char::is_whitespace) && line.trim_start().starts_with("at ");
+    let end = stderr.iter().rposition(|line| is_frame(line))?;
+    let error = stderr[..end].iter().rposition(|line| !is_frame(line))?;
+    let mut own =
+        stderr[error + 1..=end].iter().filter(|line| !line.contains("java.base/") && !line.contains("node:"));
+    Some((own.find_map(|line| place(line))?, stderr[error]))
+}
