@@ -39,7 +39,7 @@ impl Exercise {
         exercise!(
             "raft-kv",
             "A store on Raft, in four parts: election, log, persistence, snapshots",
-            ["1-election", "2-log", "3-persistence", "4-snapshots"]
+            ["1-election", "2-log", "3-persistence", "3-votes", "4-snapshots"]
         ),
         exercise!("sharded-kv", "A store whose keys move between Raft groups", ["1-moves", "2-faults"]),
     ];

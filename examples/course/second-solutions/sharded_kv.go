@@ -41,9 +41,6 @@ func (s *Shards) place(key int) Place {
 }
 
 func member(group int) string {
-	if is("asks-only-the-first-node") {
-		return groups[group][0]
-	}
 	return groups[group][rand.Intn(len(groups[group]))]
 }
 
