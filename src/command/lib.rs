@@ -136,6 +136,7 @@ Examples:
 Exit status: 0 if all tests pass, 1 if not, 2 if the program cannot be tested.
 Examples:
   netsplit grade .
+  netsplit grade submissions --tests hidden --format csv
   netsplit grade submissions --tests hidden --part 1/4 --json")]
     Grade(grade::Options),
     /// Shrink a saved failure and print it as a Rust test

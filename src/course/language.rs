@@ -77,7 +77,8 @@ impl Language {
     pub fn command(self) -> &'static [&'static str] {
         match self {
             Language::Go | Language::Rust => &["{built}/node"],
-            Language::Python => &["python3", "{file}"],
+            // The option prints the line of an endless loop.
+            Language::Python => &["python3", "-X", "faulthandler", "{file}"],
             Language::Java => {
                 &["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", "{built}", "Node"]
             }

@@ -11,4 +11,5 @@ pub mod language;
 pub mod maelstrom;
 pub mod solution;
 pub mod starter;
+pub mod submission;
 pub mod test;

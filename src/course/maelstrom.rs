@@ -152,6 +152,7 @@ impl Parameters {
         let (program, arguments) = self.command.split_first().expect("there is a command");
         let host =
             self.test.program(&scenario.program(program))?.in_directory(&scenario.directory).args(arguments);
+        let host = if scenario.content.grade.is_some() { host.abort_endless_loops() } else { host };
         host.check().map(|()| host)
     }
 }

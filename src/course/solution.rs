@@ -57,10 +57,20 @@ pub fn prepare(directory: &Path) -> Result<Vec<String>> {
             check(&program, &program.display().to_string())?;
             Ok(vec![program.display().to_string()])
         }
-        [] => bail!(
-            "{shown}: there is no program; expected {}, or an executable file `{PROGRAM}`",
-            Language::ALL.map(Language::file).join(", ")
-        ),
+        [] => {
+            let files = Language::ALL.map(Language::file);
+            let names = fs::read_dir(directory)?
+                .flatten()
+                .map(|entry| entry.file_name().to_string_lossy().into_owned());
+            let is_similar =
+                |name: &String| files.iter().any(|file| name.rsplit('.').next() == file.rsplit('.').next());
+            let other =
+                names.filter(is_similar).min().map(|name| format!(", not {name}")).unwrap_or_default();
+            bail!(
+                "{shown}: there is no program; expected {}, or an executable file `{PROGRAM}`{other}",
+                files.join(", ")
+            )
+        }
     }
 }
 
@@ -75,6 +85,9 @@ fn compile(directory: &Path, language: Language) -> Result<Vec<String>> {
     };
     let command = filled(language.command());
     check_inside(&file, directory)?;
+    if fs::read(&file).is_ok_and(|text| text.trim_ascii().is_empty()) {
+        bail!("{}: the file is empty", file.display());
+    }
     let Some(compiler) = language.compiler() else { return Ok(command) };
     check_no_link(&built)?;
     let written = fs::create_dir_all(&built).and_then(|()| fs::write(built.join(".gitignore"), "*\n"));
@@ -89,7 +102,9 @@ fn compile(directory: &Path, language: Language) -> Result<Vec<String>> {
         .with_context(|| format!("cannot start {}", words[0]))?;
     if !output.status.success() {
         let messages = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-        bail!("{}: does not compile\n{}", file.display(), messages.concat().trim_end());
+        let messages = messages.concat();
+        let line = first_error(&messages, language).map(|line| format!(":{line}")).unwrap_or_default();
+        bail!("{}{line}: does not compile\n{}", file.display(), messages.trim_end());
     }
     if language == Language::Rust {
         // `include_str!` reads any file. Each one has a line of its own here, which ends in a colon.
@@ -102,6 +117,16 @@ fn compile(directory: &Path, language: Language) -> Result<Vec<String>> {
         }
     }
     Ok(command)
+}
+
+/// Returns the line of the program at which a compiler has found the first error.
+fn first_error(messages: &str, language: Language) -> Option<u32> {
+    // Only Go has no warnings, and does not call errors so.
+    let is_error =
+        |line: &str| language == Language::Go || line.starts_with("error") || line.contains(": error");
+    let mut lines = messages.lines().skip_while(|line| !is_error(line));
+    lines
+        .find_map(|line| line.split_once(&format!("{}:", language.file()))?.1.split(':').next()?.parse().ok())
 }
 
 /// Checks that a command does not run a program that `grade` has compiled before its source changed.

@@ -1,6 +1,8 @@
 //! A test: a scenario with points, and what a program makes of it.
 
+use crate::maelstrom::NO_FLOOD;
 use anyhow::{Result, bail};
+use netsplit::check::experiment::{Stop, Trial};
 use netsplit_scenario::file::grade::GradeEntry;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
@@ -8,6 +10,7 @@ use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner, reason};
 use netsplit_scenario::seeds::SeedLoop;
 use serde_json::{Value, json};
+use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -16,8 +19,52 @@ pub struct Test {
     pub grade: GradeEntry,
     pub runner: Runner,
     /// The failure with the smallest seed.
-    failure: Mutex<Option<(u64, Finished)>>,
+    failure: Mutex<Option<Failure>>,
+    /// About how many times as long a run takes as with a program in Python.
+    pub slowness: u64,
 }
+
+/// A check that a program violates.
+#[derive(Clone)]
+pub struct Failure {
+    pub seed: u64,
+    pub check: String,
+    pub how: String,
+}
+
+impl Failure {
+    fn of(seed: u64, finished: &Finished) -> Option<Failure> {
+        // Other violations can be consequences of a basic one.
+        let mut violated = finished.checks.iter().filter(|check| !check.holds());
+        let basic = violated.clone().find(|check| BASIC.contains(&check.name.as_str()));
+        let check = basic.or(finished.violated()).or(violated.next())?;
+        Some(Failure { seed, check: check.name.clone(), how: reason(check) })
+    }
+
+    /// Returns whether the program does not work as a node at all, as opposed to giving a wrong answer.
+    pub fn is_basic(&self) -> bool {
+        BASIC.contains(&self.check.as_str())
+    }
+
+    pub fn is_endless(&self) -> bool {
+        self.check == BASIC[0] && self.how.contains("is in an endless loop")
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` is violated: {}", self.check, self.how)
+    }
+}
+
+/// The checks of the program itself, which all workloads have.
+const BASIC: [&str; 5] = [
+    "no node ends",
+    "nodes print messages only",
+    NO_FLOOD,
+    "answers are as documented",
+    "nodes answer the first message",
+];
 
 /// Reads the tests for the program that `command` starts.
 pub fn read(models: &Models, files: &[PathBuf], command: &[String]) -> Result<Vec<Test>> {
@@ -38,12 +85,13 @@ pub fn run(
 ) -> Result<()> {
     let keep = |index: usize, seed: u64, finished: Finished| {
         let mut failure = tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner);
-        if !finished.all_hold() && failure.as_ref().is_none_or(|(other, _)| seed < *other) {
-            *failure = Some((seed, finished));
+        if failure.as_ref().is_none_or(|other| seed < other.seed) {
+            *failure = Failure::of(seed, &finished).or(failure.take());
         }
     };
     let runners = tests.iter().map(|test| (&test.runner, test.seeds())).collect();
-    SeedLoop { each: Some(&keep), tick, ..SeedLoop::new(runners, threads, goes_on) }.run().map(drop)
+    let trial = Trial { stop: Stop::AtFirst, ..Trial::of(0) };
+    SeedLoop { each: Some(&keep), tick, trial, ..SeedLoop::new(runners, threads, goes_on) }.run().map(drop)
 }
 
 impl Test {
@@ -52,6 +100,7 @@ impl Test {
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let text = read_text(file, "the test")?;
         let no_matrix = |_: &str| bail!("a test has no topology section");
+        let slowness = if command.first().is_some_and(|program| program == "java") { 5 } else { 1 };
         let command = Setting::new("the program", &format!("parameters.command={}", json!(command)));
         let scenario = Scenario::parse(shown.clone(), name, text, &[command], no_matrix)?;
         let Some(grade) = scenario.content.grade.clone() else {
@@ -60,7 +109,7 @@ impl Test {
         if grade.runs == 0 {
             return Err(scenario.setting_error(&["grade", "runs"], "expected at least one run"));
         }
-        Ok(Test { grade, runner: Runner::new(models, scenario)?, failure: Mutex::new(None) })
+        Ok(Test { grade, runner: Runner::new(models, scenario)?, failure: Mutex::new(None), slowness })
     }
 
     pub fn title(&self) -> &str {
@@ -72,27 +121,19 @@ impl Test {
         first..first.saturating_add(u64::from(self.grade.runs))
     }
 
-    pub fn fails(&self) -> bool {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+    pub fn failure(&self) -> Option<Failure> {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     pub fn points(&self) -> u32 {
-        if self.fails() { 0 } else { self.grade.points }
-    }
-
-    /// Returns the seed of the failure and the broken rule.
-    pub fn broken(&self) -> Option<(u64, String)> {
-        let failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
-        let (seed, finished) = failure.as_ref()?;
-        let check = finished.violated().or(finished.checks.iter().find(|check| !check.holds()))?;
-        Some((*seed, format!("`{}` is violated: {}", check.name, reason(check))))
+        if self.failure().is_some() { 0 } else { self.grade.points }
     }
 
     /// A hidden test reveals only its title and points.
     pub fn json(&self, is_hidden: bool) -> Value {
         let mut test = json!({ "title": self.title(), "points": self.points(), "of": self.grade.points });
-        if let Some((seed, rule)) = self.broken().filter(|_| !is_hidden) {
-            test["failure"] = json!({ "seed": seed, "rule": rule });
+        if let Some(failure) = self.failure().filter(|_| !is_hidden) {
+            test["failure"] = json!({ "seed": failure.seed, "rule": failure.to_string() });
         }
         test
     }

@@ -74,9 +74,10 @@ fn each_test_of_the_basics_passes_a_solution_and_fails_its_mistake() {
         assert!(netsplit(&folder, &["course", "new", ".", "--language", "python"]).status.success());
         fs::remove_file(folder.join("node.py")).expect("the node of the hand-out");
         fs::copy(examples().join("maelstrom").join(program), folder.join(name)).expect("a copy");
-        for tests in [&[][..], &hidden] {
+        for (tests, files) in [(&[][..], &folder.join("tests")), (&hidden, &PathBuf::from(hidden[1]))] {
             let only = [tests, &["--only", test]].concat();
-            let passed = graded(&folder, &only);
+            let short = with_one_seed(files, &self::folder("basics-short"));
+            let passed = graded(&folder, &["--tests", &short, "--only", test]);
             assert!(passed["points"] == passed["of"] && passed["of"] != 0, "{test}: {passed}");
             let failed = graded(&folder, &[&only[..], &["--", mistake]].concat());
             assert_eq!(failed["points"], 0, "{test} with {mistake}");
@@ -86,94 +87,196 @@ fn each_test_of_the_basics_passes_a_solution_and_fails_its_mistake() {
     }
 }
 
-/// The file name of a test, and its mistakes, each with the rule that it breaks.
-type Planted = (&'static str, &'static [(&'static str, &'static str)]);
+/// Copies tests, with only the first seed of each. `.ci/long course` runs all seeds and all injected bugs.
+fn with_one_seed(tests: &Path, to: &Path) -> String {
+    fs::create_dir_all(to).expect("a directory");
+    for file in fs::read_dir(tests).expect("the tests").flatten() {
+        let text = fs::read_to_string(file.path()).expect("a test");
+        let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("runs = ")).collect();
+        fs::write(to.join(file.file_name()), lines.join("\n")).expect("a file");
+    }
+    to.display().to_string()
+}
 
 const SERIALIZABLE: &str = "transactions are strict-serializable";
 const LINEARIZABLE: &str = "the store is linearizable";
 const ANSWERS: &str = "nodes answer when they can";
 
-/// Checks that the open and the hidden tests of an exercise pass its solution, and fail their mistakes for the right reason.
-fn check_exercise(exercise: &str, planted: &[Planted]) {
+/// Checks that the hidden tests of an exercise pass its solution. `planted` has public tests, each with a bug and the rule that it
+/// breaks.
+fn check_exercise(exercise: &str, planted: &[[&str; 3]]) {
     if !has("python3") {
         return;
     }
     let (folder, course) = (folder(exercise), examples().join("course"));
     assert!(netsplit(&folder, &["course", "new", exercise, "--language", "python"]).status.success());
-    let solutions = course.join("solutions").display().to_string();
-    let solution = &exercise.replace('-', "_");
-    let (open, hidden) = (folder.join(exercise).join("tests"), course.join("hidden").join(exercise));
-    // A run takes about a second, so a hidden test gets only its first mistake.
-    for (tests, most) in [(open, usize::MAX), (hidden, 1)] {
-        assert_eq!(fs::read_dir(&tests).expect("the tests").count(), planted.len(), "{tests:?}");
-        let grade = ["grade", &solutions, "--tests", tests.to_str().expect("a path"), "--hint", "1"];
-        let passed = netsplit(&folder, &[&grade[..], &["--", solution]].concat());
-        assert!(passed.status.success(), "{tests:?}: {passed:?}");
-        for (test, mistakes) in planted {
-            for (mistake, rule) in mistakes.iter().take(most) {
-                let failed =
-                    netsplit(&folder, &[&grade[..], &["--only", test, "--", solution, mistake]].concat());
-                let is_found = printed(&failed).contains(&format!("`{rule}` is violated"));
-                assert!(is_found, "{tests:?}, {test} with {mistake}: {failed:?}");
-            }
-        }
+    let (solutions, solution) = (course.join("solutions").display().to_string(), &exercise.replace('-', "_"));
+    let (public, hidden) = (folder.join(exercise).join("tests"), course.join("hidden").join(exercise));
+    let count = |tests: &Path| fs::read_dir(tests).expect("the tests").count();
+    assert_eq!(count(&public), count(&hidden));
+    let grade = |tests: &str, more: &[&str]| {
+        netsplit(&folder, &[&["grade", &solutions, "--tests", tests, "--hint", "1"], more].concat())
+    };
+    let passed = grade(&with_one_seed(&hidden, &folder.join("short")), &["--", solution]);
+    assert!(passed.status.success(), "{passed:?}");
+    for [test, bug, rule] in planted {
+        let failed = grade(&public.display().to_string(), &["--only", test, "--", solution, bug]);
+        assert!(printed(&failed).contains(&format!("`{rule}` is violated")), "{test} with {bug}: {failed:?}");
     }
 }
 
 #[test]
 fn the_tests_of_two_phase_commit_find_their_mistakes() {
-    let crashes =
-        &[("forgets-votes", SERIALIZABLE), ("forgets-decisions", SERIALIZABLE), ("never-asks", ANSWERS)];
-    check_exercise(
-        "two-phase-commit",
-        &[
-            ("1-isolation", &[("no-locks", SERIALIZABLE)]),
-            ("2-partitions", &[("central", ANSWERS), ("one-phase", SERIALIZABLE)]),
-            ("3-crashes", crashes),
-        ],
-    );
+    let planted = [
+        ["1-isolation", "no-locks", SERIALIZABLE],
+        ["2-partitions", "central", ANSWERS],
+        ["3-crashes", "forgets-votes", SERIALIZABLE],
+    ];
+    check_exercise("two-phase-commit", &planted);
 }
 
 #[test]
 fn the_tests_of_the_lock_find_their_mistakes() {
-    const HOLDER: &str = "the lock has one holder";
-    check_exercise(
-        "fenced-lock",
-        &[
-            (
-                "1-leases",
-                &[("unfenced", "old tokens are refused"), ("forever", ANSWERS), ("any-release", HOLDER)],
-            ),
-            ("2-crashes", &[("forgets-tokens", "tokens grow"), ("forgets-lease", HOLDER)]),
-        ],
-    );
+    let planted = [
+        ["1-leases", "unfenced", "old tokens are refused"],
+        ["2-crashes", "forgets-tokens", "tokens grow"],
+        ["2-crashes", "forgets-lease", "the lock has one holder"],
+    ];
+    check_exercise("fenced-lock", &planted);
 }
 
 #[test]
 fn the_tests_of_raft_find_their_mistakes() {
-    check_exercise(
-        "raft-kv",
-        &[
-            ("1-election", &[("votes-twice", "a term has one leader"), ("loyal", ANSWERS)]),
-            (
-                "2-log",
-                &[("local-reads", LINEARIZABLE), ("no-majority", LINEARIZABLE), ("any-log", LINEARIZABLE)],
-            ),
-            ("3-persistence", &[("forgets-log", LINEARIZABLE), ("no-fsync", LINEARIZABLE)]),
-            ("4-snapshots", &[("no-snapshots", "no node ends"), ("no-install", ANSWERS)]),
-        ],
-    );
+    let planted = [
+        ["1-election", "votes-twice", "a term has one leader"],
+        ["2-log", "no-majority", LINEARIZABLE],
+        ["3-persistence", "forgets-log", LINEARIZABLE],
+        ["4-snapshots", "no-snapshots", "no node ends"],
+    ];
+    check_exercise("raft-kv", &planted);
 }
 
 #[test]
 fn the_tests_of_the_sharded_store_find_their_mistakes() {
-    let moves = &[
-        ("no-value", LINEARIZABLE),
-        ("keeps-serving", LINEARIZABLE),
-        ("installs-twice", LINEARIZABLE),
-        ("sends-once", ANSWERS),
-    ];
-    check_exercise("sharded-kv", &[("1-moves", moves), ("2-faults", &[("never-moves", ANSWERS)])]);
+    check_exercise(
+        "sharded-kv",
+        &[["1-moves", "no-value", LINEARIZABLE], ["2-faults", "never-moves", ANSWERS]],
+    );
+}
+
+/// Creates a directory with files, and the directory `hidden` with the test of `echo`.
+fn with_files(name: &str, files: &[(&str, &str)]) -> PathBuf {
+    let folder = folder(name);
+    let test = fs::read_to_string(examples().join("course/hidden/basics/1-echo.toml")).expect("the test");
+    for (path, text) in files.iter().chain(&[("hidden/echo.toml", test.as_str())]) {
+        fs::create_dir_all(folder.join(path).parent().expect("a directory")).expect("a directory");
+        fs::write(folder.join(path), text).expect("a file");
+    }
+    folder
+}
+
+#[test]
+fn a_class_from_an_archive_is_found_and_each_zero_has_its_reason() {
+    if !has("python3") {
+        return;
+    }
+    let echo = fs::read_to_string(examples().join("maelstrom/echo.py")).expect("a solution");
+    let folder = with_files(
+        "reasons",
+        &[
+            ("zip/__MACOSX/class/._node.py", ""),
+            ("zip/class/late.zip", ""),
+            ("zip/class/=1+1/work/echo/node.py", &echo),
+            ("zip/class/=1+1/__MACOSX/node.py", ""),
+            ("zip/class/case/Node.py", &echo),
+            ("zip/class/colon/node.py", "\ndef tick()\n"),
+            ("zip/class/empty/node.py", "\n"),
+            ("zip/class/loop/node.py", "\n\nwhile True: pass\n"),
+            ("zip/class/prints/node.py", "print('hello', flush=True)\nwhile True: input()"),
+            ("zip/class/raises/node.py", "import json\njson.loads('')"),
+            ("zip/class/twice/new/node.py", &echo),
+            ("zip/class/twice/old/node.py", &echo),
+        ],
+    );
+    let output = netsplit(&folder, &["grade", "zip", "--tests", "hidden", "--format", "csv"]);
+    let expected = r#"name,Task 1: echo,points,of,reason
+'=1+1,1,1,1,
+case,0,0,1,"case: there is no program; expected node.go, node.py, node.rs, Node.java, or an executable file `run`, not Node.py"
+colon,0,0,1,n0 does not compile: node.py:2: SyntaxError:
+empty,0,0,1,empty/node.py: the file is empty
+loop,0,0,1,n0 is in an endless loop at node.py:3: it computed for 3 s
+prints,0,0,1,"n0 printed ""hello"" to stdout, which is not a message
+raises,0,0,1,n0 ended with status 1: node.py:2: json.decoder.JSONDecodeError:
+twice,0,0,1,"twice: expected one program, but there are some in twice/new and twice/old"
+"#;
+    let csv = printed(&output);
+    assert_eq!(csv.lines().count(), expected.lines().count(), "{output:?}");
+    assert!(csv.lines().zip(expected.lines()).all(|(line, start)| line.starts_with(start)), "{csv}");
+    let notes = "note: skipped zip/__MACOSX, which macOS adds to archives
+note: took zip/class for the directory of the class
+note: skipped zip/class/late.zip: a submission is a directory
+note: the program of zip/class/=1+1 is in zip/class/=1+1/work/echo
+";
+    assert_eq!(String::from_utf8_lossy(&output.stderr), notes);
+}
+
+#[test]
+fn autograders_get_points_and_nothing_that_a_program_prints() {
+    if !has("python3") {
+        return;
+    }
+    let echo = fs::read_to_string(examples().join("maelstrom/echo.py")).expect("a solution");
+    let files =
+        [("ada/work/node.py", &*echo), ("bob/node.py", "raise SystemExit(input())"), ("cy/notes.txt", "")];
+    let folder = with_files("autograders", &files);
+    let result = |name: &str, more: &[&str]| -> Value {
+        let output = netsplit(&folder, &[&["grade", name, "--tests", "hidden", "--format"], more].concat());
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+    };
+    let gradescope = |score: u32, output: &str| json!({"score": score, "tests": [{"name": "Task 1: echo", "score": score, "max_score": 1, "output": output}]});
+    assert_eq!(result("ada", &["gradescope"]), gradescope(1, ""));
+    assert_eq!(result("bob", &["gradescope"]), gradescope(0, "`no node ends` is violated"));
+    assert!(result("bob", &["gradescope", "--hint", "1"]).to_string().contains("node_ids"));
+    assert!(result("cy", &["gradescope"]).to_string().contains("cy: there is no program"));
+    let test = json!({"name": "Task 1: echo", "status": "pass", "score": 1, "test_code": "", "line_no": 0});
+    let expected = json!({"version": 1, "status": "pass", "max_score": 1, "tests": [test]});
+    assert_eq!(result("ada", &["github-classroom"]), expected);
+    assert_eq!(result("cy", &["github-classroom"])["status"], "fail");
+}
+
+#[test]
+fn a_store_whose_cas_never_succeeds_gets_no_points() {
+    if !has("python3") {
+        return;
+    }
+    let folder = folder("cas");
+    let solution = fs::read_to_string(examples().join("maelstrom/registers.py")).expect("a solution");
+    fs::write(folder.join("node.py"), solution.replace("[\"from\"]", "[\"from\"] + 5")).expect("a file");
+    let tests = examples().join("course/hidden/basics").display().to_string();
+    let said = printed(&netsplit(&folder, &["grade", ".", "--tests", &tests, "--only", "6", "--hint", "1"]));
+    assert!(said.contains(ANSWERS) && said.contains("refuses `cas"), "{said}");
+}
+
+#[test]
+fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
+    if !has("python3") {
+        return;
+    }
+    let (folder, course) = (folder("picture"), examples().join("course"));
+    let [solutions, tests] =
+        ["solutions", "hidden/two-phase-commit"].map(|name| course.join(name).display().to_string());
+    let grade = ["grade", &solutions, "--tests", &tests, "--only", "1", "--hint", "3"];
+    let said = printed(&netsplit(&folder, &[&grade[..], &["--", "two_phase_commit", "no-locks"]].concat()));
+    // The test has the clients 4 to 11.
+    let client = |line: &str| line.strip_prefix("client ")?.split([' ', '.']).next()?.parse::<u32>().ok();
+    let clients: Vec<u32> = said.lines().filter_map(client).collect();
+    assert!(!clients.is_empty() && clients.iter().all(|client| (4..12).contains(client)), "{said}");
+    assert!(said.contains("is not shrunk") && said.contains('!'), "{said}");
+    let page = fs::read_to_string(folder.join("netsplit-failures/1-isolation-seed-1000/index.html"));
+    let page = page.expect("the trace viewer");
+    assert!(
+        clients.iter().all(|client| page.contains(&format!("[{client},"))) && page.contains("\"moments\":[[")
+    );
 }
 
 #[test]
@@ -231,7 +334,7 @@ fn a_class_gets_the_same_points_whole_and_in_parts() {
       #1  points
 max    1       1
 ada    1       1
-bob    0       0
+bob    0       0  n0 ended with status 3
 cy     0       0  cy: there is no program; expected node.go, node.py, node.rs, Node.java, or an executable file `run`
 dee    0       0  dee/node.py: a program may use only files in its directory, dee
 ";
@@ -242,7 +345,10 @@ dee    0       0  dee/node.py: a program may use only files in its directory, de
     };
     let whole = rows(&["--jobs", "1"]);
     let test = json!({"title": "Task 1: echo", "points": 0, "of": 1});
-    assert_eq!(whole[1], json!({"name": "bob", "points": 0, "of": 1, "tests": [test]}));
+    assert_eq!(
+        whole[1],
+        json!({"name": "bob", "points": 0, "of": 1, "tests": [test], "reason": "n0 ended with status 3"})
+    );
     // One of five parts is empty.
     assert_eq!((1..=5).flat_map(|part| rows(&["--part", &format!("{part}/5")])).collect::<Vec<_>>(), whole);
     assert!(errors(&grade(&["--hint", "1"])).contains("--hint: expected the directory of one program"));
@@ -397,7 +503,7 @@ fn a_folder_that_cannot_be_graded_is_explained() {
     fails(&["work", "--tests", "work/tests"], "the program could read the tests");
     fails(&["work", "--only", "7"], "1-echo.toml, 2-unique-ids.toml");
     fs::write(folder.join("work/node.rs"), "fn main() { missing() }").expect("a file");
-    fails(&["work"], "work/node.rs: does not compile\nerror[E0425]: cannot find function `missing`");
+    fails(&["work"], "work/node.rs:1: does not compile\nerror[E0425]: cannot find function `missing`");
     fs::write(folder.join("work/node.py"), "").expect("a file");
     fails(&["work"], "work: expected one program, but there are node.py and node.rs");
     for name in ["node.rs", "node.py"] {

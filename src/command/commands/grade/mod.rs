@@ -1,21 +1,20 @@
 //! `netsplit grade`: tests the program of a student, or those of a class, and gives points.
 
-use super::maelstrom::write;
+mod formats;
+mod hints;
+
 use crate::Exit;
-use crate::arguments::{Jobs, ShrinkOptions};
-use crate::results::failure::{describe_size, reduce};
+use crate::arguments::Jobs;
 use crate::system::interrupt;
-use crate::system::output::Directory;
-use crate::system::terminal::{program, quoted, report, runs_bar, say, say_fitted};
+use crate::system::terminal::{program, quoted, runs_bar, say, say_aside};
 use anyhow::{Context, Result, bail};
-use netsplit::check::experiment::Trial;
+use formats::Format;
 use netsplit::check::seeds::Part;
-use netsplit_course::class::{self, Class, Row};
+use netsplit_course::class::Class;
 use netsplit_course::solution;
+use netsplit_course::submission::{self, Found};
 use netsplit_course::test::{self, Test};
-use netsplit_scenario::failure::Violation;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::Observe;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,8 +26,6 @@ const INSTALLED: [&str; 2] = ["/usr", "/opt"];
 
 /// The arguments of `netsplit grade`.
 #[derive(clap::Args)]
-// A run of real programs takes a thousand times as long as one of a model.
-#[command(mut_arg("shrink_runs", |runs| runs.default_value("150")))]
 pub(crate) struct Options {
     /// The directory of the program, or a directory with one such directory for each student
     directory: PathBuf,
@@ -38,7 +35,7 @@ pub(crate) struct Options {
     /// Run only the tests whose file names contain this
     #[arg(long, value_name = "NAME")]
     only: Option<String>,
-    /// Show this many hints on the first failure: the violated check, those of the test, how few faults it takes, and at last
+    /// Show this many hints on the first failure: the violated check, those of the test, the faults, and at last
     /// the picture [default: 1, but none for hidden tests]
     #[arg(long, value_name = "N", conflicts_with_all = ["json", "part"],
         value_parser = clap::value_parser!(u16).range(1..))]
@@ -46,26 +43,42 @@ pub(crate) struct Options {
     /// Grade one of N equal parts of a class
     #[arg(long, value_name = "K/N")]
     part: Option<Part>,
-    /// Print one JSON object instead of the table
-    #[arg(long)]
+    /// The format of the output; gradescope and github-classroom describe one submission
+    #[arg(long, value_name = "NAME", default_value = "table")]
+    format: Format,
+    /// The same as --format json
+    #[arg(long, conflicts_with = "format")]
     json: bool,
     #[command(flatten)]
     jobs: Jobs,
-    #[command(flatten)]
-    shrink: ShrinkOptions,
+    /// Do not shrink failures
+    #[arg(long)]
+    no_shrink: bool,
+    /// Maximum number of runs to shrink a failure [default: up to 150, and none for a long test]
+    #[arg(long, value_name = "N")]
+    shrink_runs: Option<u64>,
     /// Arguments of the program
     #[arg(last = true)]
     arguments: Vec<String>,
 }
 
 pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
-    let shown = options.directory.display();
+    let (shown, format) = (options.directory.display(), options.format());
     if !options.directory.is_dir() {
         bail!("{shown}: there is no such directory");
     }
-    let submissions = class::submissions(&options.directory, options.tests.as_deref())?;
-    if submissions.is_empty() {
-        return one(models, options);
+    let is_for_student = matches!(format, Format::Gradescope | Format::GithubClassroom);
+    if options.hint.is_some() && !is_for_student && format != Format::Table {
+        bail!("--hint: this format has no hints");
+    }
+    let Found { submissions, notes } = submission::of_class(&options.directory, options.tests.as_deref())?;
+    // A directory with one program somewhere below it is a class only if the other options fit that.
+    let wants_one = options.tests.is_none() || options.hint.is_some();
+    if is_for_student
+        || submissions.is_empty()
+        || wants_one && submission::program(&options.directory).is_ok()
+    {
+        return one(models, &options);
     }
     if options.tests.is_none() {
         bail!(
@@ -75,9 +88,25 @@ pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
     if options.hint.is_some() {
         bail!("--hint: expected the directory of one program, such as {}", submissions[0].display());
     }
+    notes.iter().for_each(|note| say_aside(&format!("note: {note}")));
     let share = options.part.unwrap_or(Part::WHOLE).share(0..submissions.len() as u64);
-    let (files, arguments) = (options.files(&submissions)?, &options.arguments);
-    let submissions = &submissions[share.start as usize..share.end as usize];
+    let files = options.files(&submissions)?;
+    rows(models, &options, files, &submissions[share.start as usize..share.end as usize])
+}
+
+/// Returns the directory of the program of a submission, and says so if it is another one.
+fn find_program(submission: &Path) -> Result<PathBuf> {
+    let program = submission::program(submission)?;
+    if program != submission {
+        say_aside(&format!("note: the program of {} is in {}", submission.display(), program.display()));
+    }
+    Ok(program)
+}
+
+/// Grades submissions. One that cannot be tested gets no points.
+fn rows(models: &Models, options: &Options, files: Vec<PathBuf>, submissions: &[PathBuf]) -> Result<Exit> {
+    submissions.iter().for_each(|submission| drop(find_program(submission)));
+    let arguments = &options.arguments;
     let class = Class { models, files, arguments, tick: &|| {}, goes_on: &interrupt::goes_on };
     let tests = class.tests()?;
     interrupt::listen();
@@ -87,47 +116,33 @@ pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
     if interrupt::happened() {
         return Ok(Exit::Interrupted);
     }
-    let (rows, max) = (rows?, tests.iter().map(|test| test.grade.points).sum());
-    if options.json {
-        let rows: Vec<Value> = rows.iter().map(|row| row.json(&tests, max)).collect();
-        say(&format!("{:#}", json!({ "hand_ins": rows })));
-    } else {
-        say_table(&tests, &rows, max);
-    }
-    Ok(if rows.iter().all(|row| row.sum() == max) { Exit::Success } else { Exit::Violated })
-}
-
-fn say_table(tests: &[Test], rows: &[Row], max: u32) {
-    for (number, test) in (1..).zip(tests) {
-        say(&format!("{:>4}  {}", format!("#{number}"), test.title()));
-    }
-    let width = rows.iter().map(|row| row.name.chars().count()).fold("max".len(), usize::max);
-    let line = |name: &str, cells: Vec<String>, sum: String| {
-        let cells: String = cells.iter().map(|cell| format!("{cell:>5}")).collect();
-        format!("{name:<width$}{cells}{sum:>8}")
-    };
-    say(&format!(
-        "\n{}",
-        line("", (1..=tests.len()).map(|number| format!("#{number}")).collect(), "points".into())
-    ));
-    say(&line("max", tests.iter().map(|test| test.grade.points.to_string()).collect(), max.to_string()));
-    for row in rows {
-        let error = row.error.as_ref().map(|error| format!("  {error}")).unwrap_or_default();
-        say(&(line(&row.name, row.points.iter().map(u32::to_string).collect(), row.sum().to_string())
-            + &error));
-    }
+    let rows = rows?;
+    let feedback = || formats::feedback(&tests, &rows[0], options.hints());
+    say(&match options.format() {
+        Format::Table => formats::table(&tests, &rows),
+        Format::Json => format!("{:#}", formats::json(&tests, &rows)),
+        Format::Csv => formats::csv(&tests, &rows),
+        Format::Gradescope => format!("{:#}", formats::gradescope(&feedback())),
+        Format::GithubClassroom => format!("{:#}", formats::github_classroom(&feedback())),
+    });
+    Ok(if rows.iter().all(|row| row.sum() == formats::max(&tests)) { Exit::Success } else { Exit::Violated })
 }
 
 /// Grades one program.
-fn one(models: &Models, options: Options) -> Result<Exit> {
+fn one(models: &Models, options: &Options) -> Result<Exit> {
     if options.part.is_some() {
         bail!(
             "--part: expected a directory with a directory for each student, not {}",
             options.directory.display()
         );
     }
-    let files = options.files(std::slice::from_ref(&options.directory))?;
-    let command = [solution::prepare(&options.directory)?, options.arguments.clone()].concat();
+    let submissions = std::slice::from_ref(&options.directory);
+    let files = options.files(submissions)?;
+    if !matches!(options.format(), Format::Table | Format::Json) {
+        return rows(models, options, files, submissions);
+    }
+    let command =
+        [solution::prepare(&find_program(&options.directory)?)?, options.arguments.clone()].concat();
     let tests = test::read(models, &files, &command)?;
     interrupt::listen();
     let bar = runs_bar(test::runs(&tests));
@@ -138,8 +153,8 @@ fn one(models: &Models, options: Options) -> Result<Exit> {
     }
     ran?;
     let points: u32 = tests.iter().map(Test::points).sum();
-    let max: u32 = tests.iter().map(|test| test.grade.points).sum();
-    if options.json {
+    let max = formats::max(&tests);
+    if options.format() == Format::Json {
         let tests: Vec<Value> = tests.iter().map(|test| test.json(options.tests.is_some())).collect();
         say(&format!("{:#}", json!({ "points": points, "of": max, "tests": tests })));
     } else {
@@ -147,62 +162,29 @@ fn one(models: &Models, options: Options) -> Result<Exit> {
             say(&format!("{:>5} of {:<3} {}", test.points(), test.grade.points, test.title()));
         }
         say(&format!("{points:>5} of {max:<3} points"));
-        let hints = options.hint.or(options.tests.is_none().then_some(1));
-        if let Some((test, hints)) = tests.iter().find(|test| test.fails()).zip(hints) {
-            explain(test, usize::from(hints), &options)?;
+        if let Some(test) = tests.iter().find(|test| test.failure().is_some()).filter(|_| options.hints() > 0)
+        {
+            hints::explain(test, options.hints(), options)?;
         }
     }
     Ok(if points == max { Exit::Success } else { Exit::Violated })
 }
 
-/// Shows the first `shown` hints on a test that has failed.
-fn explain(test: &Test, shown: usize, options: &Options) -> Result<()> {
-    let (seed, rule) = test.broken().context("the test has failed")?;
-    let (name, last) = (&test.runner.scenario.name, test.grade.hints.len() + 3);
-    say(&format!("\n{}, seed {seed}\n  {rule}", test.title()));
-    for (index, hint) in test.grade.hints.iter().enumerate().take(shown - 1) {
-        say(&format!("  hint {}: {hint}", index + 2));
-    }
-    if shown >= last - 1 {
-        let finished = test.runner.run(&Trial::of(seed), &Observe::STORY)?;
-        let (case, check) = (finished.case(seed), finished.violated());
-        if options.shrink.no_shrink
-            || check.is_some_and(|check| test.runner.model.why_not_shrink(&check.name).is_some())
-        {
-            let faults = case.faults.len();
-            say(&format!(
-                "  hint {}: The failure is not shrunk. The number of faults in its run is {faults}.",
-                last - 1
-            ));
-            if let Some(check) = check.filter(|_| shown >= last) {
-                say_fitted(&test.runner.scene(&case, check).to_string());
-            }
-        } else if shown < last {
-            // The picture comes with the size of the shrunk failure.
-            let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-            let shrunk = reduce(&test.runner, &violation, options.shrink.search(&options.jobs))?.shrunk;
-            let size = shrunk.map_or("the whole run".to_string(), |shrunk| describe_size(&shrunk.after));
-            say(&format!("  hint {shown}: This is enough to fail: {size}."));
-        }
-    }
-    if shown < last {
-        say("");
-        if shown < last - 1 {
-            say(&format!("next hint  {}", options.line(name, shown + 1)));
-        }
-        say(&format!("picture    {}", options.line(name, last)));
-        return Ok(());
-    }
-    let directory = Directory::for_page(Path::new(&format!("netsplit-failures/{name}-seed-{seed}")))?;
-    let search = options.shrink.search(&options.jobs);
-    report(write(&test.runner, seed, search, directory, options.line(name, last)));
-    Ok(())
-}
-
 impl Options {
+    fn format(&self) -> Format {
+        if self.json { Format::Json } else { self.format }
+    }
+
+    fn hints(&self) -> usize {
+        self.hint.map_or(usize::from(self.tests.is_none()), usize::from)
+    }
+
     /// Returns the files of the tests, in order. The programs in `submissions` must not see hidden ones.
     fn files(&self, submissions: &[PathBuf]) -> Result<Vec<PathBuf>> {
-        let directory = self.tests.clone().unwrap_or_else(|| self.directory.join(PUBLIC));
+        let directory = match &self.tests {
+            Some(tests) => tests.clone(),
+            None => submission::program(&self.directory)?.join(PUBLIC),
+        };
         let shown = directory.display();
         let entries = fs::read_dir(&directory).with_context(|| match self.tests {
             Some(_) => format!("--tests {shown}"),

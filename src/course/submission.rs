@@ -1,0 +1,88 @@
+//! Finds submissions and their programs in directories as archives unpack them.
+
+use crate::language::BUILT;
+use crate::solution::has_program;
+use anyhow::{Context, Result, bail};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The directory in which macOS archives the metadata of files.
+const METADATA: &str = "__MACOSX";
+/// How many directories may lie between a submission and its program.
+const MAX_DEPTH: usize = 8;
+
+/// The content of a directory of a class.
+#[derive(Default)]
+pub struct Found {
+    /// Sorted by name. Empty if the directory is not that of a class.
+    pub submissions: Vec<PathBuf>,
+    /// What was skipped or chosen.
+    pub notes: Vec<String>,
+}
+
+/// Returns the submissions in `directory`. The directory `tests` may be among them.
+pub fn of_class(directory: &Path, tests: Option<&Path>) -> Result<Found> {
+    let mut found = Found::default();
+    if has_program(directory) {
+        return Ok(found);
+    }
+    let tests = tests.and_then(|tests| tests.canonicalize().ok());
+    for path in entries(directory).with_context(|| directory.display().to_string())? {
+        let is_tests = path.canonicalize().ok() == tests && !has_program(&path);
+        match name(&path).as_str() {
+            METADATA => found.notes.push(format!("skipped {}, which macOS adds to archives", path.display())),
+            _ if is_tests => {}
+            _ if path.is_dir() => found.submissions.push(path),
+            _ => found.notes.push(format!("skipped {}: a submission is a directory", path.display())),
+        }
+    }
+    // The archive of a class often has a directory around all submissions.
+    if let [only] = &found.submissions[..]
+        && !only.is_symlink()
+        && programs(only, MAX_DEPTH).len() > 1
+    {
+        found.notes.push(format!("took {} for the directory of the class", only.display()));
+        let inner = of_class(only, tests.as_deref())?;
+        found.notes.extend(inner.notes);
+        found.submissions = inner.submissions;
+    }
+    let is_class = found.submissions.iter().any(|path| !programs(path, MAX_DEPTH).is_empty());
+    Ok(if is_class { found } else { Found::default() })
+}
+
+/// Returns the directory of the program of a submission, or the submission if it has none.
+pub fn program(submission: &Path) -> Result<PathBuf> {
+    match &programs(submission, MAX_DEPTH)[..] {
+        [] => Ok(submission.to_path_buf()),
+        [only] => Ok(only.clone()),
+        [one, other, ..] => bail!(
+            "{}: expected one program, but there are some in {} and {}",
+            submission.display(),
+            one.display(),
+            other.display()
+        ),
+    }
+}
+
+/// Returns the outermost directories with a program. Links are not followed: they can lead to the programs of others.
+fn programs(directory: &Path, depth: usize) -> Vec<PathBuf> {
+    if has_program(directory) {
+        return vec![directory.to_path_buf()];
+    }
+    let is_searched =
+        |path: &PathBuf| depth > 0 && !path.is_symlink() && ![METADATA, BUILT].contains(&name(path).as_str());
+    let inner = entries(directory).unwrap_or_default().into_iter().filter(is_searched);
+    inner.flat_map(|path| programs(&path, depth - 1)).collect()
+}
+
+/// Returns the entries that are not hidden, sorted by name.
+fn entries(directory: &Path) -> Result<Vec<PathBuf>> {
+    let mut paths = fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
+    paths.retain(|path| !name(path).starts_with('.'));
+    paths.sort();
+    Ok(paths)
+}
+
+pub(crate) fn name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
