@@ -177,7 +177,7 @@ mod tests {
     fn nodes_that_fail_together_share_a_label() {
         let clients: Vec<String> = (0..12).map(|client| format!("pause client-{client}")).collect();
         let mut bands: Vec<(&str, Span)> = clients.iter().map(|label| (label.as_str(), (200, 600))).collect();
-        bands.extend([("crash broker-0", (200, 300)), ("crash broker-1", (200, 300))], ROOM);
+        bands.extend([("crash broker-0", (200, 300)), ("crash broker-1", (200, 300))]);
         bands.push(("crash broker-2", (700, 800)));
         let labels: Vec<String> = by_label(&bands, ROOM).into_iter().map(|lane| lane.label).collect();
         assert_eq!(labels, ["crash broker-0 broker-1", "pause client-0 … client-11", "crash broker-2"]);

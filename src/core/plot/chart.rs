@@ -198,9 +198,9 @@ impl Chart {
     /// Gives a chart without points the reason why `measures` have no values.
     pub fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
         let has = |wanted: Measure| measures.contains(&wanted);
-        let why = match measures.first().map_or("gauge", Measure::quantity) {
-            "gauge" => "no node has a gauge",
-            "count" => "no counts: the model has none",
+        let why = match measures.iter().map(Measure::quantity).find(|it| ["gauge", "count"].contains(it)) {
+            Some("gauge") => "no node has a gauge",
+            Some(_) => "no counts: the model has none",
             _ if has(Measure::StaleReads) => "no reads of keys and values",
             _ if has(Measure::SmallerSide) || has(Measure::LargerSide) => "no partition separates clients",
             _ if any_finished => "no operation succeeded",

@@ -51,7 +51,8 @@ impl Area<'_> {
     /// Returns the path through the points at the heights `y`, with more points where it crosses an edge.
     fn path(&self, points: &[Point], y: impl Fn(&Point) -> f64) -> Vec<Shares> {
         let mut path: Vec<Shares> = Vec::new();
-        for b in points.iter().map(|point| self.shares(point.x.middle, y(point))) {
+        let points = points.iter().filter(|point| !self.x.is_log || point.x.middle > 0.0);
+        for b in points.map(|point| self.shares(point.x.middle, y(point))) {
             if let Some(&a) = path.last().filter(|a| !is_inside(a) || !is_inside(&b)) {
                 let mut ways =
                     [0.0, 1.0].map(|edge| [(edge - a.0) / (b.0 - a.0), (edge - a.1) / (b.1 - a.1)]).concat();
@@ -246,6 +247,10 @@ fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, col
 pub(super) fn sample(canvas: &mut Canvas, series: &Series, (x, y): Pixel) {
     if let Mark::Line(_, pattern) | Mark::Joined(_, pattern) = series.mark {
         dashed(canvas, vec![(x - 15, y), (x + 15, y)], LINE + 1, pattern, series.colour);
+        // A symbol would cover the gap between the dashes.
+        if pattern > 0 {
+            return;
+        }
     }
     symbol(canvas, series.mark, series.colour, (x, y), series.mark == Mark::Ring);
 }

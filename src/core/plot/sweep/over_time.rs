@@ -58,6 +58,9 @@ pub(super) fn chart(sweep: &SweepData, measures: &[Measure]) -> Result<Chart, Pl
                 if measure.quantity() == "latency" || count > COLOURS { LINE } else { LINE + above.min(4) };
             let points = steps(shown.iter().map(|step| (step.from, step.to, step.value.into())));
             series.push(match count {
+                1 if *measure == Measure::SmallerSide && y.len() > 1 => {
+                    Series::new("", Mark::Line(2 * LINE + 1, 0), line_colour(place, y.len()), points)
+                }
                 1 => Series::new("", Mark::Line(LINE, 0), line_colour(place, y.len()), points),
                 _ => Series {
                     panel: index,
