@@ -1,6 +1,8 @@
 //! Polls the tasks of an async node, and copies the node by replaying its events. Nothing here depends on the user's types.
 
-use super::runtime::{Action, BoxFuture, CURRENT, FOREIGN, Kind, Place, Polled, Runtime, Wakeup, with};
+use super::runtime::{
+    Action, BoxFuture, FOREIGN, Kind, Place, Polled, Runtime, Wakeup, replace_current, with,
+};
 use crate::base::distribution::constant;
 use crate::base::fingerprint::{Fingerprinter, fingerprint};
 use crate::base::node::NodeId;
@@ -124,7 +126,7 @@ impl Executor {
             Event::Timer(wakeup) => runtime.finish(wakeup.wait, None),
             Event::Message(from, message) => receive(&mut runtime, from, message),
         }
-        let outer = CURRENT.replace(Some(runtime));
+        let outer = replace_current(Some(runtime));
         let polled = catch_unwind(AssertUnwindSafe(|| {
             if is_start {
                 // The main function runs in the task, where it can use its node.
@@ -133,7 +135,7 @@ impl Executor {
             }
             poll_ready(&mut self.is_done);
         }));
-        let runtime = self.runtime.insert(CURRENT.replace(outer).expect("the runtime is still there"));
+        let runtime = self.runtime.insert(replace_current(outer).expect("the runtime is still there"));
         std::mem::swap(&mut runtime.storage, storage);
         if let Err(panic) = polled {
             // A replay would panic again.
@@ -192,8 +194,8 @@ fn poll_ready(is_done: &mut bool) {
             Step::Rest => return,
             Step::Poll(mut task) => match task.0.as_mut().poll(&mut Context::from_waker(&task.1)) {
                 Poll::Pending => with(|runtime| {
-                    *runtime.tasks.get_mut(runtime.current).expect("the task has not ended").future() =
-                        Some(task);
+                    let state = runtime.tasks.get_mut(runtime.current).expect("the task has not ended");
+                    (*state.future(), state.checkpoint) = (Some(task), runtime.checkpoint);
                     next_step(runtime)
                 }),
                 Poll::Ready(()) => Step::End(task),
@@ -245,7 +247,7 @@ fn next_step(runtime: &mut Runtime) -> Step {
     };
     runtime.current = runtime.ready.swap_remove(chosen as usize);
     let task = runtime.tasks.get_mut(runtime.current).expect("a task that is ready exists");
-    (task.is_ready, task.checkpoint) = (false, None);
+    (task.is_ready, runtime.checkpoint) = (false, None);
     let future = task.future().take().expect("a task that is ready has a future");
     if task.is_aborted { Step::End(future) } else { Step::Poll(future) }
 }
@@ -363,10 +365,8 @@ impl Drop for Executor {
         };
         runtime.is_ending = true;
         let tasks = std::mem::take(&mut runtime.tasks);
-        let _ = CURRENT.try_with(|current| {
-            let outer = current.replace(Some(runtime));
-            drop(tasks);
-            drop(current.replace(outer));
-        });
+        let outer = replace_current(Some(runtime));
+        drop(tasks);
+        drop(replace_current(outer));
     }
 }

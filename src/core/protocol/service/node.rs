@@ -85,7 +85,7 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn checkpoint(self) {
         let at = Location::caller();
-        with(|runtime| runtime.set_checkpoint(Some(at)));
+        with(|runtime| runtime.checkpoint = Some(at));
     }
 
     // ---- Messages and calls ----
@@ -144,7 +144,7 @@ impl<S: Value> Node<S> {
     {
         let at = Location::caller();
         async move {
-            let checkpoint = with(|runtime| runtime.tasks.get(runtime.current)?.checkpoint);
+            let checkpoint = with(|runtime| runtime.checkpoint);
             loop {
                 let (_, Call { id, request }) = receive::<Call<R>, false>(|_, _| true, at).await;
                 let handler = handler.clone();
@@ -152,7 +152,7 @@ impl<S: Value> Node<S> {
                     Box::pin(async move { send(id.client, Answer::message(id, handler(request).await)) });
                 with(|runtime| {
                     runtime.spawn(task, at);
-                    runtime.set_checkpoint(checkpoint);
+                    runtime.checkpoint = checkpoint;
                 });
             }
         }
@@ -308,7 +308,7 @@ impl<S: Value> Node<S> {
 #[track_caller]
 fn learn<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
     with(|runtime| {
-        runtime.set_checkpoint(None);
+        runtime.checkpoint = None;
         access(runtime)
     })
 }
@@ -352,7 +352,7 @@ fn poll_inbox(
             receiving.0 = runtime.inbox.add_receiver(wanted, waiter);
             return Poll::Pending;
         };
-        runtime.set_checkpoint(None);
+        runtime.checkpoint = None;
         Poll::Ready(found)
     })
 }

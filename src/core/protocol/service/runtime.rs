@@ -16,6 +16,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::mem::ManuallyDrop;
 use std::panic::Location;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,7 +32,14 @@ pub(super) const FOREIGN: &str = "An async node can await only the futures of it
     own tasks. To test code that needs tokio, threads or real I/O, run it as a program: see `netsplit guide programs`.";
 
 thread_local! {
-    pub(super) static CURRENT: RefCell<Option<Box<Runtime>>> = const { RefCell::new(None) };
+    // Empty between events, so it needs no destructor, which each access would have to check for.
+    static CURRENT: ManuallyDrop<RefCell<Option<Box<Runtime>>>> = const { ManuallyDrop::new(RefCell::new(None)) };
+}
+
+/// Makes a runtime the current one, and returns the one before.
+#[inline(always)]
+pub(super) fn replace_current(runtime: Option<Box<Runtime>>) -> Option<Box<Runtime>> {
+    CURRENT.try_with(|current| current.replace(runtime)).ok()?
 }
 
 /// Calls `access` with the runtime of the node that is handling an event.
@@ -46,6 +54,7 @@ pub(super) fn with<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
 
 #[inline(always)]
 fn try_with<T>(access: impl FnOnce(&mut Runtime) -> T) -> Option<T> {
+    // Unlike `with`, `try_with` is inlined.
     CURRENT.try_with(|current| Some(access(current.try_borrow_mut().ok()?.as_deref_mut()?))).ok()?
 }
 
@@ -66,6 +75,8 @@ pub(super) struct Runtime {
     pub(super) ready: Vec<usize>,
     /// The task that is being polled.
     pub(super) current: usize,
+    /// The latest checkpoint of that task, unless it has learned anything since.
+    pub(super) checkpoint: Option<Place>,
     pub(super) waits: Slab<Wait>,
     /// The wakers of combinators that are to be woken.
     pub(super) woken: Vec<Waker>,
@@ -102,7 +113,7 @@ pub(super) struct TaskState {
     spawned: Place,
     pub(super) is_ready: bool,
     pub(super) is_aborted: bool,
-    /// The task's latest checkpoint, unless it has learned anything since.
+    /// The checkpoint after which the task waits.
     pub(super) checkpoint: Option<Place>,
     /// The wait of the task that joins this one.
     pub(super) joiner: Option<usize>,
@@ -153,6 +164,7 @@ impl Runtime {
             tasks: Slab::default(),
             ready: Vec::new(),
             current: 0,
+            checkpoint: None,
             waits: Slab::default(),
             woken: Vec::new(),
             is_disturbed: Arc::default(),
@@ -181,14 +193,6 @@ impl Runtime {
     pub(super) fn schedule(&mut self, task: usize) {
         if self.tasks.get_mut(task).is_some_and(|task| !std::mem::replace(&mut task.is_ready, true)) {
             self.ready.push(task);
-        }
-    }
-
-    /// Replaces the checkpoint of the current task. A task that learns something has none any more.
-    #[inline]
-    pub(super) fn set_checkpoint(&mut self, checkpoint: Option<Place>) {
-        if let Some(task) = self.tasks.get_mut(self.current) {
-            task.checkpoint = checkpoint;
         }
     }
 
@@ -264,7 +268,7 @@ impl Runtime {
         if let Some(number) =
             waiting.0.take_if(|it| self.waits.get(*it).is_some_and(|wait| wait.over.is_some()))
         {
-            self.set_checkpoint(None);
+            self.checkpoint = None;
             return Poll::Ready(self.waits.remove(number).and_then(|wait| wait.over).flatten());
         }
         let (is_new, number) = (waiting.0.is_none(), self.wait(waiting, kind, at, cx));

@@ -52,7 +52,7 @@ impl<T> Future for Task<T> {
         let Task { number, progress, at, waiting } = &mut *self;
         if let Progress::Ended(output) = &mut *progress.lock().unwrap_or_else(PoisonError::into_inner) {
             *waiting = Waiting::default();
-            with(|runtime| runtime.set_checkpoint(None));
+            with(|runtime| runtime.checkpoint = None);
             return Poll::Ready(output.take().expect("a task is awaited only once"));
         }
         with(|runtime| {
