@@ -24,7 +24,7 @@ use std::time::Duration;
 /// A process is a plain [`Value`]. Its handlers run to completion and act on the outside world only through their
 /// [`Context`]. See the [crate documentation](crate) for an example.
 pub trait Process: Value {
-    /// The type of the messages. Processes of another type are added as a [part](crate::Simulation::add_part), and a process
+    /// The type of the messages. Processes of another type are added as a [part](crate::simulation::Engine::add_part), and a process
     /// with [`AnyMessage`] can talk to all of them.
     type Message: Value;
 
