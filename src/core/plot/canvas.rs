@@ -1,9 +1,8 @@
-//! The shapes that a figure consists of, and their SVG.
+//! The shapes that a figure consists of, in any format.
 
 use super::colour::{BLACK, Colour};
 use super::text::outline;
 use ab_glyph::{OutlineCurve, Point, point};
-use std::fmt::Write;
 
 /// A position from the upper left corner. The unit is a twentieth of the type size, so lines and marks grow with the type.
 pub(super) type Pixel = (i32, i32);
@@ -51,44 +50,6 @@ impl Canvas {
     pub fn write(&mut self, text: &str, size: i32, (x, y): Pixel, anchor: Anchor) {
         let at = if anchor == Anchor::Upright { (x + size / 3, y) } else { (x, y + size / 3) };
         self.draw(Shape::Text(text.to_string(), size, at, anchor), BLACK);
-    }
-
-    /// Returns the SVG document, which ends with the elements in `more`.
-    pub fn svg(&self, more: &str) -> String {
-        let ((width, height), (across, down)) = (self.size, self.points);
-        let mut svg = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{across}pt\" height=\"{down}pt\" viewBox=\"0 0 {width} {height}\" \
-             font-family=\"sans-serif\" stroke-linejoin=\"round\">\n<rect width=\"{width}\" height=\"{height}\" fill=\"#FFFFFF\"/>\n"
-        );
-        let list = |points: &[Pixel]| points.iter().map(|(x, y)| format!("{x},{y} ")).collect::<String>();
-        for (shape, [red, green, blue], opacity) in &self.shapes {
-            let opacity = if *opacity < 1.0 { format!(" opacity=\"{opacity}\"") } else { String::new() };
-            let paint = format!("\"#{red:02X}{green:02X}{blue:02X}\"{opacity}");
-            let _ = match shape {
-                Shape::Line(points, width) => {
-                    let points = list(points);
-                    writeln!(
-                        svg,
-                        r#"<polyline fill="none" stroke={paint} stroke-width="{width}" points="{points}"/>"#
-                    )
-                }
-                Shape::Polygon(points) => {
-                    writeln!(svg, r#"<polygon fill={paint} points="{}"/>"#, list(points))
-                }
-                Shape::Disc((x, y), r) => {
-                    writeln!(svg, r#"<circle fill={paint} cx="{x}" cy="{y}" r="{r}"/>"#)
-                }
-                Shape::Text(text, size, (x, y), anchor) => {
-                    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-                    let turn = format!(r#" transform="rotate(270 {x} {y})""#);
-                    let turn = if *anchor == Anchor::Upright { &*turn } else { "" };
-                    let anchor = ["start", "middle", "end", "middle"][*anchor as usize];
-                    let place = format!(r#"x="{x}" y="{y}" text-anchor="{anchor}"{turn}"#);
-                    writeln!(svg, r#"<text {place} font-size="{size}" fill={paint}>{text}</text>"#)
-                }
-            };
-        }
-        svg + more + "</svg>\n"
     }
 }
 

@@ -1,7 +1,7 @@
 //! A finished figure, and the errors of drawing one.
 
 use super::canvas::Canvas;
-use super::{pdf, raster};
+use super::{pdf, raster, svg};
 use std::path::Path;
 use std::{fmt, fs, io};
 
@@ -29,7 +29,10 @@ impl Drawing {
 
     /// Returns the figure as an SVG document.
     pub fn svg(&self) -> String {
-        self.canvas.svg(&self.why_empty.map(|why| format!("{EMPTY}{why}</desc>\n")).unwrap_or_default())
+        svg::svg(
+            &self.canvas,
+            &self.why_empty.map(|why| format!("{EMPTY}{why}</desc>\n")).unwrap_or_default(),
+        )
     }
 
     /// Returns the file in one of the [`FORMATS`](Self::FORMATS), or `None` for another extension.

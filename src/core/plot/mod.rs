@@ -25,6 +25,7 @@ mod raster;
 mod reference;
 mod released;
 mod run;
+mod svg;
 pub mod sweep;
 mod text;
 mod values;

@@ -60,11 +60,11 @@ fn each_key_has_its_effect() {
         let is_there = |text: &str| svg.contains(&format!(">{text}</text>"));
         assert!(has.split('|').all(is_there) && !lacks.split('|').any(is_there), "{keys}: {:?}", texts(&svg));
     }
-    assert!(svg("x=load, y=p50").contains("<polygon fill=\"#0072B2\" opacity"));
+    assert!(svg("x=load, y=p50").contains("<polygon opacity"));
     assert!(!svg("x=load, y=p50, bands=false").contains("opacity"));
     assert!(
         svg("y=p99, size=[400, 300], font_size=10")
-            .contains(r#"width="400pt" height="300pt" viewBox="0 0 800 600""#)
+            .contains(r#"width="400pt" height="300pt" stroke-linejoin="round" viewBox="0 0 800 600""#)
     );
     for size in ["slide", "column"] {
         for name in sweep::names().into_iter().filter(|name| !name.contains("-against-st")) {
@@ -190,7 +190,7 @@ fn each_setting_shows_its_own_fault() {
         assert!(
             ["1s", "5s"].iter().all(|it| svg.contains(&format!("crash replica-0 (fault duration {it})")))
         );
-        let shades = lines(&svg.replace("<polygon", "<polyline"), r##"#E69F00" opacity"##);
+        let shades = lines(&svg.replace("<polygon opacity", "<polyline"), "#E69F00");
         let widths = Vec::from_iter(shades.iter().map(|corners| corners[1].0 - corners[0].0));
         assert_eq!(Vec::from_iter(widths.iter().map(|width| (width / widths[0]).round())), lengths);
     }

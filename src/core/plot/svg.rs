@@ -1,0 +1,58 @@
+//! Writes a canvas as SVG, with plotters.
+
+use super::canvas::{Anchor, Canvas, Shape};
+use super::colour::{Colour, WHITE};
+use plotters::prelude::{Color, DrawingBackend, FontTransform, IntoFont, RGBColor, SVGBackend};
+use plotters::style::text_anchor::{HPos, Pos, VPos};
+
+/// The SVG backend of plotters divides font sizes by this.
+const FONT_SCALE: f64 = 1.24;
+
+/// Returns the SVG document, which ends with the elements in `more`.
+pub(super) fn svg(canvas: &Canvas, more: &str) -> String {
+    let ((width, height), (across, down)) = (canvas.size, canvas.points);
+    let mut svg = String::new();
+    let mut backend = SVGBackend::with_string(&mut svg, (width as u32, height as u32));
+    draw(&mut backend, &Shape::rectangle((0, 0), canvas.size), WHITE, 1.0);
+    for (shape, colour, opacity) in &canvas.shapes {
+        draw(&mut backend, shape, *colour, *opacity);
+    }
+    drop(backend);
+    // The backend knows no size on paper, and no text on a baseline. It escapes quotes, so no text of a user matches.
+    let on_paper = format!(r#"width="{across}pt" height="{down}pt" stroke-linejoin="round""#);
+    svg.replacen(&format!(r#"width="{width}" height="{height}""#), &on_paper, 1)
+        .replace(r#" dy="0.5ex""#, "")
+        .replace(r#" opacity="1""#, "")
+        .replace("</svg>", &format!("{more}</svg>"))
+        .split_inclusive('\n')
+        .map(|line| {
+            if line.starts_with('<') && !line.starts_with("<text") {
+                line
+            } else {
+                line.trim_end_matches('\n')
+            }
+        })
+        .collect()
+}
+
+fn draw(backend: &mut SVGBackend<'_>, shape: &Shape, [red, green, blue]: Colour, opacity: f32) {
+    let colour = RGBColor(red, green, blue).mix((f64::from(opacity) * 100.0).round() / 100.0);
+    let drawn = match shape {
+        Shape::Line(points, width) => {
+            backend.draw_path(points.iter().copied(), &colour.stroke_width(*width as u32))
+        }
+        Shape::Polygon(corners) => backend.fill_polygon(corners.iter().copied(), &colour.filled()),
+        Shape::Disc(centre, radius) => backend.draw_circle(*centre, *radius as u32, &colour.filled(), true),
+        Shape::Text(text, size, at, anchor) => {
+            let (side, turn) = match anchor {
+                Anchor::Start => (HPos::Left, FontTransform::None),
+                Anchor::Middle => (HPos::Center, FontTransform::None),
+                Anchor::End => (HPos::Right, FontTransform::None),
+                Anchor::Upright => (HPos::Center, FontTransform::Rotate270),
+            };
+            let font = ("sans-serif", f64::from(*size) * FONT_SCALE).into_font().transform(turn);
+            backend.draw_text(text, &font.color(&colour).pos(Pos::new(side, VPos::Center)), *at)
+        }
+    };
+    drawn.expect("drawing into a string does not fail");
+}
