@@ -144,7 +144,7 @@ impl fmt::Display for Difference {
         writeln!(f, "    one run    {one}\n    the other  {other}")?;
         write!(
             f,
-            "  a process must not read the system's clock or randomness, nor the order of a HashMap; \
+            "  a process must not read the system's clock or randomness, nor the order of a HashMap or of an unbiased select!; \
              use ctx.now(), ctx.choose() and BTreeMap"
         )
     }

@@ -49,6 +49,35 @@ fn combinators_and_locks_of_the_futures_crate_work() {
     assert_eq!(order, (vec![1, 2, 3], Time::ZERO + seconds(43)));
 }
 
+#[test]
+fn a_sleep_begins_when_it_is_created_and_the_longest_never_ends() {
+    let mut sim = Simulation::new(1);
+    sim.run_client("client", async |node| {
+        let (early, late) = (node.sleep(seconds(1)), node.sleep(seconds(5)));
+        assert_eq!(node.timeout(Duration::MAX, node.sleep(seconds(4))).await, Ok(()));
+        join(early, late).await;
+        assert_eq!(node.now(), Time::ZERO + seconds(5));
+        drop(node.sleep(seconds(1)));
+    });
+    assert!(sim.is_at_rest());
+}
+
+#[test]
+fn an_idle_task_is_a_deadlock_only_while_the_function_of_its_node_runs() {
+    let main = |waits: bool| {
+        async move |node: Node| {
+            let worker = node.spawn(foreign(Arc::default()));
+            node.sleep(seconds(1)).await;
+            if waits {
+                foreign(Arc::default()).await;
+            }
+            drop(worker);
+        }
+    };
+    Simulation::new(1).run_client("client", main(false));
+    assert_has(&panic_of(|| Simulation::new(1).run_client("client", main(true))), "deadlock");
+}
+
 fn three_tasks(seed: u64) -> Simulation {
     let mut sim = Simulation::new(seed);
     let main = async |node: Node<String>| {

@@ -145,7 +145,7 @@ impl Executor {
         if runtime.inbox.receivers.is_empty() && runtime.waits.is_empty()
             || runtime.is_disturbed.load(Ordering::Relaxed)
         {
-            check_idle(runtime);
+            check_idle(runtime, self.is_done);
         }
         runtime
     }
@@ -264,14 +264,14 @@ fn explain(panic: Box<dyn Any + Send>) -> ! {
 
 /// Fails if tasks wait for something that no event of the simulation brings about.
 #[cold]
-fn check_idle(runtime: &mut Runtime) {
+fn check_idle(runtime: &mut Runtime, is_done: bool) {
     let is_disturbed = runtime.is_disturbed.load(Ordering::Relaxed);
     assert!(!is_disturbed, "a task was woken by another node or thread. {FOREIGN}");
-    // `future::pending()` keeps no waker, and means to wait for ever.
-    let is_stuck = runtime.tasks.iter().any(|(_, task)| task.has_lent_waker());
+    // `future::pending()` keeps no waker, and means to wait for ever. So do workers that are idle when their node is done.
+    let is_stuck = !is_done && runtime.tasks.iter().any(|(_, task)| task.has_lent_waker());
     assert!(
         !is_stuck,
-        "all tasks wait for each other or for a foreign future: {}. {FOREIGN}",
+        "deadlock: no task waits for an event of the simulation ({}). {FOREIGN}",
         runtime.describe().join(", ")
     );
     if runtime.tasks.is_empty() {

@@ -19,13 +19,13 @@ use std::future::poll_fn;
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 /// A task's access to its node: messages, calls, time, random numbers, storage, and the declared state `S`.
 ///
-/// It is `Copy`, so tasks and closures can share it. Its methods panic outside the tasks of an [`Async`](super::Async) node. Its futures
-/// begin when they are first polled, and dropping one loses no message.
+/// It is `Copy`, so tasks and closures can share it. Its methods panic outside the tasks of an [`Async`](super::Async) node. As in tokio,
+/// sleeps and timeouts begin when they are created, and its other futures when they are first polled. Dropping one loses no message.
 pub struct Node<S = ()>(PhantomData<fn() -> S>);
 
 impl<S> Clone for Node<S> {
@@ -54,13 +54,13 @@ impl<S: Value> Node<S> {
         with(|runtime| runtime.id)
     }
 
-    /// Returns the node with this name, such as `replica-0`. It may have been added after this one.
+    /// Returns the node with this name, such as `replica-0`. It may have been added after this one. Of several, it is the latest.
     ///
     /// # Panics
     /// Panics if there is no such node.
     #[track_caller]
     pub fn find(self, name: &str) -> NodeId {
-        let found = with(|it| (0..it.nodes).map(NodeId::new).find(|node| it.names.name(*node) == name));
+        let found = with(|it| (0..it.nodes).map(NodeId::new).rfind(|node| it.names.name(*node) == name));
         let Some(node) = found else { panic!("find: no node is called `{name}`") };
         node
     }
@@ -173,7 +173,7 @@ impl<S: Value> Node<S> {
         Task::spawn(future, Location::caller())
     }
 
-    /// Waits for `duration` on the node's monotonic clock.
+    /// Waits until `duration` has passed on the node's monotonic clock since this call. `Duration::MAX` never ends.
     #[track_caller]
     pub fn sleep(self, duration: Duration) -> impl Future<Output = ()> + Send + Unpin {
         timer(Kind::Sleep, duration, Location::caller())
@@ -270,7 +270,7 @@ impl<S: Value> Node<S> {
     /// Waits until all earlier writes are durable. Meanwhile the node handles no other event.
     #[track_caller]
     pub fn sync(self) -> impl Future<Output = ()> + Send + Unpin {
-        wait_for(Kind::Sync, Location::caller(), |_| Action::Sync)
+        wait_for(Waiting::default(), Kind::Sync, Location::caller())
     }
 
     /// Returns the record `name` as last written, durable or not, or `None` if it was never written.
@@ -357,19 +357,22 @@ fn poll_inbox(
     })
 }
 
+#[track_caller]
 fn timer(kind: Kind, duration: Duration, at: Place) -> impl Future<Output = ()> + Send + Unpin {
-    wait_for(kind, at, move |wait| Action::SetTimer(Wakeup::new(wait, kind, at), duration))
+    let mut waiting = Waiting::default();
+    with(|runtime| {
+        let wait = runtime.wait(&mut waiting, kind, at, &Context::from_waker(Waker::noop()));
+        runtime.actions.extend(
+            (duration < Duration::MAX).then(|| Action::SetTimer(Wakeup::new(wait, kind, at), duration)),
+        );
+    });
+    wait_for(waiting, kind, at)
 }
 
-/// Returns a future that requests an action, and waits for the event that follows from it.
-fn wait_for(
-    kind: Kind,
-    at: Place,
-    action: impl Fn(usize) -> Action + Send + Unpin,
-) -> impl Future<Output = ()> + Send + Unpin {
-    let mut waiting = Waiting::default();
+/// Returns a future of the end of a wait. If it has not begun, it is a sync.
+fn wait_for(mut waiting: Waiting, kind: Kind, at: Place) -> impl Future<Output = ()> + Send + Unpin {
     poll_fn(move |cx| {
-        let start = &mut |runtime: &mut Runtime, wait| runtime.actions.push(action(wait));
+        let start = &mut |runtime: &mut Runtime, _| runtime.actions.push(Action::Sync);
         with(|runtime| runtime.poll(&mut waiting, (kind, at), cx, start)).map(drop)
     })
 }
