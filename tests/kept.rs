@@ -5,6 +5,7 @@
 
 use netsplit::nemesis;
 use netsplit::prelude::*;
+use netsplit::service::{Async, Node, Request};
 use netsplit::strategies::{crashes, fault_plans};
 use proptest::prelude::*;
 use std::path::{Path, PathBuf};
@@ -94,6 +95,43 @@ fn sweep(edits: &str) -> netsplit::check::Sweep<'_> {
     })
 }
 
+/// Like `sweep`, with async nodes and calls.
+fn service(edits: &str) -> netsplit::check::Sweep<'_> {
+    #[derive(Clone, Debug, Hash)]
+    struct Publish(u64);
+    impl Request for Publish {
+        type Response = ();
+    }
+    let (is_fixed, poll) = (edits.contains("fix"), if edits.contains("poll") { 40 } else { 50 });
+    let billing = async move |node: Node<bool>| {
+        let read = move |name| node.read::<u64>(name).expect("a number").unwrap_or_default();
+        node.state(|is_torn| *is_torn = !is_fixed && read("charges") != read("keys"));
+        let charge = async move |Publish(order)| {
+            node.write("charges", &order);
+            node.write("keys", &order);
+            node.sync().await;
+        };
+        node.serve(charge).await;
+    };
+    let relay = async move |node: Node| {
+        for order in 1.. {
+            node.sleep(milliseconds(poll)).await;
+            _ = node.call(node.find("billing"), Publish(order)).timeout(milliseconds(20)).await;
+        }
+    };
+    let outbox = move |seed| {
+        let mut sim = Simulation::new(seed);
+        if edits.contains("node") {
+            sim.add("audit", Async::with_state(false, billing));
+        }
+        sim.add("billing", Async::with_state(false, billing));
+        sim.add_client_running("relay", Async::new(relay));
+        sim
+    };
+    let sweep = netsplit::check(outbox).regression_events(20_000);
+    sweep.always_of_each("an order is charged once", |is_torn: &Async<bool>| !**is_torn)
+}
+
 /// Passes a rumour on to all others, once.
 #[derive(Clone, Debug, Hash)]
 struct Peer {
@@ -150,6 +188,7 @@ fn outbox() {
         });
         return gentle.duration(seconds(1)).seeds(0..1).run();
     }
+    let sweep = if edits.contains("async") { service } else { sweep };
     match edits.contains("search") {
         true => sweep(&edits).faults(nemesis::crashes().until(seconds(3))).seeds(0..2_000).run(),
         // Without faults, only the kept failure can fail.
@@ -226,6 +265,13 @@ fn a_kept_failure_survives_another_poll_interval_and_passes_when_the_bug_is_fixe
     project.fails("poll", AGAIN);
     project.fails("poll node", AGAIN);
     project.passes("poll node fix");
+}
+
+#[test]
+fn a_kept_failure_of_async_nodes_survives_the_same_edits() {
+    let project = Project::new("async", "async");
+    project.fails("async poll node", AGAIN);
+    project.passes("async poll node fix");
 }
 
 #[test]

@@ -91,7 +91,7 @@ Example: netsplit run paxos_aws --seed 7 --out out")]
     #[command(after_help = "\
 Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
     Sweep(sweep::Options),
-    /// Add up the parts of a sweep that ran on several machines
+    /// Add up the parts of a sweep, or draw the figures of a finished sweep again
     #[command(after_help = "\
 The result has the same bytes as that of a sweep on one machine. It names the parts that are missing.
 Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.

@@ -10,6 +10,7 @@ use netsplit::property::Property;
 use netsplit::time::{Duration, Time};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::runner::Runner;
 use std::cell::RefCell;
 
 /// Two proposers and a single acceptor, so that few states are enough.
@@ -44,7 +45,7 @@ fn a_lost_promise_is_found_before_the_first_seed() {
 }
 
 #[test]
-fn spread_delays_find_what_seeds_miss() {
+fn late_messages_find_what_seeds_miss() {
     let check = |mistake| {
         let parameters = Parameters { proposers: 3, mistake, ..Parameters::default() };
         let cluster = move |seed| {
@@ -56,9 +57,20 @@ fn spread_delays_find_what_seeds_miss() {
         check.search_states(1).properties(Paxos.properties().into_iter().take(1))
     };
     let found = report(check(Mistake::KeepsOneBallot)).expect("a violation");
-    assert!(found.contains("found   by delay perturbation"), "{found}");
+    assert!(found.contains("found   by a random walk") && found.contains("delay n"), "{found}");
     assert_eq!(report(check(Mistake::KeepsOneBallot).search_states(0)), None, "the seeds do not find it");
     assert_eq!(report(check(Mistake::None)), None);
+}
+
+#[test]
+fn delay_perturbation_alone_finds_a_bug_and_not_its_absence() {
+    let models = netsplit_models::all();
+    let bug = models.zoo().iter().find(|bug| bug.name == "hotstuff_commits_across_views").expect("a bug");
+    let finds = |settings: &[String]| {
+        let runner = Runner::new(&models, bug.parse(settings).expect("a scenario")).expect("a runner");
+        runner.experiment.spread(0).expect("slow links").search(0..300, 1, &|| true).is_some()
+    };
+    assert!(finds(&[]) && !finds(&[bug.correct.to_string()]));
 }
 
 /// Expects its messages in the order in which they were sent.

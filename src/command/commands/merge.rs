@@ -88,7 +88,10 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     for path in paths {
         let parts = parts_in(path)?;
         if parts.is_empty() && !path.is_file() {
-            say_aside(&format!("{}: there is no part in this directory", path.display()));
+            say_aside(&format!(
+                "{}: there is no part in this directory; expected the --out of `netsplit sweep`",
+                path.display()
+            ));
         }
         files.extend(parts);
     }

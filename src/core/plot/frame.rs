@@ -3,7 +3,7 @@
 use super::axis::{Axis, Keys};
 use super::bands::{self, LABEL_SIZE, Span};
 use super::canvas::{Anchor, Canvas, Shape};
-use super::chart::{Chart, LINE, Mark, Point, Series};
+use super::chart::{Chart, LINE, Mark, Panel, Point, Series};
 use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, YELLOW, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
@@ -50,7 +50,7 @@ fn blank(plot: &Plot) -> Result<Canvas, String> {
     let font = plot.font_size.unwrap_or(font);
     if !(font > 0.0 && [width, height].iter().all(|side| (8.0..=400.0).contains(&(side / font)))) {
         return Err(format!(
-            "size is {width} × {height} points: expected 8 to 400 times the font_size, which is {font}"
+            "size is {width} × {height} points: expected 8 to 400 times the font_size, which is {font}. An inch has 72 points"
         ));
     }
     let side = |points: f64| (points / font * f64::from(EM)).round() as i32;
@@ -154,6 +154,15 @@ fn apply<'p>(
     units: (f64, f64),
     warnings: &mut Vec<String>,
 ) -> Result<Vec<(usize, &'p str)>, String> {
+    // A single line needs a name only beside other entries, or to be renamed.
+    if (plot.reference.is_some() || plot.legend.is_some())
+        && let ([Panel { name, .. }], Some(first)) = (&chart.panels[..], chart.series.first_mut())
+        && name.is_empty()
+        && first.name.is_empty()
+        && matches!(first.mark, Mark::Line(..) | Mark::Joined(..))
+    {
+        first.name = "simulation".to_string();
+    }
     let mut formulas = Vec::new();
     for (index, reference) in plot.reference.iter().flatten().enumerate() {
         let (mark, colour) = (Mark::Line(LINE, index % 3 + 1), if index < 3 { BLACK } else { GREY });
@@ -193,6 +202,9 @@ fn apply<'p>(
         [("legend", &plot.legend, entries), ("x_names", &plot.x_names, Vec::from_iter(&mut chart.x.names))]
     {
         let Some(Names(names)) = names else { continue };
+        if old.is_empty() && !names.is_empty() && key == "x_names" {
+            return Err("x_names needs bars or a heat map; this axis has numbers".to_string());
+        }
         if names.len() > old.len() {
             return Err(format!("{key} has {} names, but the figure has only {old:?}", names.len()));
         }
@@ -201,7 +213,7 @@ fn apply<'p>(
     Ok(formulas)
 }
 
-/// Returns warnings about series that are outside the axes, and about zeros on logarithmic ones.
+/// Returns warnings about series that are outside the axes or covered by another, and about zeros on logarithmic ones.
 fn hidden(all: &[Series], area: &Area) -> Vec<String> {
     let is_zero =
         |point: &&Point| area.x.is_log && point.x.middle <= 0.0 || area.y.is_log && point.y.middle <= 0.0;
@@ -215,7 +227,16 @@ fn hidden(all: &[Series], area: &Area) -> Vec<String> {
         .map(|series| if series.name.is_empty() { "a series" } else { &series.name });
     let outside =
         outside.map(|name| format!("{name}: no point is inside the axes; x_range and y_range set them"));
+    let lines =
+        Vec::from_iter(all.iter().filter(|it| matches!(it.mark, Mark::Joined(..)) && it.points.len() > 1));
+    let places = |series: &Series| Vec::from_iter(series.points.iter().map(|point| area.place(point)));
+    let covered =
+        lines.iter().enumerate().filter(|(_, series)| !is_outside(series)).filter_map(|(index, series)| {
+            let above = lines[index + 1..].iter().find(|other| places(other) == places(series))?;
+            Some(format!("{} is hidden behind {}, which has the same values", series.name, above.name))
+        });
     outside
+        .chain(covered)
         .chain((zeros > 0).then(|| format!("a logarithmic axis leaves out the points at 0 ({zeros})")))
         .collect()
 }

@@ -233,7 +233,7 @@ fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, col
             match canvas.shapes.last_mut() {
                 _ if at(begin) == at(begin + dash) => {}
                 Some((Shape::Line(last, _), ..)) if begin < 0.0 && last.last() == Some(&ends[0]) => {
-                    last.push(at(begin + dash))
+                    extend(last, at(begin + dash))
                 }
                 _ => canvas.draw(Shape::Line(vec![at(begin), at(begin + dash)], width), colour),
             }
@@ -241,6 +241,16 @@ fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, col
         }
         used = (length + period - begin) % period;
     }
+}
+
+/// Extends a dash. Leaves out its last corner if that is only due to rounding, which would make a curve jagged.
+fn extend(dash: &mut Vec<Pixel>, end: Pixel) {
+    if let [.., start, corner] = dash[..] {
+        let (x, y) = (end.0 - start.0, end.1 - start.1);
+        let twice_the_area = x * (corner.1 - start.1) - y * (corner.0 - start.0);
+        dash.truncate(dash.len() - usize::from(twice_the_area.abs() <= x.abs().max(y.abs())));
+    }
+    dash.push(end);
 }
 
 /// Draws the sample of a series in the legend, 30 wide.

@@ -5,7 +5,7 @@ use super::{Run, assert_nothing_overlaps, assert_well_formed, texts};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::plot::sweep::{self, Runs, SweepData};
-use netsplit::plot::{Drawing, Measure, Plot, PlotError};
+use netsplit::plot::{Drawing, Measure, Plot, PlotError, Reference, Sweep};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::time::Duration;
@@ -207,4 +207,22 @@ fn the_manual_has_each_key_and_the_description_of_each_preset() {
         let described: Plot = row.split('`').next().and_then(|text| text.parse().ok()).expect(name);
         assert!(draw(&described.name(name)) == draw(&Plot::default().preset(name)), "{name}");
     }
+}
+
+#[test]
+fn a_single_line_can_be_named_and_equal_lines_are_reported() {
+    let sweep = |copies: &[u32]| {
+        Sweep::over("size", [1, 2]).and("copy", copies.to_vec()).run(
+            0..1,
+            seconds(1),
+            |_, _: &mut Simulation<()>| {},
+        )
+    };
+    let plot = Plot::new("size", Measure::Throughput);
+    let warnings = sweep(&[1, 2]).draw(&plot).expect("a figure").warnings;
+    assert_eq!(warnings, ["copy 1 is hidden behind copy 2, which has the same values"]);
+    let single = Sweep::over("size", [1, 2]).run(0..1, seconds(1), |_, _: &mut Simulation<()>| {});
+    let plot = plot.reference(Reference::formula("theory", "x")).legend(["measured"]);
+    let svg = single.draw(&plot).expect("a figure").svg();
+    assert!(svg.contains(">measured<") && svg.contains(">theory<"), "{svg}");
 }

@@ -242,3 +242,27 @@ fn shrinking_removes_the_operations_of_a_client_and_lists_no_calls_of_servers() 
     assert_has(&text, "operations of n2: 1 at");
     assert!(!text.contains("operations of n1"), "{text}");
 }
+
+#[test]
+fn a_walk_crashes_an_async_node_between_two_writes() {
+    let mover = async |node: Node<bool>| {
+        let has = move |name| node.read::<()>(name).expect("a unit").is_some();
+        node.state(|is_torn| *is_torn = has("taken") != has("given"));
+        // Reading the clock rules out exhaustive search.
+        node.sleep(milliseconds(200 + node.now().as_nanoseconds() % 2)).await;
+        node.write("taken", &());
+        node.write("given", &());
+        node.sync().await;
+        loop {
+            node.sleep(milliseconds(50)).await;
+        }
+    };
+    let sweep = netsplit::check(|seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add("mover", Async::with_state(false, mover));
+        sim
+    });
+    let sweep = sweep.seeds(0..20).faults(nemesis::crashes());
+    let report = sweep.always_of_each("both or none", |is_torn: &Async<bool>| !**is_torn).report();
+    assert_eq!(report.violation.map(|violation| violation.way), Some(netsplit::check::Way::Walk));
+}
