@@ -1,6 +1,6 @@
 //! The test that the README shows, and its output.
 
-use netsplit::{prelude::*, service::*};
+use netsplit::{nemesis, prelude::*, service::*};
 
 #[derive(Clone, Debug, Hash)]
 struct Add;
@@ -28,8 +28,8 @@ fn cluster(seed: u64) -> Simulation {
 #[test]
 #[should_panic(expected = "`the total is at most 1` is violated")]
 fn a_request_is_counted_once() {
-    let at_most_one = |counter: &Async<Counter>| counter.total <= 1;
-    netsplit::check(cluster).seeds(0..1_000).always_of_each("the total is at most 1", at_most_one).run();
+    let once = |counter: &Async<Counter>| counter.total <= 1;
+    netsplit::check(cluster).faults(nemesis::all()).always_of_each("the total is at most 1", once).run();
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
         assert!(source.contains(&program), "tests/readme.rs does not have this program:\n{program}");
     }
     let check = netsplit::check(cluster)
-        .seeds(0..1_000)
+        .faults(nemesis::all())
         .always_of_each("the total is at most 1", |counter: &Async<Counter>| counter.total <= 1);
     let mut violation = check.report().violation.expect("it fails");
     violation.small = check.shrink(violation.seed);
