@@ -21,7 +21,7 @@ fn cluster(seed: u64) -> Simulation {
     let mut sim = Simulation::new(seed);
     sim.set_loss(0.1);
     let counter = sim.add("counter", Async::with_state(Counter::default(), counter));
-    sim.add("caller", Async::new(async move |node| _ = node.call(counter, Add).attempts(3).await));
+    sim.add_client_running("caller", Async::new(async move |me| _ = me.call(counter, Add).attempts(3).await));
     sim
 }
 
