@@ -426,3 +426,32 @@ fn a_sweep_says_over_seeds_what_nodes_counted() {
     assert_eq!(rows[0].len(), rows[1].len());
     assert!(said(&output).contains("in doubt (mean over time) median"), "{}", said(&output));
 }
+
+#[test]
+fn all_faults_can_do_without_some_and_need_not_all_have_an_effect() {
+    let directory = folder("without");
+    let sweep = |without: &str| {
+        let nemesis = format!(r#"nemesis={{ kinds = ["all"], without = [{without}], until = "8s" }}"#);
+        let arguments =
+            ["sweep", "zoo/ring_passes_all", "--seeds", "0..10", "--search-states", "0", "--no-shrink"];
+        netsplit_in(&directory, &[&arguments[..], &["--set", "mistake=none", "--set", &nemesis]].concat())
+    };
+    assert_eq!(sweep("").status.code(), Some(1), "the ring does not tolerate partitions");
+    let output = sweep(r#""partitions", "pauses", "slow_links""#);
+    let lines = said(&output);
+    let has_inert_kind =
+        lines.lines().any(|line| line.contains("clock_jumps") && line.ends_with("an effect in 0"));
+    assert!(output.status.success() && has_inert_kind && !lines.contains("bridges"), "{lines}");
+    assert!(said(&sweep(r#""full_disks""#)).contains("without: the nemesis has no full_disks"));
+}
+
+#[test]
+fn a_check_with_nothing_to_check_is_inconclusive() {
+    let arguments =
+        ["sweep", "election_split_votes", "--seeds", "0..3", "--set", "election_timeout_range=0ms"];
+    let lines = said(&netsplit_in(&folder("vacuous"), &arguments));
+    assert!(
+        lines.contains("inconclusive history: the history is linearizable (in every seed: there is no"),
+        "{lines}"
+    );
+}

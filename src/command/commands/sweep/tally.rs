@@ -138,7 +138,7 @@ impl Row {
         let is_vacuous =
             |check: &&mut CheckTally| seeds > 0 && check.violated == 0 && names.contains(&check.name);
         for check in self.tally.checks.iter_mut().filter(is_vacuous) {
-            let why = "no node or operation is of a type that it checks".to_string();
+            let why = "there is no node or finished operation for it to check".to_string();
             check.unjudged = Some(Unjudged { seeds, lowest: first, why });
         }
     }
