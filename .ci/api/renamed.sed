@@ -5,3 +5,5 @@ s/netsplit_command::\(Models\|KnownBug\)\b/netsplit_command::models::\1/g
 # The lifetime of an `impl` has a name now.
 /^impl .*spread::Spread</s/.*/impl<'e> netsplit::check::spread::Spread<'e>/
 s/^\(pub fn netsplit::check::spread::Spread\)<'_>/\1<'e>/
+# They moved to the private module `request`, and `client` re-exports them.
+s/netsplit::protocol::client::\(RequestId\|Reply\|NoReply\)\b/netsplit::protocol::request::\1/g
