@@ -16,7 +16,7 @@ const MAX_DEPTH: usize = 8;
 pub struct Found {
     /// Sorted by name. Empty if the directory is not that of a class.
     pub submissions: Vec<PathBuf>,
-    /// What was skipped or chosen.
+    /// Remarks on the files that were skipped and the directories that were chosen.
     pub notes: Vec<String>,
 }
 

@@ -186,7 +186,7 @@ fn a_class_from_an_archive_is_found_and_each_zero_has_its_reason() {
         &[
             ("zip/__MACOSX/class/._node.py", ""),
             ("zip/class/late.zip", ""),
-            ("zip/class/=1+1/work/echo/node.py", &echo),
+            ("zip/class/=1+1/code/echo/node.py", &echo),
             ("zip/class/=1+1/__MACOSX/node.py", ""),
             ("zip/class/case/Node.py", &echo),
             ("zip/class/colon/node.py", "\ndef tick()\n"),
@@ -215,7 +215,7 @@ twice,0,0,1,"twice: expected one program, but there are some in twice/new and tw
     let notes = "note: skipped zip/__MACOSX, which macOS adds to archives
 note: took zip/class for the directory of the class
 note: skipped zip/class/late.zip: a submission is a directory
-note: the program of zip/class/=1+1 is in zip/class/=1+1/work/echo
+note: the program of zip/class/=1+1 is in zip/class/=1+1/code/echo
 ";
     assert_eq!(String::from_utf8_lossy(&output.stderr), notes);
 }
@@ -227,7 +227,7 @@ fn autograders_get_points_and_nothing_that_a_program_prints() {
     }
     let echo = fs::read_to_string(examples().join("maelstrom/echo.py")).expect("a solution");
     let files =
-        [("ada/work/node.py", &*echo), ("bob/node.py", "raise SystemExit(input())"), ("cy/notes.txt", "")];
+        [("ada/code/node.py", &*echo), ("bob/node.py", "raise SystemExit(input())"), ("cy/notes.txt", "")];
     let folder = with_files("autograders", &files);
     let result = |name: &str, more: &[&str]| -> Value {
         let output = netsplit(&folder, &[&["grade", name, "--tests", "hidden", "--format"], more].concat());

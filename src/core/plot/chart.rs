@@ -96,7 +96,7 @@ pub(super) fn steps(steps: impl IntoIterator<Item = (Time, Time, Value)>) -> Vec
     points
 }
 
-/// What an axis shows, before a description changes it.
+/// The default label, unit and scale of an axis, which a description can override.
 #[derive(Clone, Debug)]
 pub(super) struct Quantity {
     /// The label without the unit.

@@ -16,7 +16,7 @@ pub(super) struct Inbox {
     last: u64,
 }
 
-/// Who waits, and where.
+/// A waiting task, and the source line at which it waits.
 pub(super) struct Waiter {
     pub(super) at: &'static Location<'static>,
     pub(super) task: usize,
