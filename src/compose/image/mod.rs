@@ -1,0 +1,1 @@
+//! Finds container images, and unpacks each once into a cache.
