@@ -8,8 +8,8 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent, Outcome, Status};
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::{
-    DiskState, DiskUse, EPOCH, Event, Hosts, Input, Machine, Note, Program, Running, Turn, find_interpreter,
-    find_program, variable_for,
+    DiskState, DiskUse, EPOCH, Event, Hosts, Input, Machine, Note, Program, Running, Turn, find_executable,
+    variable_for,
 };
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -162,7 +162,7 @@ impl Host {
     /// # Errors
     /// Names what does not exist.
     pub fn check(&self) -> io::Result<()> {
-        find_program(&self.program.name)?;
+        self.executable()?;
         let brought = self.program.copied.iter().map(|path| self.program.directory.join(path));
         match brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists()) {
             Some(path) => Err(io::Error::new(
@@ -178,15 +178,20 @@ impl Host {
     /// # Errors
     /// Fails if there is no such program.
     pub fn executable(&self) -> io::Result<(PathBuf, Option<PathBuf>)> {
-        let file = find_program(&self.program.name)?;
-        let interpreter = find_interpreter(&file);
-        Ok((file, interpreter))
+        find_executable(&self.program)
     }
 
     /// Lets the program read a file or a directory of the real system, at the same path.
     #[must_use]
     pub fn mount_read_only(self, path: impl Into<PathBuf>) -> Host {
         self.with(|program| program.mounted.push(path.into()))
+    }
+
+    /// Mounts a directory of libraries, and puts it on the search paths that fit its content: a virtual environment, the target of
+    /// `pip install --target`, `node_modules`, or a directory of jars, gems, Perl modules or shared objects.
+    #[must_use]
+    pub fn libraries(self, directory: impl Into<PathBuf>) -> Host {
+        self.with(|program| program.libraries.push(directory.into()))
     }
 
     #[doc(hidden)]

@@ -3,7 +3,7 @@
 
 use crate::{Hosts, Input, Program, Turn};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 #[derive(Clone, Debug)]
 pub enum Machine {}
@@ -33,8 +33,8 @@ pub fn find_program(command: &str) -> io::Result<PathBuf> {
     Ok(PathBuf::from(command))
 }
 
-pub fn find_interpreter(_: &Path) -> Option<PathBuf> {
-    None
+pub fn find_executable(program: &Program) -> io::Result<(PathBuf, Option<PathBuf>)> {
+    Ok((PathBuf::from(&program.name), None))
 }
 
 pub fn variable_for<T>(_: fn() -> T) -> (&'static str, String) {

@@ -32,7 +32,7 @@ mod tracees;
 mod tracer;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use {
-    container::installation::{find_interpreter, find_program},
+    container::installation::{find_executable, find_program},
     machine::{Machine, Running},
     sys::function::variable_for,
 };
@@ -40,7 +40,7 @@ pub use {
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 mod elsewhere;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-pub use elsewhere::{Machine, Running, find_interpreter, find_program, variable_for};
+pub use elsewhere::{Machine, Running, find_executable, find_program, variable_for};
 
 pub use packet::{Packet, Payload, Segment};
 pub use program::{Hosts, Program};

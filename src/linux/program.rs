@@ -20,6 +20,8 @@ pub struct Program {
     pub files: Vec<(String, Vec<u8>)>,
     /// Real files and directories that are mounted read-only, at the same path.
     pub mounted: Vec<PathBuf>,
+    /// Real directories that are mounted, and put on the search paths that fit their content.
+    pub libraries: Vec<PathBuf>,
     /// The duration of each simulated syscall, in nanoseconds.
     pub call_time: u64,
 }

@@ -67,7 +67,12 @@ impl AnyModel for Programs {
     }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {
         let commands = scenario.content.nodes.values().map(|node| &node.command[..]);
-        Some(Executables::of(scenario, commands, KERNEL, |path| Host::program(path).executable()))
+        Some(Executables::of(scenario, commands, KERNEL, |path| {
+            let mut nodes = scenario.content.nodes.values();
+            let node =
+                nodes.find(|node| node.command.first().is_some_and(|name| scenario.program(name) == path));
+            node.map_or_else(|| Host::program(&path), |node| host(scenario, node, "", 0)).executable()
+        }))
     }
 }
 
@@ -103,6 +108,7 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host
         host = host.file(&file.name, file.text.as_bytes());
     }
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
+    host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
     host = host.call_time(node.call_time);
     node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path)))
 }

@@ -1,5 +1,8 @@
 //! Where a program lies in the real system, and which files belong to it.
 
+use super::libraries::Libraries;
+use super::shims;
+use crate::Program;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -9,28 +12,72 @@ pub(crate) const OWN: [&str; 9] =
     ["proc", "dev/shm", "etc", "tmp", "run", "var/tmp", "var/lib", "var/log", "home/user"];
 /// The directories in which the system has its programs.
 pub(crate) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/// The commands of which users often have another version than the system.
+const INTERPRETERS: [&str; 6] = ["python3", "python", "node", "ruby", "perl", "java"];
 
 /// Returns the file of a command, as a shell finds it.
 ///
 /// # Errors
 /// Names the command that does not exist.
 pub fn find_program(command: &str) -> io::Result<PathBuf> {
+    find_with(command, &Libraries::default())
+}
+
+/// Returns the file of a program, and that of its interpreter if it is a script.
+///
+/// # Errors
+/// Names the command that does not exist, or the directory of libraries that has none.
+pub fn find_executable(program: &Program) -> io::Result<(PathBuf, Option<PathBuf>)> {
+    let libraries = Libraries::read(&program.libraries)?;
+    let file = find_with(&program.name, &libraries)?;
+    let interpreter = find_interpreter(&file, &libraries);
+    Ok((file, interpreter))
+}
+
+/// Returns the file of a command. The commands that come with libraries take precedence over `PATH`.
+fn find_with(command: &str, libraries: &Libraries) -> io::Result<PathBuf> {
     if command.contains('/') {
         return resolve(Path::new(command))
             .map_err(|error| io::Error::new(error.kind(), format!("{command}: {error}")));
     }
     let path = std::env::var_os("PATH").unwrap_or_else(|| PATH.into());
-    let directories: Vec<PathBuf> = std::env::split_paths(&path).chain(std::env::split_paths(PATH)).collect();
-    // Version managers put scripts in front of the programs, which start them after a while.
-    let (shims, directories): (Vec<PathBuf>, Vec<PathBuf>) =
-        directories.into_iter().partition(|directory| directory.ends_with("shims"));
-    let mut files = directories.iter().chain(&shims).map(|directory| directory.join(command));
-    files.find(|file| file.is_file()).ok_or_else(|| {
+    let directories = libraries.on("PATH").map(PathBuf::from);
+    let directories = directories.chain(std::env::split_paths(&path)).chain(std::env::split_paths(PATH));
+    let files = directories.filter_map(|directory| std::path::absolute(directory.join(command)).ok());
+    files.filter(|file| file.is_file()).find_map(shims::behind).ok_or_else(|| {
         io::Error::new(
             io::ErrorKind::NotFound,
             format!("{command}: there is no such program in the directories of PATH"),
         )
     })
+}
+
+/// Returns the interpreters that a shell names in its arguments or its script, so that `python3` is the user's there, too.
+pub(super) fn named_interpreters(
+    program: &Program,
+    files: [&Path; 2],
+    libraries: &Libraries,
+) -> Vec<PathBuf> {
+    let [file, interpreter] = files;
+    if !["sh", "bash", "dash", "zsh", "env", "timeout"].iter().any(|shell| interpreter.ends_with(shell)) {
+        return Vec::new();
+    }
+    let script = |argument: &String| match program.files.iter().find(|(name, _)| name == argument) {
+        Some((_, content)) => String::from_utf8(content.clone()).ok(),
+        None => read_script(&program.directory.join(argument)),
+    };
+    let scripts = program.arguments.iter().filter_map(script).chain(read_script(file));
+    let text = scripts.chain(program.arguments.iter().cloned()).collect::<Vec<_>>().join(" ");
+    let words: Vec<&str> = text.split(|c: char| c.is_whitespace() || "\"'`();&|".contains(c)).collect();
+    let named = INTERPRETERS.iter().filter(|name| words.contains(name));
+    named.filter_map(|name| find_with(name, libraries).ok()).collect()
+}
+
+/// Returns the beginning of a regular file, unless it is binary.
+fn read_script(file: &Path) -> Option<String> {
+    let mut head = Vec::new();
+    file.is_file().then(|| File::open(file).ok())??.take(1 << 16).read_to_end(&mut head).ok()?;
+    (!head.contains(&0)).then(|| String::from_utf8_lossy(&head).into())
 }
 
 /// Follows links, except those of a virtual environment: Python finds its packages by the path under which it is started.
@@ -45,7 +92,7 @@ fn resolve(program: &Path) -> io::Result<PathBuf> {
 }
 
 /// Returns the interpreter that the first line of a script names. A version manager may have installed it anywhere.
-pub fn find_interpreter(script: &Path) -> Option<PathBuf> {
+fn find_interpreter(script: &Path, libraries: &Libraries) -> Option<PathBuf> {
     let mut head = Vec::new();
     File::open(script).ok()?.take(256).read_to_end(&mut head).ok()?;
     let line = String::from_utf8_lossy(head.strip_prefix(b"#!")?).lines().next()?.to_string();
@@ -53,7 +100,7 @@ pub fn find_interpreter(script: &Path) -> Option<PathBuf> {
     match words.next()? {
         "/usr/bin/env" => {
             let name = words.find(|word| !word.starts_with('-') && !word.contains('='))?;
-            find_program(name).ok().filter(|file| file.is_absolute())
+            find_with(name, libraries).ok()
         }
         file => Some(PathBuf::from(file)).filter(|file| file.is_absolute() && file.exists()),
     }

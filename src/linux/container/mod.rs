@@ -1,12 +1,15 @@
 //! The initial state of a node: its own files, the real files that are mounted into it, and its command line.
 
 pub(crate) mod installation;
+mod libraries;
+mod shims;
 pub(crate) mod system;
 
 use crate::disk::{Content, Image, Kind, normalized};
 use crate::sys::start::{Mount, Start};
 use crate::{Hosts, Program};
-use installation::{OWN, PATH, find_interpreter, find_program, installation};
+use installation::{OWN, PATH, find_executable, installation, named_interpreters};
+use libraries::Libraries;
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsStr};
 use std::fs::{self, File};
@@ -126,7 +129,10 @@ impl Container {
 
     /// Shows a program that does not belong to the system, with the rest of its installation.
     fn show_program(&mut self, file: &Path) -> io::Result<()> {
-        for file in [file.to_path_buf(), fs::canonicalize(file)?] {
+        // A virtual environment may reach its interpreter through several links.
+        let next = |link: &PathBuf| Some(normalized(&link.parent()?.join(fs::read_link(link).ok()?)));
+        let real = fs::canonicalize(file)?;
+        for file in std::iter::successors(Some(file.to_path_buf()), next).take(40).chain([real]) {
             if !system::DIRECTORIES.iter().any(|directory| file.starts_with(directory)) {
                 let parts = installation(&file, std::env::home_dir().as_deref());
                 parts.iter().try_for_each(|part| self.show(part))?;
@@ -135,10 +141,23 @@ impl Container {
         Ok(())
     }
 
+    fn show_libraries(&mut self, libraries: &Libraries) -> io::Result<()> {
+        libraries.directories.iter().try_for_each(|directory| self.show(directory))?;
+        // The commands of a virtual environment need the interpreter from which it was made.
+        let pythons = libraries.on("PATH").map(|directory| directory.join("python3"));
+        pythons.filter(|python| python.exists()).try_for_each(|python| self.show_program(&python))?;
+        self.shown.extend(libraries.links().into_iter().map(|(link, target)| (link, Shown::Link(target))));
+        Ok(())
+    }
+
     fn set_program(&mut self, program: &Program) -> io::Result<()> {
-        let file = find_program(&program.name)?;
-        let interpreter = find_interpreter(&file);
-        [&file].into_iter().chain(&interpreter).try_for_each(|file| self.show_program(file))?;
+        let (file, interpreter) = find_executable(program)?;
+        let libraries = Libraries::read(&program.libraries)?;
+        let mut interpreters =
+            named_interpreters(program, [&file, interpreter.as_ref().unwrap_or(&file)], &libraries);
+        interpreters.extend(interpreter);
+        [&file].into_iter().chain(&interpreters).try_for_each(|file| self.show_program(file))?;
+        self.show_libraries(&libraries)?;
         for path in &program.mounted {
             self.show(&fs::canonicalize(path).map_err(|error| named(path, &error))?)?;
         }
@@ -153,7 +172,7 @@ impl Container {
             }
         }
         let defaults = [
-            ("PATH", search_path(&program.name, &file, interpreter.as_deref())),
+            ("PATH", search_path(&program.name, &file, &interpreters)),
             ("HOME", HOME.into()),
             ("USER", "user".into()),
             ("LANG", "C.UTF-8".into()),
@@ -164,7 +183,9 @@ impl Container {
         ];
         let set = program.environment.iter().map(|(name, value)| (name.as_str(), value.clone()));
         let defaults = defaults.into_iter().filter(|(name, _)| !set.clone().any(|(other, _)| other == *name));
-        let variables = defaults.chain(set.clone()).map(|(name, value)| c_string(format!("{name}={value}")));
+        let mut variables = defaults.chain(set.clone()).map(|(name, value)| (name.into(), value)).collect();
+        libraries.extend(&mut variables);
+        let variables = variables.iter().map(|(name, value)| c_string(format!("{name}={value}")));
         self.start.environment = variables.collect::<io::Result<_>>()?;
         // A relative path leads nowhere from the directory in which the program starts.
         let is_found = program.name.contains('/') && file.file_name() == Path::new(&program.name).file_name();
@@ -177,16 +198,14 @@ impl Container {
 }
 
 /// Returns the `PATH` of a node whose command `name` is `file`.
-fn search_path(name: &str, file: &Path, interpreter: Option<&Path>) -> String {
+fn search_path(name: &str, file: &Path, interpreters: &[PathBuf]) -> String {
     let directory = file.parent().unwrap_or(file).display();
     // A script `./node` that begins with `#!/usr/bin/env node` must not find itself.
     let path = if name.contains('/') { format!("{PATH}:{directory}") } else { format!("{directory}:{PATH}") };
-    match interpreter.and_then(Path::parent) {
-        Some(directory) if !std::env::split_paths(PATH).any(|known| known == directory) => {
-            format!("{}:{path}", directory.display())
-        }
-        _ => path,
-    }
+    let directories = interpreters.iter().filter_map(|interpreter| interpreter.parent());
+    let unusual =
+        directories.filter(|directory| !std::env::split_paths(PATH).any(|known| known == *directory));
+    unusual.fold(path, |path, directory| format!("{}:{path}", directory.display()))
 }
 
 /// Returns the absolute path in the node of a file that a scenario names. Links of the system, such as `/lib`, are resolved.

@@ -1,7 +1,8 @@
 //! The keys of scenario files with their descriptions, for `netsplit list` and the reference in the manual.
 
 use netsplit::time::span;
-use serde::Deserializer;
+use serde::{Deserialize, Deserializer};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The name of a key, and its description.
@@ -38,4 +39,38 @@ pub(super) const fn name(field: &'static str) -> &'static str {
 /// Deserializes the duration of an optional key.
 pub(super) fn some_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
     span::deserialize(deserializer).map(Some)
+}
+
+/// Deserializes a text, or a list of texts.
+pub(super) fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected text in quotes, or a list of such texts")]
+    enum Texts {
+        One(String),
+        More(Vec<String>),
+    }
+    Ok(match Texts::deserialize(deserializer)? {
+        Texts::One(text) => vec![text],
+        Texts::More(texts) => texts,
+    })
+}
+
+/// Deserializes environment variables. Fractions need quotes, since `1.10` would become `1.1`.
+pub(super) fn variables<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected text in quotes, a whole number, true or false for a variable")]
+    enum Value {
+        Text(String),
+        Number(i64),
+        Truth(bool),
+    }
+    let text = |value| match value {
+        Value::Text(text) => text,
+        Value::Number(number) => number.to_string(),
+        Value::Truth(truth) => truth.to_string(),
+    };
+    let variables = BTreeMap::<String, Value>::deserialize(deserializer)?;
+    Ok(variables.into_iter().map(|(name, value)| (name, text(value))).collect())
 }

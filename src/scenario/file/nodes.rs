@@ -1,7 +1,7 @@
 //! The sections `nodes` and `files`: unchanged programs instead of a model.
 
 use super::Scenario;
-use super::keys::section;
+use super::keys::{one_or_more, section, variables};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::checker::files::SPECIFICATIONS;
@@ -25,12 +25,15 @@ section! {
         /// `true` spares the node from the nemesis.
         #[serde(default)]
         pub client: bool,
-        /// Environment variables: `{ PORT = "80" }`.
-        #[serde(default)]
+        /// Environment variables: `{ PORT = 80, ID = "{name}" }`.
+        #[serde(default, deserialize_with = "variables")]
         pub environment: BTreeMap<String, String>,
         /// Files and directories beside the scenario to copy in, in addition to those that the command names.
         #[serde(default)]
         pub files: Vec<String>,
+        /// A directory of libraries, or a list of them, to mount and put on the search paths that fit: `".venv"`, `"node_modules"`.
+        #[serde(default, deserialize_with = "one_or_more")]
+        pub libraries: Vec<String>,
         /// Files and directories of the real system that the program can read, at the same path.
         #[serde(default, alias = "sees")]
         pub read_only_mounts: Vec<String>,
