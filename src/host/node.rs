@@ -326,8 +326,9 @@ impl Host {
             lists_calls: ctx.is_compared(),
         };
         let turn = self.running.as_mut().expect("a running program was not copied").turn(input);
-        let Turn { lines, unfinished, packets, received, wake, exit_status, guesses, notes, disk, calls } =
-            turn.unwrap_or_else(|error| self.fail(error, ctx));
+        let Turn {
+            lines, unfinished, packets, received, wake, exit_status, guesses, notes, disk, calls, ..
+        } = turn.unwrap_or_else(|error| self.fail(error, ctx));
         disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
         calls.iter().for_each(|call| ctx.note(call));
         for line in lines {

@@ -28,6 +28,23 @@ pub enum Event {
     Line(String),
     /// All processes are killed. The kernel closes their connections.
     Kill,
+    /// A further process starts, with the user, the directory and the variables of the first. Its stdin is empty. If it cannot start, it
+    /// prints the reason and ends with 127 or 126, as in a shell.
+    Spawn {
+        /// The caller's name for it, in [`Line::process`] and [`Turn::exits`].
+        id: u64,
+        /// The program and its arguments. A name without a slash is looked up in the node's `PATH`.
+        command: Vec<String>,
+        /// More variables.
+        environment: Vec<(String, String)>,
+    },
+    /// A signal comes from outside.
+    Signal {
+        /// A further process, which gets it with all its descendants, or `None` for the first process alone.
+        process: Option<u64>,
+        /// The number of the signal.
+        signal: i32,
+    },
 }
 
 /// The settings and faults of a disk.
@@ -61,6 +78,8 @@ pub enum DiskUse {
 /// A line of output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
+    /// The further process to whose output it went, or `None` for the output of the first.
+    pub process: Option<u64>,
     /// Whether it went to stderr.
     pub is_error: bool,
     /// The text, without the newline.
@@ -81,7 +100,7 @@ pub enum Note {
 pub struct Turn {
     /// The lines that were completed.
     pub lines: Vec<Line>,
-    /// The text after the last newline of stdout and of stderr, if it has changed.
+    /// The text after the last newline of the first process's stdout and stderr, if it has changed.
     pub unfinished: Option<[String; 2]>,
     /// The packets for other nodes.
     pub packets: Vec<Packet>,
@@ -91,6 +110,8 @@ pub struct Turn {
     pub wake: Option<u64>,
     /// The exit status of the first process, or 128 plus its fatal signal, if it ended in this turn.
     pub exit_status: Option<i32>,
+    /// The further processes that have ended, each with its status. All are killed when the first process ends.
+    pub exits: Vec<(u64, i32)>,
     /// How often real CPU time decided which thread ran next.
     pub guesses: u64,
     /// New departures from Linux.

@@ -132,8 +132,8 @@ impl Kernel {
         ensure(self.file(id).flags & libc::O_ACCMODE != libc::O_RDONLY, EBADF)?;
         let (data, is_stream, address) = (outgoing.data, self.is_stream(id), self.net.hosts.address());
         let count = match self.file(id).object {
-            Object::Output { is_error } => {
-                self.print(is_error, data);
+            Object::Output(stream) => {
+                self.print(stream, data);
                 data.len()
             }
             Object::Pipe(end) => self.write_pipe(end.pipe, data)?,

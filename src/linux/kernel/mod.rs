@@ -5,7 +5,7 @@ pub(crate) mod epoll;
 pub(crate) mod file;
 pub(crate) mod inotify;
 pub(crate) mod io;
-mod output;
+pub(crate) mod output;
 pub(crate) mod pipe;
 pub(crate) mod process;
 pub(crate) mod timer;
@@ -43,10 +43,7 @@ struct Descriptor {
 }
 
 pub(crate) enum Object {
-    /// The node's stdout or stderr.
-    Output {
-        is_error: bool,
-    },
+    Output(output::Stream),
     Pipe(pipe::PipeEnd),
     Unix(Box<unix::Unix>),
     Inet(SocketId),
@@ -100,6 +97,12 @@ impl Signal {
     }
 }
 
+/// An [`Event`] that only the tracer can apply.
+pub(crate) enum Request {
+    Spawn { id: u64, command: Vec<String>, environment: Vec<(String, String)> },
+    Signal { process: Option<u64>, signal: i32 },
+}
+
 pub(crate) struct Kernel {
     /// The monotonic clock, in nanoseconds.
     pub(crate) now: u64,
@@ -113,6 +116,7 @@ pub(crate) struct Kernel {
     pub(crate) ready: Vec<Tid>,
     /// Signals for the tracer to send.
     pub(crate) signals: Vec<Signal>,
+    pub(crate) request: Option<Request>,
     timers: BTreeSet<(u64, Timer)>,
     /// Counts up, for ids and for the order of waiters.
     counter: u64,
@@ -170,10 +174,11 @@ impl Kernel {
             wall_offset: 0,
             boot_id: random.bytes(16).try_into().expect("16 bytes"),
             random,
-            processes: BTreeMap::from([(INIT, Process::new())]),
+            processes: BTreeMap::new(),
             threads: BTreeMap::new(),
             ready: Vec::new(),
             signals: Vec::new(),
+            request: None,
             timers: BTreeSet::new(),
             counter: 0,
             files: BTreeMap::new(),
@@ -190,13 +195,7 @@ impl Kernel {
             turn: Turn::default(),
             was_killed: false,
         };
-        kernel.add_thread(INIT, INIT);
-        let stdin = kernel.create_stdin();
-        let [stdout, stderr] =
-            [false, true].map(|is_error| kernel.create(Object::Output { is_error }, libc::O_WRONLY));
-        for (fd, file) in [stdin, stdout, stderr].into_iter().enumerate() {
-            kernel.install(INIT, fd as i32, file, false);
-        }
+        kernel.add_first_process(INIT, None);
         kernel
     }
 
@@ -241,13 +240,17 @@ impl Kernel {
             Event::Packet(packet) => self.net.receive(&packet),
             Event::Line(line) => self.type_line(&line),
             Event::Kill => self.was_killed = true,
+            Event::Spawn { id, command, environment } => {
+                self.request = Some(Request::Spawn { id, command, environment })
+            }
+            Event::Signal { process, signal } => self.request = Some(Request::Signal { process, signal }),
         }
         self.expire();
         self.has_work()
     }
 
     fn has_work(&self) -> bool {
-        !self.ready.is_empty() || !self.signals.is_empty()
+        !self.ready.is_empty() || !self.signals.is_empty() || self.request.is_some()
     }
 
     pub(crate) fn end_turn(&mut self) -> Turn {

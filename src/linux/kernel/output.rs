@@ -2,14 +2,22 @@
 
 use super::Kernel;
 use crate::{Line, Turn, limits};
+use std::collections::BTreeMap;
 
 /// Checks see this many of the last bytes of a line that has no newline yet.
 const UNFINISHED: usize = 4_096;
 
+/// The stdout or the stderr of the first process, or of a further one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Stream {
+    pub(crate) process: Option<u64>,
+    pub(crate) is_error: bool,
+}
+
 #[derive(Default)]
 pub(super) struct Output {
-    /// For stdout and stderr, the bytes after the last newline.
-    unfinished: [Vec<u8>; 2],
+    /// The bytes after the last newline, for each stream that has any.
+    unfinished: BTreeMap<Stream, Vec<u8>>,
     has_changed: bool,
     lines: Vec<Line>,
     total_bytes: usize,
@@ -17,46 +25,61 @@ pub(super) struct Output {
 }
 
 impl Output {
-    fn finish_line(&mut self, is_error: bool) {
-        let bytes = std::mem::take(&mut self.unfinished[usize::from(is_error)]);
-        self.lines.push(Line { is_error, text: String::from_utf8_lossy(&bytes).trim_end().to_string() });
+    fn finish_line(&mut self, stream @ Stream { process, is_error }: Stream) {
+        let bytes = self.unfinished.remove(&stream).unwrap_or_default();
+        let text = String::from_utf8_lossy(&bytes).trim_end().to_string();
+        self.lines.push(Line { process, is_error, text });
         self.total_lines += 1;
     }
 
-    fn finish_all(&mut self) {
-        for is_error in [false, true] {
-            if !self.unfinished[usize::from(is_error)].is_empty() {
-                self.finish_line(is_error);
-                self.has_changed = true;
-            }
+    fn finish_if(&mut self, is_meant: impl Fn(&Stream) -> bool) {
+        for stream in self.unfinished.keys().copied().filter(is_meant).collect::<Vec<_>>() {
+            self.finish_line(stream);
+            self.has_changed = true;
         }
     }
 
     /// Moves the new output to `turn`. At the end, a line needs no newline.
     pub(super) fn drain_into(&mut self, turn: &mut Turn, is_end: bool) {
         if is_end {
-            self.finish_all();
+            self.finish_if(|_| true);
         }
         turn.lines = std::mem::take(&mut self.lines);
-        let tail = |bytes: &Vec<u8>| {
+        let tail = |is_error| {
+            let bytes =
+                self.unfinished.get(&Stream { process: None, is_error }).map_or(&[][..], Vec::as_slice);
             String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(UNFINISHED)..]).into()
         };
-        turn.unfinished = std::mem::take(&mut self.has_changed).then(|| self.unfinished.each_ref().map(tail));
+        turn.unfinished = std::mem::take(&mut self.has_changed).then(|| [false, true].map(tail));
     }
 }
 
 impl Kernel {
-    pub(super) fn print(&mut self, is_error: bool, bytes: &[u8]) {
+    pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) {
         let output = &mut self.output;
         (output.total_bytes, output.has_changed) = (output.total_bytes + bytes.len(), true);
         for (index, part) in bytes.split(|byte| *byte == b'\n').enumerate() {
             if index > 0 {
-                output.finish_line(is_error);
+                output.finish_line(stream);
             }
-            output.unfinished[usize::from(is_error)].extend(part);
+            if !part.is_empty() {
+                output.unfinished.entry(stream).or_default().extend(part);
+            }
         }
         // Printing takes time, or a program that does nothing else would never end its turn.
         self.spend(1_000 + 10 * bytes.len() as u64);
+    }
+
+    /// Reports the end of a further process, after all that it has printed.
+    pub(super) fn report_exit(&mut self, id: u64, status: i32) {
+        self.output.finish_if(|stream| stream.process == Some(id));
+        self.turn.exits.push((id, status));
+    }
+
+    /// Reports a further process that could not start.
+    pub(crate) fn fail_to_spawn(&mut self, id: u64, reason: &str, status: i32) {
+        self.print(Stream { process: Some(id), is_error: true }, reason.as_bytes());
+        self.report_exit(id, status);
     }
 
     /// Describes the limit on output if the node has exceeded it.
@@ -71,7 +94,7 @@ impl Kernel {
 
     /// Adds a line of the simulator to stderr, after all that programs have printed.
     pub(crate) fn print_last(&mut self, text: String) {
-        self.output.finish_all();
-        self.output.lines.push(Line { is_error: true, text });
+        self.output.finish_if(|_| true);
+        self.output.lines.push(Line { process: None, is_error: true, text });
     }
 }

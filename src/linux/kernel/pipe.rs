@@ -86,6 +86,15 @@ impl Kernel {
         self.open_pipe(STDIN, libc::O_RDONLY)
     }
 
+    /// Returns the reading end of a pipe whose writer has closed it.
+    pub(super) fn create_empty_pipe(&mut self) -> FileId {
+        let pipe = self.new_pipe();
+        let [reader, writer] = [libc::O_RDONLY, libc::O_WRONLY].map(|flags| self.open_pipe(pipe, flags));
+        self.hold(writer);
+        self.release(writer);
+        reader
+    }
+
     pub(super) fn type_line(&mut self, line: &str) {
         self.pipe(STDIN).bytes.extend(line.bytes().chain([b'\n']));
         self.net.received += line.len() as u64 + 1;

@@ -1,5 +1,6 @@
 //! Processes and threads, and what blocked threads wait for.
 
+use super::output::Stream;
 use super::timer::{ProcessTimer, Timer, TimerId};
 use super::{Descriptor, Fd, FileId, Kernel, Object, Pid, Signal, Tid};
 use crate::disk::Ino;
@@ -12,7 +13,10 @@ pub(crate) type Limit = [u64; 2];
 const UNLIMITED: u64 = libc::RLIM_INFINITY;
 
 pub(crate) struct Process {
+    /// 0 if it was started from outside.
     pub(crate) parent: Pid,
+    /// The id of the further process that it is, or descends from.
+    pub(crate) origin: Option<u64>,
     /// The fds whose calls the simulator answers or logs. The real kernel answers those of all others.
     pub(super) fds: BTreeMap<Fd, Descriptor>,
     pub(crate) timers: BTreeMap<TimerId, ProcessTimer>,
@@ -35,7 +39,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(super) fn new() -> Process {
+    fn new() -> Process {
         let mut limits = [[UNLIMITED; 2]; 16];
         for (resource, soft) in ENFORCED_LIMITS {
             limits[resource as usize] =
@@ -43,6 +47,7 @@ impl Process {
         }
         Process {
             parent: 0,
+            origin: None,
             fds: BTreeMap::new(),
             timers: BTreeMap::new(),
             next_timer: 0,
@@ -140,9 +145,29 @@ impl Kernel {
         }
     }
 
+    /// Adds a process that has no parent in the node, with its stdin, stdout and stderr.
+    pub(crate) fn add_first_process(&mut self, pid: Pid, origin: Option<u64>) {
+        self.processes.insert(pid, Process { origin, ..Process::new() });
+        self.add_thread(pid, pid);
+        let stdin = if origin.is_none() { self.create_stdin() } else { self.create_empty_pipe() };
+        let [stdout, stderr] = [false, true].map(|is_error| {
+            self.create(Object::Output(Stream { process: origin, is_error }), libc::O_WRONLY)
+        });
+        for (fd, file) in [stdin, stdout, stderr].into_iter().enumerate() {
+            self.install(pid, fd as i32, file, false);
+        }
+    }
+
     pub(crate) fn fork(&mut self, parent: Pid, child: Pid) {
-        let Process { fds, limits, nice, .. } = self.process(parent);
-        let process = Process { parent, fds: fds.clone(), limits: *limits, nice: *nice, ..Process::new() };
+        let Process { fds, limits, nice, origin, .. } = self.process(parent);
+        let process = Process {
+            parent,
+            fds: fds.clone(),
+            limits: *limits,
+            nice: *nice,
+            origin: *origin,
+            ..Process::new()
+        };
         process.fds.values().for_each(|descriptor| self.hold(descriptor.file));
         self.processes.insert(child, process);
     }
@@ -157,12 +182,14 @@ impl Kernel {
     }
 
     /// Removes a process whose threads have ended.
-    pub(crate) fn exit(&mut self, pid: Pid) {
+    pub(crate) fn exit(&mut self, pid: Pid, status: i32) {
         self.threads_of(pid).into_iter().for_each(|tid| self.remove_thread(tid));
         self.process(pid).fds.values_mut().for_each(|descriptor| descriptor.is_cloexec = true);
         self.exec(pid);
         self.delete_timer(pid, TimerId::Alarm);
-        self.processes.remove(&pid);
+        if let Some(Process { parent: 0, origin: Some(id), .. }) = self.processes.remove(&pid) {
+            self.report_exit(id, status);
+        }
         self.signals.retain(|signal| signal.pid != pid);
         let pidfds =
             self.files.iter().filter(|(_, file)| matches!(file.object, Object::PidFd(of) if of == pid));

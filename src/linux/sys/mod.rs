@@ -4,6 +4,7 @@
 
 pub(crate) mod fs;
 pub(crate) mod function;
+mod join;
 pub(crate) mod processor;
 pub(crate) mod ptrace;
 pub(crate) mod start;

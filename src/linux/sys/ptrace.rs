@@ -154,6 +154,14 @@ impl RealThread {
         unsafe { libc::syscall(libc::SYS_tkill, self.0, signal) };
     }
 
+    /// Kills and reaps a stopped child that has not become a program.
+    pub(crate) fn discard(self) {
+        if !self.is_killed() {
+            self.signal(libc::SIGKILL);
+            wait(Some(self));
+        }
+    }
+
     /// Sends a signal with a negative code to the process of this leader, or to one of its threads.
     pub(crate) fn queue_signal(self, thread: Option<RealThread>, info: &Siginfo) {
         // SAFETY: `info` has the layout of `siginfo_t`.

@@ -27,6 +27,10 @@ pub(crate) const ENFORCED_LIMITS: [(u32, u64); 6] = [
     (libc::RLIMIT_CORE, 0),
 ];
 
+/// The namespaces that a node has for itself.
+pub(super) const NAMESPACES: c_int =
+    libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWPID | libc::CLONE_NEWUTS | libc::CLONE_NEWIPC;
+
 /// A read-only mount. Devices can still be written.
 #[derive(Debug)]
 pub(crate) struct Mount {
@@ -51,7 +55,7 @@ pub(crate) struct Start {
 
 /// The steps of the child, for the message if one fails.
 #[derive(Clone, Copy)]
-enum Step {
+pub(super) enum Step {
     Users,
     Volume,
     Mounts,
@@ -74,20 +78,28 @@ const STEPS: [&str; 7] = [
 /// The state of the child, which the parent reads from the child's memory whenever that stops.
 #[derive(Default)]
 #[repr(C)]
-struct Report {
+pub(super) struct Report {
     volume: c_int,
     step: c_int,
     errno: c_int,
 }
 
 /// What the child needs. It cannot allocate, since other threads may have held locks when it was cloned.
-struct Prepared<'a> {
+pub(super) struct Prepared<'a> {
     id_maps: [String; 2],
     size: CString,
     arguments: Vec<*const c_char>,
     environment: Vec<*const c_char>,
     filter: &'a [libc::sock_filter],
 }
+
+macro_rules! step {
+            ($step:ident: $($call:expr),* $(,)?) => {
+                $(if ($call as i64) < 0 {
+                    return Step::$step;
+                })*
+            };
+        }
 
 impl Start {
     /// Starts the program, which stops before its first instruction. `populate` gets the empty tmpfs, and creates [`ROOT`] in it.
@@ -96,31 +108,16 @@ impl Start {
         filter: &[libc::sock_filter],
         populate: impl FnOnce(File) -> io::Result<T>,
     ) -> io::Result<(RealThread, T)> {
-        let pointers = |texts: &[CString]| texts.iter().map(|text| text.as_ptr()).chain([null()]).collect();
-        // SAFETY: the calls take no arguments.
-        let ids = unsafe { [libc::geteuid(), libc::getegid()] };
-        let prepared = Prepared {
-            id_maps: ids.map(|id| format!("{USER} {id} 1")),
-            // The simulator ends a node at the limit, before its writes fail.
-            size: CString::new((2 * limits::DISK).to_string())?,
-            arguments: pointers(&self.arguments),
-            environment: pointers(&self.environment),
-            filter,
-        };
+        let prepared = self.prepare(filter)?;
         let mut report = Report::default();
         let address = &raw mut report;
-        let namespaces = libc::CLONE_NEWUSER
-            | libc::CLONE_NEWNS
-            | libc::CLONE_NEWPID
-            | libc::CLONE_NEWUTS
-            | libc::CLONE_NEWIPC;
         // Sharing the fd table hands the tmpfs to the parent, and keeps the child from holding copies of other nodes' files.
-        let flags = namespaces | libc::CLONE_FILES | libc::SIGCHLD;
+        let flags = NAMESPACES | libc::CLONE_FILES | libc::SIGCHLD;
         // SAFETY: the child is a copy of this process with one thread, and only makes syscalls until it executes the program or ends.
         let child = match unsafe { libc::syscall(libc::SYS_clone, flags, 0, 0, 0, 0) } {
             ..0 => return Err(explained(Step::Users as usize, io::Error::last_os_error())),
             // SAFETY: see above.
-            0 => unsafe { self.be_child(&prepared, address) },
+            0 => unsafe { be_child(address, || self.become_program(&prepared, address)) },
             child => RealThread(child as i32),
         };
         let started = (|| {
@@ -132,35 +129,25 @@ impl Start {
             next_stop(child, address, Status::Event(libc::PTRACE_EVENT_EXEC))?;
             Ok((child, populated))
         })();
-        if started.is_err() && !child.is_killed() {
-            child.signal(libc::SIGKILL);
-            wait(Some(child));
-        }
-        started
+        started.inspect_err(|_| child.discard())
     }
 
-    unsafe fn be_child(&self, prepared: &Prepared<'_>, report: *mut Report) -> ! {
-        // SAFETY: `report` is this process's copy of a local variable of the caller.
-        unsafe {
-            if libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) < 0 {
-                libc::_exit(*libc::__errno_location());
-            }
-            let step = self.become_program(prepared, report) as c_int;
-            report.write_volatile(Report { volume: -1, step, errno: *libc::__errno_location() });
-            libc::kill(1, libc::SIGSTOP);
-            libc::_exit(0)
-        }
+    pub(super) fn prepare<'a>(&self, filter: &'a [libc::sock_filter]) -> io::Result<Prepared<'a>> {
+        let pointers = |texts: &[CString]| texts.iter().map(|text| text.as_ptr()).chain([null()]).collect();
+        // SAFETY: the calls take no arguments.
+        let ids = unsafe { [libc::geteuid(), libc::getegid()] };
+        Ok(Prepared {
+            id_maps: ids.map(|id| format!("{USER} {id} 1")),
+            // The simulator ends a node at the limit, before its writes fail.
+            size: CString::new((2 * limits::DISK).to_string())?,
+            arguments: pointers(&self.arguments),
+            environment: pointers(&self.environment),
+            filter,
+        })
     }
 
     /// Returns only if a step fails.
     unsafe fn become_program(&self, prepared: &Prepared<'_>, report: *mut Report) -> Step {
-        macro_rules! step {
-            ($step:ident: $($call:expr),* $(,)?) => {
-                $(if ($call as i64) < 0 {
-                    return Step::$step;
-                })*
-            };
-        }
         let (none, here) = (null::<c_char>(), c".".as_ptr());
         // SAFETY: all pointers are to values that live until the end, and the kernel checks the arguments.
         unsafe {
@@ -189,8 +176,16 @@ impl Start {
                 // First the tmpfs, then the real root.
                 libc::umount2(here, libc::MNT_DETACH),
                 libc::umount2(here, libc::MNT_DETACH),
-                libc::chdir(self.directory.as_ptr()),
+                libc::sethostname(self.hostname.as_ptr().cast(), self.hostname.len().min(64)),
             );
+            self.execute(prepared)
+        }
+    }
+
+    /// Executes the program in a process that is in the node already. Returns only if a step fails.
+    pub(super) unsafe fn execute(&self, prepared: &Prepared<'_>) -> Step {
+        // SAFETY: all pointers are to values that live until the end, and the kernel checks the arguments.
+        unsafe {
             libc::umask(0o022);
             for signal in 1..=64 {
                 libc::syscall(libc::SYS_rt_sigaction, signal, &[0_u64; 4], 0, 8);
@@ -207,7 +202,7 @@ impl Start {
                 libc::dup(0),
                 libc::dup(0),
                 libc::personality(libc::ADDR_NO_RANDOMIZE as c_ulong),
-                libc::sethostname(self.hostname.as_ptr().cast(), self.hostname.len().min(64)),
+                libc::chdir(self.directory.as_ptr()),
                 libc::setsid(),
                 libc::sigprocmask(libc::SIG_SETMASK, &libc::sigset_t::zeroed(), std::ptr::null_mut()),
                 libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV, 0, 0, 0),
@@ -225,8 +220,22 @@ impl Start {
     }
 }
 
+/// Has the parent trace this process, and runs `steps`, which return only if one fails.
+pub(super) unsafe fn be_child(report: *mut Report, steps: impl FnOnce() -> Step) -> ! {
+    // SAFETY: `report` is this process's copy of a local variable of the parent.
+    unsafe {
+        if libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) < 0 {
+            libc::_exit(*libc::__errno_location());
+        }
+        let step = steps() as c_int;
+        report.write_volatile(Report { volume: -1, step, errno: *libc::__errno_location() });
+        libc::kill(libc::getpid(), libc::SIGSTOP);
+        libc::_exit(0)
+    }
+}
+
 /// Waits for the child. Returns the fd of its tmpfs if it stops as expected, and the error of its last step otherwise.
-fn next_stop(child: RealThread, report: *mut Report, expected: Status) -> io::Result<c_int> {
+pub(super) fn next_stop(child: RealThread, report: *mut Report, expected: Status) -> io::Result<c_int> {
     let status = match wait(Some(child)) {
         Some((_, Status::Event(libc::PTRACE_EVENT_EXEC))) => return Ok(-1),
         Some((_, Status::Ended { status, by_signal: false })) => {

@@ -130,9 +130,7 @@ fn track(call: &mut Call<'_>, fd: Fd, entry: Option<&Entry>, flags: i32) -> Resu
 fn reopen(call: &mut Call<'_>, id: FileId, flags: i32) -> Result<Reply> {
     let flags = flags & (O_ACCMODE | O_NONBLOCK | O_CLOEXEC);
     let file = match *call.kernel.object(id) {
-        Object::Output { is_error } => {
-            call.kernel.create(Object::Output { is_error }, O_WRONLY | flags & O_NONBLOCK)
-        }
+        Object::Output(stream) => call.kernel.create(Object::Output(stream), O_WRONLY | flags & O_NONBLOCK),
         Object::Pipe(end) => call.kernel.open_pipe(end.pipe, flags & !O_CLOEXEC),
         _ => return Err(ENXIO),
     };

@@ -141,7 +141,7 @@ impl Tracer {
         if pid == INIT {
             return self.end_node(kernel, status);
         }
-        kernel.exit(pid);
+        kernel.exit(pid, status);
         self.update_watch(kernel);
         for (orphan, process) in kernel.processes.iter_mut().filter(|(_, process)| process.parent == pid) {
             process.parent = self.tracees.parent_of(*orphan).unwrap_or(INIT);
@@ -216,7 +216,13 @@ impl Tracer {
             .collect::<Vec<_>>()
             .into_iter()
             .for_each(|tid| self.forget(kernel, tid));
-        kernel.processes.keys().copied().collect::<Vec<_>>().into_iter().for_each(|pid| kernel.exit(pid));
+        kernel
+            .processes
+            .keys()
+            .copied()
+            .collect::<Vec<_>>()
+            .into_iter()
+            .for_each(|pid| kernel.exit(pid, 128 + libc::SIGKILL));
         kernel.signals.clear();
         self.update_watch(kernel);
     }

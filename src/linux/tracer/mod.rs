@@ -1,6 +1,7 @@
 //! Runs the threads of a node, one at a time. Only the thread that has started a program can trace it, so each boot has a thread.
 
 mod lifecycle;
+mod outside;
 mod run;
 mod signals;
 mod watch;
@@ -58,6 +59,7 @@ impl TracerThread {
             let _ = started.send(Ok(kernel.clone()));
             for (now, lists_calls) in requested {
                 (tracer.horizon, tracer.lists_calls) = (now + AHEAD, lists_calls);
+                tracer.serve(&mut kernel.lock(), &container.start);
                 tracer.turn(&mut kernel.lock());
                 let _ = reply.send(());
             }

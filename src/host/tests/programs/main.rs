@@ -28,6 +28,7 @@ macro_rules! need_python {
 mod calls;
 mod disk;
 mod files;
+mod further;
 mod limits;
 mod machine;
 mod runs;
