@@ -12,14 +12,18 @@
 //! | `packet.rs` | the packets that hosts send each other |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |
 //! | `history.rs` | the events that client programs print |
+//! | `wire` | follows connections, and decodes their protocols |
+//! | `operations.rs` | records the operations of a client, printed or derived from its traffic |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
 mod history;
 pub mod maelstrom;
 mod message;
 mod node;
+mod operations;
 mod packet;
 mod streams;
+mod wire;
 
 pub use history::{ClientEvent, consistent};
 pub use node::{Host, Line, Runs, address};

@@ -1,21 +1,22 @@
 //! A host as a node of the simulation.
 
-use crate::history::{self, ClientEvent};
+use crate::history;
 use crate::message::{readable, receiver};
+use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
 use crate::streams::Streams;
+use crate::wire::Wire;
 use netsplit::prelude::*;
-use netsplit::process::{Caveat, Disk, DiskEvent, Outcome, Status};
+use netsplit::process::{Caveat, Disk, DiskEvent, Status};
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::{
-    DiskState, DiskUse, EPOCH, Event, Hosts, Input, Machine, Note, Program, Running, Turn, find_executable,
-    variable_for,
+    Closed, DiskState, DiskUse, EPOCH, Event, Hosts, Input, Machine, Note, Program, Running, Turn,
+    find_executable, variable_for,
 };
-use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::Termination;
 use std::sync::{Arc, Once};
@@ -25,6 +26,8 @@ use std::time::Duration;
 const NOTE: usize = 500;
 /// The warning for a run in which a thread was preempted by real CPU time.
 const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
+/// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
+const BUSY: u64 = 300_000;
 /// The address of the first node.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 
@@ -43,15 +46,17 @@ pub struct Host {
     streams: Option<Streams>,
     aborts_loops: bool,
     seen: Seen,
+    wire: Wire,
+    operations: Operations,
 }
 
-/// The timer of a host: its programs have something to do.
+/// The timer of a host: its programs have something to do. It is [minor](netsplit::record::is_minor).
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Runs;
 
 impl Debug for Runs {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("runs")
+        f.write_str(if f.sign_minus() { "" } else { "runs" })
     }
 }
 
@@ -66,9 +71,6 @@ struct Seen {
     heard: u64,
     ended: Option<i32>,
     guesses: u64,
-    /// The operations of its history that have no outcome yet, by process.
-    open: BTreeMap<u64, u64>,
-    operations: u64,
 }
 
 /// A line that a program has printed.
@@ -110,6 +112,8 @@ impl Host {
             streams: None,
             aborts_loops: false,
             seen: Seen::default(),
+            wire: Wire::default(),
+            operations: Operations::default(),
         }
     }
 
@@ -234,6 +238,19 @@ impl Host {
         Host { aborts_loops: true, ..self }
     }
 
+    /// Records the requests that the program sends over TCP as its operations, for metrics and figures, unless it prints a history.
+    #[must_use]
+    pub fn derive_operations(mut self) -> Host {
+        self.operations.derives = true;
+        self
+    }
+
+    /// Returns the true time at which an operation of the program last succeeded: one of the history that it prints, or else a request
+    /// that it has sent over TCP, also a blocking one.
+    pub fn last_success(&self) -> Option<Time> {
+        self.operations.last_success
+    }
+
     /// Returns what the program has printed since it started.
     pub fn lines(&self) -> &[Line] {
         &self.seen.lines
@@ -283,7 +300,8 @@ impl Host {
             Ok((running, machine)) => (self.machine, self.running) = (Some(machine), Some(running)),
             Err(error) => self.fail(error, ctx),
         }
-        self.seen = Seen { restarted, operations: self.seen.operations, ..Seen::default() };
+        self.seen = Seen { restarted, ..Seen::default() };
+        self.operations.restart();
         self.streams.iter_mut().for_each(Streams::restart);
         self.turn(Event::Timer, ctx);
         self.speak(ctx);
@@ -318,6 +336,11 @@ impl Host {
     fn turn(&mut self, event: Event, ctx: &mut Context<Self>) {
         let now = ctx.monotonic();
         let wall_offset = i128::from(EPOCH) + ctx.signed_now() - i128::from(now.as_nanoseconds());
+        if let Event::Packet(packet) = &event {
+            self.wire.receive(packet);
+            // A response comes before the lines that it causes.
+            self.record_derived(ctx);
+        }
         let input = Input {
             now: now.as_nanoseconds(),
             wall_offset: wall_offset.clamp(0, u64::MAX.into()) as u64,
@@ -327,7 +350,18 @@ impl Host {
         };
         let turn = self.running.as_mut().expect("a running program was not copied").turn(input);
         let Turn {
-            lines, unfinished, packets, received, wake, exit_status, guesses, notes, disk, calls, ..
+            lines,
+            unfinished,
+            packets,
+            closed,
+            received,
+            wake,
+            exit_status,
+            guesses,
+            notes,
+            disk,
+            calls,
+            ..
         } = turn.unwrap_or_else(|error| self.fail(error, ctx));
         disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
         calls.iter().for_each(|call| ctx.note(call));
@@ -337,7 +371,7 @@ impl Host {
                 continue;
             }
             match history::event(&line.text).filter(|_| !line.is_error) {
-                Some(event) => self.seen.record(event, ctx),
+                Some(event) => self.operations.record_printed(event, ctx),
                 None => ctx.note(line.text.chars().take(NOTE).collect::<String>()),
             }
             self.seen.lines.push(Line {
@@ -371,25 +405,49 @@ impl Host {
             static SAID: Once = Once::new();
             SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
         }
-        packets.into_iter().for_each(|packet| send(packet, ctx));
+        self.transmit(packets, closed, wake, ctx);
         match wake {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
     }
-}
 
-/// Sends a packet to the node at its address, if there is one, or to all others.
-fn send(packet: netsplit_linux::Packet, ctx: &mut Context<Host>) {
-    let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
-    let Some(packet) = Packet::from_kernel(packet) else { return };
-    let index = u32::from(*packet.to.ip()).wrapping_sub(u32::from(FIRST)) as usize;
-    match ctx.nodes().nth(index) {
-        Some(node) => ctx.send(node, packet),
-        None if is_for_many => {
-            ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
+    /// Sends the packets of a turn, and follows its connections.
+    fn transmit(
+        &mut self,
+        packets: Vec<netsplit_linux::Packet>,
+        closed: Vec<Closed>,
+        wake: Option<u64>,
+        ctx: &mut Context<Self>,
+    ) {
+        packets.into_iter().for_each(|packet| self.send(packet, ctx));
+        closed.into_iter().for_each(|closed| self.wire.close(closed));
+        if wake.is_none_or(|wake| wake > ctx.monotonic().as_nanoseconds() + self.program.call_time + BUSY) {
+            self.wire.rest();
         }
-        None => {}
+        self.record_derived(ctx);
+    }
+
+    fn record_derived(&mut self, ctx: &mut Context<Self>) {
+        self.wire.take_derived().into_iter().for_each(|event| self.operations.record_derived(event, ctx));
+    }
+
+    /// Sends a packet to the node at its address, if there is one, or to all others.
+    fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
+        let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
+        let SocketAddr::V4(to) = packet.to else { return };
+        let index = u32::from(*to.ip()).wrapping_sub(u32::from(FIRST)) as usize;
+        let receiver = ctx.nodes().nth(index);
+        let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
+        let Some(packet) = Packet::from_kernel(packet) else { return };
+        match (receiver, label) {
+            (Some(node), Some(label)) => ctx.send_labelled(node, packet, label),
+            (Some(node), None) => ctx.send(node, packet),
+            (None, _) if is_for_many => {
+                ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
+            }
+            (None, _) => {}
+        }
     }
 }
 
@@ -411,28 +469,6 @@ fn disk_event(used: DiskUse) -> DiskEvent {
         DiskUse::WriteError => DiskEvent::WriteError,
         DiskUse::SyncError => DiskEvent::SyncError,
         DiskUse::NoSpace => DiskEvent::NoSpace,
-    }
-}
-
-impl Seen {
-    /// Records an event of a client's history.
-    fn record(
-        &mut self,
-        (process, outcome, event): (u64, Option<Outcome>, ClientEvent),
-        ctx: &mut Context<Host>,
-    ) {
-        match outcome {
-            None => {
-                self.operations += 1;
-                self.open.insert(process, self.operations);
-                ctx.invoke(self.operations, event);
-            }
-            Some(outcome) => {
-                if let Some(operation) = self.open.remove(&process) {
-                    ctx.respond(operation, outcome, event);
-                }
-            }
-        }
     }
 }
 
@@ -491,6 +527,8 @@ impl Clone for Host {
             streams: self.streams.clone(),
             aborts_loops: self.aborts_loops,
             seen: self.seen.clone(),
+            wire: Wire::default(),
+            operations: self.operations.clone(),
         }
     }
 }
@@ -498,7 +536,6 @@ impl Clone for Host {
 impl Debug for Host {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut shown = f.debug_struct("Host");
-        shown.field("heard", &self.seen.heard);
         if let Some(line) = self.seen.lines.last() {
             shown.field("printed", &readable(line.text.as_bytes()));
         }

@@ -1,6 +1,7 @@
 //! What hosts send each other: the messages of the simulation.
 
-use crate::message::{self, readable};
+use crate::message;
+use crate::wire::describe;
 use netsplit_linux::{self as linux, Event, Payload};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
@@ -115,8 +116,10 @@ impl Packet {
     }
 }
 
-/// Prints the kind, the ports and the beginning of the content: `Data 40001>6379 "*2 $3 get $1 x"`. A line is printed as the message that it
-/// contains: `broadcast message=7`.
+/// Prints the kind, the ports, and the first line or the size of the content: `Data 40001>6379 "PING"`. A line is printed as the message that
+/// it contains: `broadcast message=7`. Handshakes and ACKs are [minor](netsplit::record::is_minor).
+///
+/// In the records of a run, a segment with data prints as the requests or responses that begin in it.
 impl Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (kind, data) = match &self.content {
@@ -124,10 +127,17 @@ impl Debug for Packet {
             Content::Datagram(data) => ("Datagram", data),
             Content::Line(line) => return message::print(line, f),
         };
+        if f.sign_minus() && matches!(kind, "Connect" | "Accept" | "Close" | "Received") {
+            return Ok(());
+        }
         write!(f, "{kind} {}>{}", self.from.port(), self.to.port())?;
-        match data.is_empty() {
-            true => Ok(()),
-            false => write!(f, " {:?}", readable(data)),
+        match self.content {
+            // Only the answer to a SYN has no sequence number.
+            Content::Segment(Segment { reset: true, open: false, number: 0, .. }) => {
+                f.write_str(" (connection refused)")
+            }
+            _ if data.is_empty() => Ok(()),
+            _ => write!(f, " {}", describe(data)),
         }
     }
 }

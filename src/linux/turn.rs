@@ -1,6 +1,7 @@
 //! The input and the result of a turn, which runs a node until all of its threads are blocked.
 
 use crate::packet::Packet;
+use std::net::SocketAddr;
 
 /// The state of the world at the start of a turn.
 #[derive(Debug)]
@@ -95,6 +96,18 @@ pub enum Note {
     Unrepeatable(String),
 }
 
+/// A TCP connection with another node that has been closed. Packets do not always tell: a FIN may be a half-close, and a timeout sends
+/// nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Closed {
+    /// The address of this end.
+    pub local: SocketAddr,
+    /// The address of the peer.
+    pub remote: SocketAddr,
+    /// Whether the program has closed its socket, after which the kernel may still send. Otherwise the kernel has forgotten the connection.
+    pub by_program: bool,
+}
+
 /// The result of a turn.
 #[derive(Clone, Debug, Default)]
 pub struct Turn {
@@ -104,6 +117,8 @@ pub struct Turn {
     pub unfinished: Option<[String; 2]>,
     /// The packets for other nodes.
     pub packets: Vec<Packet>,
+    /// The connections that were closed, in order.
+    pub closed: Vec<Closed>,
     /// The number of bytes that the node has received since it started.
     pub received: u64,
     /// When the next turn is due, on the monotonic clock.

@@ -110,6 +110,9 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
     host = host.call_time(node.call_time);
+    if node.client && node.history.is_none() {
+        host = host.derive_operations();
+    }
     node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path)))
 }
 

@@ -335,7 +335,9 @@ fn needs(why: &str) -> &'static str {
         _ if why.contains("gauge") => "a model with gauges, such as the length of a queue",
         _ if why.contains("reads") => "clients that read keys and values",
         _ if why.contains("partition") => "the same partition in every run, with clients on both sides",
-        _ => "clients whose operations succeed, or programs that print a `history`",
+        _ => {
+            "clients whose operations succeed: programs must have `client = true` and send requests over TCP, or print a history"
+        }
     }
 }
 

@@ -209,6 +209,31 @@ pub fn kind_of(message: &(impl Debug + ?Sized)) -> String {
     kind
 }
 
+/// Returns whether a message, timer or operation is minor, like an ACK of TCP.
+///
+/// Drawings fold minor messages and timers away, except for messages that are lost. A minor operation is measured, but neither
+/// shrunk nor explained. A value is minor if it prints nothing under `{:-?}`, a flag that derived implementations ignore:
+///
+/// ```
+/// # use std::fmt;
+/// struct Ack;
+/// impl fmt::Debug for Ack {
+///     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+///         if f.sign_minus() { Ok(()) } else { f.write_str("Ack") }
+///     }
+/// }
+/// assert!(netsplit::record::is_minor(&Ack) && !netsplit::record::is_minor(&"Ack"));
+/// ```
+pub fn is_minor(value: &(impl Debug + ?Sized)) -> bool {
+    struct Nothing;
+    impl Write for Nothing {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            if text.is_empty() { Ok(()) } else { Err(fmt::Error) }
+        }
+    }
+    write!(Nothing, "{value:-?}").is_ok()
+}
+
 /// Returns the `Debug` output of a value, with an ellipsis if it is longer than `longest` bytes. The time is bounded, too: the rest
 /// of a long list or map is not visited.
 pub fn text_up_to(value: &dyn Debug, longest: usize) -> String {

@@ -28,14 +28,15 @@
 //!   checks:  [{ name, when, holds, judged, reached, at, how, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
-//!     end, full, nodes: [{ name, client }], kinds: [..], texts: [..],
+//!     end, full, nodes: [{ name, client }], kinds: [..], texts: [..], minor: [..],
 //!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }
 //! ```
 //!
 //! Times are nanoseconds. The last six lists are the columns of a table with one row for each record, in order. `time` is
 //! the time since the row before, `kind` an index into `kinds`, `node` into `nodes`, and `text` into `texts`, where text 0 is
 //! empty. `of` is -1 if there is nothing to refer to. `full` is when the recording reached its bounds, or null: later rows are
-//! missing. A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
+//! missing. `minor` has the texts of [minor](crate::record::is_minor) messages and timers.
+//! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
 //!
 //! | kind | `of` | `text` | `number` |
 //! |---|---|---|---|

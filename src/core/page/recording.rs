@@ -10,10 +10,10 @@ use crate::network::Address;
 use crate::observe::fields::visit_fields;
 use crate::observe::metrics::Band;
 use crate::observe::print::print;
-use crate::observe::record::{DropReason, Observer, Record, What};
+use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::process::{Outcome, Status};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{Debug, Write};
 use std::sync::Arc;
 
@@ -26,6 +26,8 @@ pub struct Recording {
     pub(super) rows: Vec<Row>,
     pub(super) texts: Texts,
     pub(super) captions: Vec<Caption>,
+    /// The texts of [minor](is_minor) messages and timers.
+    minor: BTreeSet<u32>,
     /// The rows of messages that were sent.
     sent: BTreeMap<Address, usize>,
     /// The rows of operations that were invoked.
@@ -285,6 +287,7 @@ impl Recording {
             }),
             ("kinds", &|json| json.list(KINDS, |json, kind| json.text(kind))),
             ("texts", &|json| json.list(&self.texts.all, |json, text| json.text(text))),
+            ("minor", &|json| json.list(&self.minor, |json, text| json.plain(text))),
             ("time", &|json| {
                 let mut before = 0;
                 json.list(&self.rows, |json, row| {
@@ -333,6 +336,7 @@ impl Observer for Recording {
             }
             What::Sent { address, message } => {
                 let text = self.text(message);
+                self.minor.extend(is_minor(message).then_some(text));
                 let to = Some(address.to.index());
                 let row = self.add(Kind::Sent, address.from, to, text, address.number);
                 self.sent.insert(address, row);
@@ -363,6 +367,7 @@ impl Observer for Recording {
             }
             What::Fired { node, timer } => {
                 let text = self.text(timer);
+                self.minor.extend(is_minor(timer).then_some(text));
                 let set = self.node(node).timers.remove(&text);
                 self.add(Kind::Fired, node, set, text, 0);
             }

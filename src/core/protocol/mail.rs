@@ -1,8 +1,9 @@
 //! Messages in flight, stored apart so that only handlers need to know their type.
 
-use super::value::{AnyMessage, AnyValue, Value};
+use super::value::{AnyMessage, AnyValue, Labelled, Value};
 use std::any::{Any, type_name};
 use std::fmt::Debug;
+use std::sync::Arc;
 
 /// The key of a message in a [`Mail`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,12 +68,24 @@ impl<M: Value> Mail<M> {
     #[inline(always)]
     pub(crate) fn take(&mut self, Letter(letter): Letter) -> M {
         let Some(place) = self.places.get_mut(letter as usize) else {
-            unexpected(self, Letter(letter), type_name::<M>())
+            return self.take_labelled(Letter(letter));
         };
         let place = std::mem::replace(place, Place::Free(self.free));
         self.free = letter;
         let Place::Taken(message) = place else { unreachable!("{TAKEN}") };
         message
+    }
+
+    /// Takes a message from among those of other types, where those with a label are.
+    #[cold]
+    fn take_labelled(&mut self, letter: Letter) -> M {
+        self.take_any(letter).downcast().unwrap_or_else(|message| unexpected(&message, type_name::<M>()))
+    }
+
+    /// Adds a message that observers see with a label.
+    pub(crate) fn put_labelled(&mut self, message: M, label: impl Value) -> Letter {
+        let labelled = Labelled { message: AnyMessage::new(message).0, label: Arc::new(label) };
+        put_other(&mut self.others, AnyMessage(Arc::new(labelled)))
     }
 
     fn get(&self, Letter(letter): Letter) -> &M {
@@ -84,8 +97,7 @@ impl<M: Value> Mail<M> {
 const TAKEN: &str = "a message is there until it is handled or discarded";
 
 #[cold]
-fn unexpected(mail: &dyn AnyMail, letter: Letter, expected: &str) -> ! {
-    let message = mail.message(letter);
+fn unexpected(AnyMessage(message): &AnyMessage, expected: &str) -> ! {
     panic!(
         "a process with messages of type `{expected}` got {message:?}, of type `{}`",
         message.path_of_type()

@@ -198,6 +198,19 @@ impl<P: Process> Context<'_, P> {
         self.core.effects.push(Effect::Send { to, letter });
     }
 
+    /// Like [`send`](Self::send), but traces and drawings print `label` in place of the message. It is for messages whose meaning only
+    /// the sender knows, such as a part of a stream. The label is not part of a run's digest.
+    ///
+    /// # Panics
+    /// Panics if there is no such node.
+    #[track_caller]
+    pub fn send_labelled(&mut self, to: impl Into<NodeId>, message: P::Message, label: impl Value) {
+        let (id, to, count) = (self.core.id, to.into(), self.core.count);
+        assert!(to.index() < count, "{id} sends to {to}: there is no such node, there are {count}");
+        let letter = self.mail.put_labelled(message, label);
+        self.core.effects.push(Effect::Send { to, letter });
+    }
+
     /// Sends a copy of `message` to each node in `to`, in order.
     ///
     /// # Panics

@@ -53,7 +53,36 @@ impl dyn AnyValue {
 
     /// Returns the value if it is of type `T`.
     pub fn downcast_ref<T: 'static>(&self) -> Option<&T> {
-        (self as &dyn Any).downcast_ref()
+        (self as &dyn Any).downcast_ref().or_else(|| (self.unlabelled() as &dyn Any).downcast_ref())
+    }
+
+    /// Returns the value without its [label](Labelled).
+    pub(crate) fn unlabelled(&self) -> &dyn AnyValue {
+        (self as &dyn Any).downcast_ref::<Labelled>().map_or(self, |labelled| &*labelled.message)
+    }
+}
+
+/// A message that prints as its label, and is the message in all other ways.
+pub(super) struct Labelled {
+    pub(super) message: Arc<dyn AnyValue>,
+    pub(super) label: Arc<dyn AnyValue>,
+}
+
+impl AnyValue for Labelled {
+    fn feed(&self, hasher: &mut Fingerprinter) {
+        self.message.feed(hasher);
+    }
+    fn to_shared(&self) -> Arc<dyn AnyValue> {
+        Arc::new(Labelled { message: self.message.clone(), label: self.label.clone() })
+    }
+    fn path_of_type(&self) -> &'static str {
+        self.message.path_of_type()
+    }
+}
+
+impl Debug for Labelled {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.label.fmt(f)
     }
 }
 
@@ -84,7 +113,8 @@ impl AnyMessage {
     pub fn downcast<T: Value>(self) -> Result<T, Self> {
         cast(self).or_else(|message: Self| {
             if message.inner_type() != TypeId::of::<T>() {
-                return Err(message);
+                // Only a message with a label can still be a `T`.
+                return message.0.downcast_ref().cloned().ok_or(message);
             }
             let any: Arc<dyn Any + Send + Sync> = message.0;
             Ok(Arc::unwrap_or_clone(any.downcast().expect("the types are equal")))

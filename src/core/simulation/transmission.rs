@@ -111,7 +111,9 @@ impl Engine {
     /// Applies the edit of a message to its fate, unless the edit is meant for another kind of message.
     fn apply_edit(&mut self, address: Address, letter: Letter, drawn: Fate) -> (Fate, DropReason) {
         let Some(edit) = self.edits.remove(&address) else { return (drawn, DropReason::Loss) };
-        let stale = edit.kind.as_ref().is_some_and(|kind| *kind != kind_of(self.mail.message(letter)));
+        let message = self.mail.message(letter);
+        let is_other = |kind: &String| *kind != kind_of(message) && *kind != kind_of(message.unlabelled());
+        let stale = edit.kind.as_ref().is_some_and(is_other);
         if stale || edit.change == Change::Drop && drawn == Fate::Lost {
             self.inert_edits.push(edit);
             return (drawn, DropReason::Loss);

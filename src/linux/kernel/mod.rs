@@ -255,6 +255,7 @@ impl Kernel {
 
     pub(crate) fn end_turn(&mut self) -> Turn {
         self.turn.packets = self.net.take_packets();
+        self.turn.closed = std::mem::take(&mut self.net.closed);
         self.output.drain_into(&mut self.turn, self.processes.is_empty());
         self.turn.wake = if self.has_work() { Some(self.now) } else { self.deadline() };
         self.turn.received = self.net.received;

@@ -11,7 +11,7 @@ mod udp;
 
 use crate::errno::{EACCES, EADDRINUSE, EADDRNOTAVAIL, EINVAL, ENETUNREACH, ENOTCONN, Errno, Result, ensure};
 use crate::random::Random;
-use crate::{Hosts, Packet, Payload};
+use crate::{Closed, Hosts, Packet, Payload};
 use connection::Connection;
 use libc::SOL_SOCKET;
 use options::Options;
@@ -77,6 +77,8 @@ pub(crate) struct Network {
     outbox: Vec<Packet>,
     /// Sockets whose waiters must be woken, with the `EPOLL*` events concerned.
     pub(crate) changed: Vec<(SocketId, i32)>,
+    /// For [`Turn::closed`](crate::Turn::closed).
+    pub(crate) closed: Vec<Closed>,
     /// The bytes that have arrived.
     pub(crate) received: u64,
 }
@@ -194,6 +196,7 @@ impl Network {
             loopback: VecDeque::new(),
             outbox: Vec::new(),
             changed: Vec::new(),
+            closed: Vec::new(),
             received: 0,
         }
     }
@@ -377,8 +380,16 @@ impl Network {
         self.receivers.remove(&(socket.local.port(), id));
     }
 
+    fn report_closed(&mut self, id: SocketId, by_program: bool) {
+        let Socket { local, remote: Some(remote), .. } = *self.get(id) else { return };
+        if self.connections.get(&(local, remote)) == Some(&id) && !self.is_local(remote.ip()) {
+            self.closed.push(Closed { local, remote, by_program });
+        }
+    }
+
     /// Takes a socket out of the tables of connections.
     fn disconnect(&mut self, id: SocketId) {
+        self.report_closed(id, false);
         let socket = self.socket(id);
         let (timer, key) = (socket.timer.take(), socket.remote.map(|remote| (socket.local, remote)));
         if let Some(key) = key.filter(|key| self.connections.get(key) == Some(&id)) {

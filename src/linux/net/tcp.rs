@@ -134,6 +134,8 @@ impl Network {
         (socket.kind, socket.remote) =
             (Kind::Connection { connection, is_reported: syn.is_some() }, Some(remote));
         self.connections.insert((local, remote), id);
+        // The SYN stands for the end of an earlier connection with these addresses.
+        self.closed.retain(|closed| (closed.local, closed.remote) != (local, remote));
         self.transmit(id);
     }
 
@@ -346,6 +348,7 @@ impl Network {
 
     /// Closes a socket. Its connection lives on until the peer has everything.
     pub(super) fn close_tcp(&mut self, id: SocketId) {
+        self.report_closed(id, true);
         let resets = self.get(id).options.linger == (true, 0);
         let Some(connection) = self.socket(id).connection() else {
             self.reset_socket(id);

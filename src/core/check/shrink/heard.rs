@@ -6,7 +6,7 @@ use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit};
 use crate::network::{Address, Fate};
-use crate::observe::record::{DropReason, Observer, Record, What, kind_of};
+use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::simulation::Engine;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -85,7 +85,7 @@ impl Observer for Listener {
             What::Drew { node, count } => {
                 self.numbers.entry(node).or_default().resize(count as usize, record.time);
             }
-            What::Invoked { client, operation, .. } => {
+            What::Invoked { client, operation, value } if !is_minor(value) => {
                 self.operations.entry(client).or_default().push((operation, record.time));
             }
             _ => {}

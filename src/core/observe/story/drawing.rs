@@ -15,7 +15,8 @@ const NAME: usize = WIDTH - 1;
 impl Story {
     /// Returns the drawing.
     pub fn draw(&self) -> String {
-        let rows: Vec<Vec<&StoryLine>> = self.lines.iter().map(|line| vec![line]).collect();
+        let rows: Vec<Vec<&StoryLine>> =
+            self.lines.iter().filter(|line| !line.is_minor).map(|line| vec![line]).collect();
         let drawing = self.draw_rows(&rows, &[]);
         match (self.forgotten, drawing.split_once('\n')) {
             (1.., Some((heading, rest))) => format!("{heading}\n{}\n{rest}", left_out(self.forgotten)),
@@ -55,7 +56,7 @@ fn left_out(events: usize) -> String {
 }
 
 fn draw_row(lines: &[&StoryLine], change: &str, columns: &Map<NodeId, usize>) -> String {
-    let StoryLine { time, event } = lines[0];
+    let StoryLine { time, event, .. } = lines[0];
     let microseconds = time.as_nanoseconds() / 1_000;
     let clock = format!("{:>5}.{:06}s ", microseconds / 1_000_000, microseconds % 1_000_000);
     let mut row = TextRow::new(&clock, columns.values(), WIDTH);

@@ -16,7 +16,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
-use crate::observe::record::{DropReason, Observer, Record, What};
+use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::process::AnyValue;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -42,6 +42,8 @@ pub struct Story {
 struct StoryLine {
     time: Time,
     event: StoryEvent,
+    /// A [minor](is_minor) line is not drawn, but still links causes with their effects.
+    is_minor: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -103,11 +105,18 @@ impl Observer for Story {
             }
             _ => return,
         };
+        let is_minor = match record.what {
+            What::Delivered { message: value, .. } | What::Fired { timer: value, .. } => is_minor(value),
+            _ => false,
+        };
+        if is_minor && !self.is_whole {
+            return;
+        }
         if self.lines.len() == LINES && !self.is_whole {
             self.lines.pop_front();
             self.forgotten += 1;
         }
-        self.lines.push_back(StoryLine { time: record.time, event });
+        self.lines.push_back(StoryLine { time: record.time, event, is_minor });
     }
 }
 

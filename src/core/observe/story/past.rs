@@ -146,7 +146,7 @@ impl Story {
                 }
                 _ => None,
             };
-            weighted.extend(weight.map(|weight| (weight, place)));
+            weighted.extend(weight.filter(|_| !self.lines[place].is_minor).map(|weight| (weight, place)));
         }
         // The sort is stable, so the latest lines of a weight stay in front.
         weighted.sort_by_key(|&(weight, _)| weight);
@@ -179,7 +179,7 @@ impl Story {
     /// Returns the lines that fit into `rows` rows, the first ones of `ranked` before the others.
     pub(super) fn fitting(&self, ranked: &[usize], rows: usize) -> Set<usize> {
         let mut drawn: Set<usize> = Set::new();
-        for &place in ranked {
+        for &place in ranked.iter().filter(|place| !self.lines[**place].is_minor) {
             if drawn.insert(place) && self.rows(&drawn).len() > rows {
                 drawn.remove(&place);
             }

@@ -110,6 +110,7 @@ impl<'s> Stall<'s> {
 
     fn kind(&self, line: usize) -> Option<Kind> {
         match &self.story.lines[line].event {
+            _ if self.story.lines[line].is_minor => None,
             StoryEvent::Arrow { address, message, lost, .. } => {
                 Some((address.to, address.from, kind_of(&**message), lost.is_some()))
             }

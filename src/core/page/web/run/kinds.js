@@ -12,6 +12,7 @@ import { ROW } from "./recording.js";
  * @property {"message" | "timer" | "sync"} shape
  * @property {number} count
  * @property {boolean} isNoise whether it is folded until the reader unfolds it
+ * @property {boolean} [isMinor] whether its process says so, as of ACKs. Lost messages of the kind are never folded.
  */
 
 /**
@@ -33,15 +34,17 @@ const FEWEST = 20;
  * @returns {Kinds}
  */
 export function kindsOf(recording, messages) {
-  const { count, kind, texts } = recording;
+  const { count, kind, texts, minor } = recording;
   /** @type {Kind[]} */
   const all = [
     { name: "timers", shape: "timer", count: 0, isNoise: false },
     { name: "syncs", shape: "sync", count: 0, isNoise: false },
   ];
   for (let row = 0; row < count; row++) {
-    if (kind[row] === ROW.fired) all[TIMERS].count++;
-    else if (kind[row] === ROW.synced) all[SYNCS].count++;
+    if (kind[row] === ROW.synced) all[SYNCS].count++;
+    if (kind[row] !== ROW.fired) continue;
+    all[TIMERS].count++;
+    all[TIMERS].isMinor = all[TIMERS].isMinor !== false && minor.has(recording.text[row]);
   }
   const ofMessage = new Uint16Array(messages.count);
   const ofText = new Int32Array(texts.length).fill(-1);
@@ -55,6 +58,7 @@ export function kindsOf(recording, messages) {
       if (place === all.length) all.push({ name, shape: "message", count: 0, isNoise: false });
       places.set(name, place);
       ofText[text] = place;
+      all[place].isMinor = all[place].isMinor !== false && minor.has(text);
     }
     all[ofText[text]].count++;
     ofMessage[message] = ofText[text];
@@ -72,13 +76,14 @@ export function nameOf(text) {
 }
 
 /**
- * Messages are noise if timers send nearly all of them and most change nothing, like heartbeats.
+ * Messages are noise if timers send nearly all of them and most change nothing, like heartbeats. Processes that
+ * mark minor events know better.
  * @param {Recording} recording
  * @param {Messages} messages
  * @param {Uint16Array} ofMessage
  * @param {Kind[]} all
  */
-function markNoise({ kind, step, first }, { count, row, end }, ofMessage, all) {
+function markNoise({ kind, step, first, minor }, { count, row, end }, ofMessage, all) {
   const byTimer = new Uint32Array(all.length);
   const handled = new Uint32Array(all.length);
   const quiet = new Uint32Array(all.length);
@@ -95,6 +100,6 @@ function markNoise({ kind, step, first }, { count, row, end }, ofMessage, all) {
   all.forEach((it, which) => {
     const isSentByTimers = byTimer[which] > 0.9 * it.count;
     const changesNothing = quiet[which] > 0.7 * handled[which];
-    it.isNoise = it.count >= FEWEST && isSentByTimers && changesNothing;
+    it.isNoise = it.isMinor || (!minor.size && it.count >= FEWEST && isSentByTimers && changesNothing);
   });
 }

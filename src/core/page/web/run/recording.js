@@ -30,6 +30,7 @@ export const ROW = Object.freeze({
  * @property {{name: string, client: boolean}[]} nodes
  * @property {string[]} kinds
  * @property {string[]} texts
+ * @property {number[]} [minor]
  * @property {number[]} time
  * @property {number[]} kind
  * @property {number[]} node
@@ -46,6 +47,7 @@ export const ROW = Object.freeze({
  * @property {number} recorded the time from which on records are missing, or `end`
  * @property {{name: string, client: boolean}[]} nodes
  * @property {string[]} texts
+ * @property {Set<number>} minor the texts of minor messages and timers
  * @property {Float64Array} time since the start, in nanoseconds
  * @property {Uint8Array} kind
  * @property {Int32Array} node
@@ -85,7 +87,7 @@ export function decode(given) {
   const recorded = json.full ?? json.end;
   const rows = { count, end: json.end, recorded, nodes: json.nodes, texts: json.texts, time, kind, node, of, text };
   const linked = { ...rows, number: Float64Array.from(json.number), answer: answers(count, kind, of, json.number) };
-  return { ...linked, ...stepsOf(linked) };
+  return { ...linked, ...stepsOf(linked), minor: new Set(json.minor) };
 }
 
 /**

@@ -63,10 +63,11 @@ function isStepShown({ recording, messages, kinds }, { folded, hidden, trace }, 
   const row = first[step];
   const what = kind[row];
   if (what !== ROW.fault && hidden.has(node[row])) return false;
-  if (trace?.isAlone) return trace.steps.has(step);
-  if (what === ROW.fault || what === ROW.started) return true;
-  if (what === ROW.waits) return false;
   const which = what === ROW.fired ? TIMERS : what === ROW.synced ? SYNCS : kinds.ofMessage[messages.ofRow[row]];
+  const isMinor = kinds.all[which]?.isMinor;
+  if (trace?.isAlone && !(trace.steps.has(step) && isMinor)) return trace.steps.has(step);
+  if (what === ROW.fault || what === ROW.started || (what === ROW.dropped && isMinor)) return true;
+  if (what === ROW.waits) return false;
   let sends = false;
   for (let effect = row + 1; effect < first[step + 1]; effect++) {
     const rowKind = kind[effect];
@@ -74,6 +75,7 @@ function isStepShown({ recording, messages, kinds }, { folded, hidden, trace }, 
       if (!folded.has(kinds.ofMessage[messages.ofRow[effect]])) return true;
       sends = true;
     }
+    if (rowKind === ROW.noted && isMinor) return true;
     if (rowKind === ROW.status || rowKind === ROW.invoked || rowKind === ROW.responded) return true;
   }
   // A timer that only sends folded messages, like that of heartbeats, is folded with them.
@@ -86,10 +88,13 @@ function isStepShown({ recording, messages, kinds }, { folded, hidden, trace }, 
  * @param {number} message
  */
 function strengthOf(run, { folded, trace }, message) {
+  const which = run.kinds.ofMessage[message];
+  const { isMinor } = run.kinds.all[which];
+  if (isMinor && folded.has(which) && !run.messages.isLost[message]) return HIDDEN;
   if (trace && isFollowed(run, trace, message)) return STRONG;
-  if (trace?.isAlone || folded.has(run.kinds.ofMessage[message])) return HIDDEN;
+  if (trace?.isAlone || (folded.has(which) && !isMinor)) return HIDDEN;
   if (trace) return FAINT;
-  return run.json.point?.messages.includes(run.kinds.all[run.kinds.ofMessage[message]].name) ? STRONG : PLAIN;
+  return run.json.point?.messages.includes(run.kinds.all[which].name) ? STRONG : PLAIN;
 }
 
 /**

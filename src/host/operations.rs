@@ -1,0 +1,65 @@
+//! The operations of a node: those of the history that it prints, or else those derived from its traffic.
+
+use crate::history::ClientEvent;
+use crate::wire::{Derived, Id, Label};
+use netsplit::process::{Context, Outcome, Process};
+use netsplit::time::Time;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Operations {
+    /// Whether derived operations are recorded.
+    pub(crate) derives: bool,
+    /// The node has printed an event, so its traffic no longer counts.
+    prints: bool,
+    count: u64,
+    /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
+    printed: BTreeMap<u64, u64>,
+    derived: BTreeMap<Id, u64>,
+    pub(crate) last_success: Option<Time>,
+}
+
+impl Operations {
+    /// Leaves the operations of an earlier process of the node open for ever.
+    pub(crate) fn restart(&mut self) {
+        self.printed.clear();
+        self.derived.clear();
+    }
+
+    /// Records an event of a client's history.
+    pub(crate) fn record_printed(
+        &mut self,
+        (process, outcome, event): (u64, Option<Outcome>, ClientEvent),
+        ctx: &mut Context<impl Process>,
+    ) {
+        self.prints = true;
+        let Some(outcome) = outcome else {
+            self.count += 1;
+            self.printed.insert(process, self.count);
+            return ctx.invoke(self.count, event);
+        };
+        let Some(operation) = self.printed.remove(&process) else { return };
+        if outcome == Outcome::Ok {
+            self.last_success = Some(ctx.true_time());
+        }
+        ctx.respond(operation, outcome, event);
+    }
+
+    /// Records an event of the traffic. Its value is no [`ClientEvent`], which keeps it out of histories, and it is minor, because the
+    /// shrinker cannot remove it.
+    pub(crate) fn record_derived(&mut self, event: Derived, ctx: &mut Context<impl Process>) {
+        match event {
+            Derived::Served if !self.prints => self.last_success = Some(ctx.true_time()),
+            Derived::Invoke(id, text) if self.derives && !self.prints => {
+                self.count += 1;
+                self.derived.insert(id, self.count);
+                ctx.invoke(self.count, Label::minor(text));
+            }
+            Derived::Respond(id, is_ok, text) => {
+                let Some(operation) = self.derived.remove(&id) else { return };
+                ctx.respond(operation, if is_ok { Outcome::Ok } else { Outcome::Failed }, Label::minor(text));
+            }
+            Derived::Served | Derived::Invoke(..) => {}
+        }
+    }
+}

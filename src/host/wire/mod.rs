@@ -1,0 +1,203 @@
+//! Follows the TCP connections of a node, to label its packets and to derive operations from its requests.
+//!
+//! A [`Stream`] puts the segments of one direction in order, a [`Decoder`] finds the messages in both directions, and a [`Dialogue`]
+//! pairs requests with responses. The decoders keep only the beginning of each message.
+
+mod decoder;
+mod dialogue;
+mod http;
+mod label;
+mod postgres;
+mod resp;
+mod stream;
+#[cfg(test)]
+mod tests;
+mod text;
+
+pub(crate) use dialogue::{Derived, Id};
+pub(crate) use label::Label;
+pub(crate) use text::describe;
+
+use decoder::Decoder;
+use dialogue::{Dialogue, Side};
+use netsplit_linux::{Closed, Packet, Payload, Segment};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use stream::Stream;
+
+/// The local and the remote address of a connection.
+type Key = (SocketAddr, SocketAddr);
+
+/// The connections of a node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Wire {
+    connections: BTreeMap<Key, Connection>,
+    /// The connections with traffic since the node was last idle.
+    active: BTreeSet<Key>,
+    /// The number of connections so far.
+    opened: u64,
+    derived: Vec<Derived>,
+}
+
+#[derive(Clone, Debug)]
+struct Connection {
+    /// The side of this node.
+    side: Side,
+    outgoing: Stream,
+    /// `None` until the peer's SYN arrives.
+    incoming: Option<Stream>,
+    decoder: Decoder,
+    dialogue: Dialogue,
+    /// The labels of unacknowledged segments by their first byte, for retransmissions.
+    labels: BTreeMap<u64, Label>,
+    was_reset: bool,
+    /// Whether the node has sent data, and whether it has received some, since it was last idle.
+    has_sent: bool,
+    has_received: bool,
+}
+
+impl Wire {
+    /// Follows a packet that arrives.
+    pub(crate) fn receive(&mut self, Packet { from, to, payload }: &Packet) {
+        if let (Payload::Tcp(segment), Some(connection)) = (payload, self.connections.get_mut(&(*to, *from)))
+        {
+            connection.receive(segment);
+            self.derived.append(&mut connection.dialogue.derived);
+            self.active.insert((*to, *from));
+        }
+    }
+
+    /// Follows a packet that leaves. Returns its label, unless the packet speaks for itself. `name` returns the name of the receiver.
+    pub(crate) fn send(&mut self, packet: &Packet, name: impl FnOnce() -> String) -> Option<Label> {
+        let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else { return None };
+        if segment.syn && self.connections.get(&key).is_none_or(|old| !old.outgoing.began_with(segment)) {
+            self.close(Closed { local: key.0, remote: key.1, by_program: false });
+            self.opened += 1;
+            let mut connection = Connection::new(self.opened, segment, key);
+            if connection.side == Side::Client {
+                connection.dialogue.connect(format!("connect {}:{}", name(), key.1.port()));
+            }
+            self.connections.insert(key, connection);
+        }
+        let connection = self.connections.get_mut(&key)?;
+        let label = connection.send(segment);
+        self.derived.append(&mut connection.dialogue.derived);
+        self.active.insert(key);
+        label
+    }
+
+    /// Ends the operations of a connection that is closed.
+    pub(crate) fn close(&mut self, Closed { local, remote, by_program }: Closed) {
+        let Some(connection) = self.connections.get_mut(&(local, remote)) else { return };
+        let reason = match (by_program, connection.was_reset, &connection.incoming) {
+            (false, true, None) => "connection refused",
+            (false, true, Some(_)) => "connection reset",
+            (false, false, _) => "connection timed out",
+            (true, _, None) => "no connection before the client gave up",
+            (true, _, Some(_)) => "no response before the client gave up",
+        };
+        if by_program && connection.has_received {
+            connection.decoder.close(Side::Client, &mut connection.dialogue);
+        }
+        // A client that closes as it sends, as with the alert that ends TLS, awaits no response.
+        if by_program && connection.has_sent {
+            self.derived.retain(|derived| !connection.dialogue.is_invocation_of_waiting(derived));
+        }
+        connection.dialogue.end(reason, by_program && connection.incoming.is_some());
+        self.derived.append(&mut connection.dialogue.derived);
+        if !by_program {
+            self.connections.remove(&(local, remote));
+        }
+    }
+
+    /// Notes that the node has done all that it does at once. A connection without a request by then was opened for later.
+    pub(crate) fn rest(&mut self) {
+        for key in std::mem::take(&mut self.active) {
+            let Some(connection) = self.connections.get_mut(&key) else { continue };
+            if connection.incoming.is_some() && connection.decoder.is_between_requests() {
+                connection.dialogue.settle();
+            }
+            (connection.has_sent, connection.has_received) = (false, false);
+            self.derived.append(&mut connection.dialogue.derived);
+        }
+    }
+
+    /// Returns what has happened to operations since the last call.
+    pub(crate) fn take_derived(&mut self) -> Vec<Derived> {
+        std::mem::take(&mut self.derived)
+    }
+}
+
+impl Connection {
+    /// Returns the connection that a SYN or a SYN-ACK of this node opens.
+    fn new(number: u64, syn: &Segment, (local, remote): Key) -> Connection {
+        let side = if syn.ack.is_some() { Side::Server } else { Side::Client };
+        Connection {
+            side,
+            outgoing: Stream::new(syn.end()),
+            incoming: syn.ack.map(Stream::new),
+            decoder: Decoder::new(if side == Side::Client { remote.port() } else { local.port() }),
+            dialogue: Dialogue::new(number, side),
+            labels: BTreeMap::new(),
+            was_reset: false,
+            has_sent: false,
+            has_received: false,
+        }
+    }
+
+    fn receive(&mut self, segment: &Segment) {
+        if segment.rst {
+            // The kernel decides whether it counts.
+            self.was_reset = true;
+            return;
+        }
+        if segment.syn && segment.ack == Some(self.outgoing.next()) {
+            self.incoming.get_or_insert(Stream::new(segment.end()));
+        }
+        let Some(incoming) = self.incoming.as_mut().filter(|_| !segment.syn) else { return };
+        let acknowledged = segment.ack.filter(|ack| *ack <= self.outgoing.next()).unwrap_or(0);
+        self.labels = self.labels.split_off(&acknowledged);
+        let (bytes, ends) = incoming.take(segment);
+        self.has_received |= !bytes.is_empty();
+        self.decoder.read(self.side.other(), &bytes, &mut self.dialogue);
+        if ends && self.side == Side::Client {
+            self.decoder.close(Side::Server, &mut self.dialogue);
+            self.dialogue.end("the server closed the connection", false);
+        }
+        self.dialogue.take_label();
+    }
+
+    fn send(&mut self, segment: &Segment) -> Option<Label> {
+        if segment.syn || segment.rst {
+            return None;
+        }
+        let start = self.outgoing.next();
+        let (bytes, ends) = self.outgoing.take(segment);
+        let end = segment.seq.saturating_add(segment.data.len() as u64);
+        let mut again =
+            self.labels.range(segment.seq..end).map(|(_, label)| label.clone()).reduce(Label::and);
+        self.decoder.read(self.side, &bytes, &mut self.dialogue);
+        self.has_sent |= !bytes.is_empty();
+        let new =
+            self.dialogue.take_label().or_else(|| self.label_of_fin().filter(|_| ends && bytes.is_empty()));
+        self.labels.extend(new.clone().map(|label| (start, label)));
+        if segment.data.is_empty() && segment.fin && !ends {
+            again = self.labels.get(&segment.seq).cloned();
+        }
+        let label = again.map(Label::retransmitted).into_iter().chain(new).reduce(Label::and);
+        let more = || Label::minor(format!("More {}", text::size(segment.data.len() as u64)));
+        label.or_else(|| (!segment.data.is_empty()).then(more))
+    }
+
+    /// Labels a FIN that is news: it neither follows the peer's nor ends an exchange.
+    fn label_of_fin(&self) -> Option<Label> {
+        let text = match (self.side, self.dialogue.is_waiting(), self.has_sent) {
+            _ if self.incoming.as_ref().is_some_and(Stream::has_ended) => return None,
+            (Side::Client, true, false) if !self.has_received => "Disconnect before the response",
+            (Side::Server, true, false) => "Disconnect without a response",
+            (Side::Server, false, false) => "Disconnect of an idle connection",
+            _ => return None,
+        };
+        Some(Label::new(text))
+    }
+}

@@ -1,0 +1,96 @@
+//! Bytes as short text for people, and the bounded buffer in which decoders collect them.
+
+/// The max number of characters of a text.
+pub(super) const LONGEST: usize = 100;
+/// The max number of bytes that are kept of a line or a message.
+pub(super) const KEPT: usize = 512;
+
+pub(super) fn size(bytes: u64) -> String {
+    if bytes == 1 { "1 byte".to_string() } else { format!("{bytes} bytes") }
+}
+
+/// Returns the beginning of `bytes` on one line, or `None` if they are binary.
+pub(super) fn plain(bytes: &[u8]) -> Option<String> {
+    let head = &bytes[..bytes.len().min(KEPT)];
+    let text = match str::from_utf8(head) {
+        Ok(text) => text,
+        // The last character is cut off.
+        Err(error) if error.error_len().is_none() && error.valid_up_to() > 0 => {
+            head.utf8_chunks().next()?.valid()
+        }
+        Err(_) => return None,
+    };
+    let is_text = text.chars().all(|c| !c.is_control() || c.is_ascii_whitespace());
+    is_text.then(|| shortened(&text.split_whitespace().collect::<Vec<_>>().join(" ")))
+}
+
+/// Returns the beginning of `bytes` on one line, or else their number.
+pub(super) fn shown(bytes: &[u8]) -> String {
+    plain(bytes).unwrap_or_else(|| format!("({})", size(bytes.len() as u64)))
+}
+
+pub(super) fn shortened(text: &str) -> String {
+    match text.char_indices().nth(LONGEST) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_string(),
+    }
+}
+
+/// Returns the first line of text in quotes, or `None` for binary data.
+pub(super) fn first_line(bytes: &[u8]) -> Option<String> {
+    plain(bytes)?;
+    let line = bytes.trim_ascii_start().split(|byte| *byte == b'\n').next()?;
+    Some(format!("\"{}\"", plain(line)?))
+}
+
+/// Returns the first line of text in quotes, or the size of binary data.
+pub(crate) fn describe(bytes: &[u8]) -> String {
+    first_line(bytes).unwrap_or_else(|| size(bytes.len() as u64))
+}
+
+/// The beginning of a line or a message that may span segments.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Head(Vec<u8>);
+
+impl Head {
+    /// Consumes bytes up to a newline. Returns the line without its end, once it is complete.
+    pub(super) fn line(&mut self, bytes: &mut &[u8]) -> Option<Vec<u8>> {
+        let end = bytes.iter().position(|byte| *byte == b'\n');
+        self.keep(&bytes[..end.unwrap_or(bytes.len())]);
+        *bytes = end.map_or(&[], |end| &bytes[end + 1..]);
+        let mut line = end.map(|_| std::mem::take(&mut self.0))?;
+        line.pop_if(|byte| *byte == b'\r');
+        Some(line)
+    }
+
+    /// Consumes up to `left` bytes, and counts them down. Returns the message once it is complete.
+    pub(super) fn counted(&mut self, bytes: &mut &[u8], left: &mut u64) -> Option<Vec<u8>> {
+        self.keep(advance(bytes, left));
+        (*left == 0).then(|| std::mem::take(&mut self.0))
+    }
+
+    /// Consumes bytes until it has `length` of them, and then returns them.
+    pub(super) fn exactly(&mut self, bytes: &mut &[u8], length: usize) -> Option<Vec<u8>> {
+        self.counted(bytes, &mut (length.saturating_sub(self.0.len()) as u64))
+    }
+
+    pub(super) fn bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    fn keep(&mut self, bytes: &[u8]) {
+        self.0.extend(&bytes[..bytes.len().min(KEPT - self.0.len())]);
+    }
+}
+
+/// Consumes and returns up to `left` bytes, and counts them down.
+pub(super) fn advance<'b>(bytes: &mut &'b [u8], left: &mut u64) -> &'b [u8] {
+    let taken;
+    (taken, *bytes) = bytes.split_at((*left).min(bytes.len() as u64) as usize);
+    *left -= taken.len() as u64;
+    taken
+}
+
+pub(super) fn number<T: std::str::FromStr>(digits: &[u8]) -> Option<T> {
+    str::from_utf8(digits).ok()?.trim().parse().ok()
+}
