@@ -10,6 +10,7 @@
 
 mod arguments;
 mod commands;
+mod inspection;
 mod programs;
 mod results;
 mod system;

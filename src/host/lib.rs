@@ -14,9 +14,12 @@
 //! | `history.rs` | the events that client programs print |
 //! | `wire` | follows connections, and decodes their protocols |
 //! | `operations.rs` | records the operations of a client, printed or derived from its traffic |
+//! | `inspection.rs` | whole lines and machines, for logs, files and debuggers |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
 mod history;
+#[doc(hidden)]
+pub mod inspection;
 pub mod maelstrom;
 mod message;
 mod node;

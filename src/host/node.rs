@@ -1,6 +1,7 @@
 //! A host as a node of the simulation.
 
 use crate::history;
+use crate::inspection::{self, Snapshot};
 use crate::message::{readable, receiver};
 use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
@@ -283,6 +284,12 @@ impl Host {
         self.seen.guesses
     }
 
+    /// Takes a snapshot of each process, for a debugger.
+    #[doc(hidden)]
+    pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
+        self.running.as_ref().map_or(Ok(Vec::new()), Running::snapshots)
+    }
+
     /// Starts the program.
     #[track_caller]
     fn start(&mut self, ctx: &mut Context<Self>) {
@@ -348,7 +355,9 @@ impl Host {
             disk: disk_state(ctx.disk()),
             lists_calls: ctx.is_compared(),
         };
-        let turn = self.running.as_mut().expect("a running program was not copied").turn(input);
+        let (machine, running) =
+            self.machine.as_ref().zip(self.running.as_mut()).expect("a running program was not copied");
+        let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
         let Turn {
             lines,
             unfinished,

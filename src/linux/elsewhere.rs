@@ -1,9 +1,9 @@
 //! The API on systems other than Linux on x86-64, where starting a program fails.
 #![allow(missing_docs)]
 
-use crate::{Hosts, Input, Program, Turn};
+use crate::{Hosts, Input, Program, Snapshot, Turn};
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug)]
 pub enum Machine {}
@@ -18,12 +18,26 @@ impl Machine {
 
     pub fn abort_endless_loops(&mut self) {}
 
+    pub fn export_files(&self, _: &Path) -> io::Result<Vec<String>> {
+        match *self {}
+    }
+
     pub fn boot(&mut self, _: u64) -> io::Result<Running> {
         match *self {}
     }
 }
 
 impl Running {
+    pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
+        match *self {}
+    }
+
+    pub fn snapshot_dying_processes(&mut self) {}
+
+    pub fn take_snapshot(&mut self) -> Option<io::Result<Snapshot>> {
+        None
+    }
+
     pub fn turn(&mut self, _: Input) -> io::Result<Turn> {
         match *self {}
     }

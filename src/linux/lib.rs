@@ -6,6 +6,7 @@ pub mod limits;
 mod packet;
 mod program;
 mod random;
+mod snapshot;
 mod turn;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -45,6 +46,7 @@ pub use elsewhere::{Machine, Running, find_executable, find_program, variable_fo
 pub use packet::{Packet, Payload, Segment};
 pub use program::{Hosts, Program};
 pub use random::Random;
+pub use snapshot::Snapshot;
 pub use turn::{Closed, DiskState, DiskUse, Event, Input, Line, Note, Turn};
 
 /// The wall clock at the start of a run, 1 January 2026, in nanoseconds since 1970.

@@ -4,8 +4,9 @@ use crate::container::Container;
 use crate::kernel::SharedKernel;
 use crate::random::Random;
 use crate::tracer::TracerThread;
-use crate::{Event, Hosts, Input, Program, Turn};
+use crate::{Event, Hosts, Input, Program, Snapshot, Turn};
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 /// A machine with a program and a disk. Copies share the disk.
@@ -41,6 +42,18 @@ impl Machine {
         self.aborts_loops = true;
     }
 
+    /// Copies the files that programs have created or changed to a new directory, and describes those that it leaves out. Call this
+    /// last, after [`Running`] is dropped: the disk forgets which changes are unsynced.
+    ///
+    /// # Errors
+    /// Fails if the disk cannot be read.
+    pub fn export_files(&self, directory: &Path) -> io::Result<Vec<String>> {
+        let Some(kernel) = &self.kernel else { return Ok(Vec::new()) };
+        let mut before = self.container.image()?;
+        self.container.prepare(&mut before);
+        Ok(kernel.lock().disk.store(None)?.image.export(&before, directory))
+    }
+
     /// Starts the program. Unless the previous boot ended with [`Event::Kill`], it ended with a power failure, and `seed` decides which
     /// unsynced changes are lost.
     ///
@@ -60,6 +73,24 @@ impl Machine {
 }
 
 impl Running {
+    /// Takes a snapshot of each process.
+    ///
+    /// # Errors
+    /// Fails if a process cannot be read.
+    pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
+        self.tracer.snapshots()
+    }
+
+    /// Takes a snapshot of each process that gets a fatal signal or panics from now on, and of the first one if it exits with an error.
+    pub fn snapshot_dying_processes(&mut self) {
+        self.kernel.lock().snapshots.are_taken = true;
+    }
+
+    /// Returns the latest of these snapshots, once.
+    pub fn take_snapshot(&mut self) -> Option<io::Result<Snapshot>> {
+        self.kernel.lock().snapshots.last.take()
+    }
+
     /// Applies an event, and runs the programs until they are blocked or ahead of the simulation.
     ///
     /// # Errors

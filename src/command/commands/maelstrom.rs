@@ -2,6 +2,7 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions};
+use crate::inspection::{keep, say_logs};
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
 use crate::system::interrupt;
@@ -79,10 +80,10 @@ struct TestOptions {
     /// Number of clients: 10, or 4n for four for each node
     #[arg(long, value_name = "N", default_value = "1n")]
     concurrency: String,
-    /// Faults: partition
-    #[arg(long, value_name = "FAULTS", value_parser = PossibleValuesParser::new(["partition"]), value_delimiter = ',')]
+    /// Faults, separated by commas
+    #[arg(long, value_name = "FAULTS", value_parser = PossibleValuesParser::new(["partition", "kill", "pause"]), value_delimiter = ',')]
     nemesis: Vec<String>,
-    /// Average time between two partitions, in seconds
+    /// Average time between two faults of a kind, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10.0)]
     nemesis_interval: f64,
     /// The topology that the workload broadcast sends to nodes
@@ -129,9 +130,9 @@ struct TestOptions {
     jobs: Jobs,
     #[command(flatten)]
     shrink: ShrinkOptions,
-    /// Has no effect: the trace viewer shows what nodes print to stderr
-    #[arg(long)]
-    log_stderr: bool,
+    /// First print the output of all nodes in the first failing run, or else in the first run
+    #[arg(long, visible_alias = "log-stderr")]
+    logs: bool,
     /// Has no effect: the trace viewer shows all messages
     #[arg(long)]
     log_net_send: bool,
@@ -166,6 +167,10 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     let (Some((first, run)), Some((last, _))) = (runs.first_key_value(), runs.last_key_value()) else {
         return Ok(Exit::Interrupted);
     };
+    if options.logs {
+        let failing = runs.iter().find(|(_, run)| !run.all_hold());
+        say_logs(&runner, &Trial::of(*failing.map_or(first, |(seed, _)| seed)))?;
+    }
     let about = if first == last { format!("seed {first}") } else { format!("seeds {first}..{}", last + 1) };
     say_heading(&runner.scenario, &format!("{} nodes", options.node_count), &about);
     let mut operations = Operations::default();
@@ -219,7 +224,6 @@ impl TestOptions {
     fn say_what_has_no_effect(&self) {
         let page = "add --out DIR for a page that shows";
         let flags = [
-            (self.log_stderr, "--log-stderr", "what nodes print, at the event that made them print it"),
             (self.log_net_send, "--log-net-send", "all messages"),
             (self.log_net_recv, "--log-net-recv", "all messages"),
         ];
@@ -302,8 +306,12 @@ impl TestOptions {
             let (every, shortest) =
                 (seconds("--nemesis-interval", self.nemesis_interval)?, self.nemesis_interval / 10.0);
             let shortest = format_span(Duration::from_secs_f64(shortest));
+            let kinds = ["partition", "kill", "pause"]
+                .into_iter()
+                .filter(|kind| self.nemesis.iter().any(|named| named == kind));
+            let kinds = json!(kinds.map(|kind| format!("{kind}s")).collect::<Vec<_>>());
             text += &format!(
-                "\n[nemesis]\nkinds = [\"partitions\"]\nuntil = \"{limit}\"\nevery = \"{every}\"\n\
+                "\n[nemesis]\nkinds = {kinds}\nuntil = \"{limit}\"\nevery = \"{every}\"\n\
                  lasting = [\"{shortest}\", \"{every}\"]\n"
             );
         }
@@ -314,11 +322,17 @@ impl TestOptions {
     fn run(&self, runner: &Runner, seeds: &Range<u64>) -> Result<BTreeMap<u64, Finished>> {
         let count = seeds.end - seeds.start;
         let (bar, runs) = (runs_bar(count), Mutex::new(BTreeMap::new()));
-        let keep = |_, seed, run| drop(runs.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, run));
+        // An interrupt ends the runs in progress, and their checks mean nothing.
+        let keep = |_, seed, run| {
+            if !interrupt::happened() {
+                runs.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, run);
+            }
+        };
+        let trial = Trial { interrupted: Some(&interrupt::happened), ..Trial::of(0) };
         // The digest of a single run is printed.
         let observe = if count == 1 { Observe::STORY } else { Observe::METRICS };
         let seeds = SeedLoop::new(vec![(runner, seeds.clone())], self.jobs.threads(), &interrupt::goes_on);
-        let swept = SeedLoop { observe, each: Some(&keep), tick: &|| bar.inc(1), ..seeds }.run();
+        let swept = SeedLoop { observe, trial, each: Some(&keep), tick: &|| bar.inc(1), ..seeds }.run();
         bar.finish_and_clear();
         let failing = swept?.failing[0].unwrap_or(u64::MAX);
         let mut runs = runs.into_inner().unwrap_or_else(PoisonError::into_inner);
@@ -355,12 +369,15 @@ pub(super) fn write(
 ) -> Result<()> {
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
     let (failure, runs) = if finished.all_hold() {
+        keep(runner, &Trial::of(seed), &mut directory)?;
         (None, vec![whole(runner, &finished, seed, again.clone(), &warn)?])
     } else {
         let violation = Violation::Seed { seed, finished: &finished, command: again.clone() };
         let found = reduce(runner, &violation, search)?;
         say_shrunk(runner, &found);
-        (save(&found.file, Some(&mut directory)), found.runs(&warn)?)
+        let saved = save(&found.file, Some(&mut directory));
+        keep(runner, &found.trial(), &mut directory)?;
+        (saved, found.runs(&warn)?)
     };
     directory.add_runs(runner, runs)?;
     say("");

@@ -1,6 +1,7 @@
 //! `netsplit replay`: runs a saved failure again and compares.
 
 use crate::Exit;
+use crate::inspection::{gdb, keep, say_logs};
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
@@ -17,9 +18,14 @@ pub(crate) struct Options {
     /// Run the whole seed instead of the shrunk case
     #[arg(long)]
     whole: bool,
-    /// Write the trace viewer into this directory
+    /// Write the trace viewer, and the logs and files of programs, into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// First print the output of all nodes, in simulated order and with the faults
+    #[arg(long)]
+    logs: bool,
+    #[command(flatten)]
+    debugger: gdb::Options,
 }
 
 pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
@@ -30,10 +36,16 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         }
         (saved.case, saved.file.shrunk) = (None, None);
     }
+    if let Some(node) = &options.debugger.gdb {
+        return gdb::debug(&saved, node, &options.debugger, options.logs);
+    }
     let directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     let edits = saved.case().edits;
     let finished = saved.run(&warn)?;
     let Saved { file, runner, .. } = &saved;
+    if options.logs {
+        say_logs(runner, &saved.trial())?;
+    }
     say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
@@ -65,8 +77,11 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     if let Some(mut directory) = directory {
         let failure = saved.violated(&finished).map(Failure::of);
         let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
-        let written =
-            runs.and_then(|runs| directory.add_runs(runner, runs)).and_then(|()| directory.finish());
+        let written = runs.and_then(|runs| {
+            directory.add_runs(runner, runs)?;
+            keep(runner, &saved.trial(), &mut directory)?;
+            directory.finish()
+        });
         report(written.map(|files| say_written(&files)));
     }
     Ok(if reproduced { Exit::Success } else { Exit::Violated })

@@ -2,6 +2,7 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
+use crate::inspection::{keep, say_logs};
 use crate::results::failure::{reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
 use crate::results::received::{Per, Received};
@@ -37,7 +38,7 @@ pub(crate) struct Options {
     /// The seed [default: the seed of the scenario]
     #[arg(long)]
     seed: Option<u64>,
-    /// Write the trace viewer, the plots of the scenario, a summary and the failure into this directory
+    /// Write the trace viewer, the plots of the scenario, a summary, the failure, and the logs and files of programs into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -49,6 +50,9 @@ pub(crate) struct Options {
     /// Print one JSON object instead of the summary
     #[arg(long)]
     json: bool,
+    /// First print the output of all nodes, in simulated order and with the faults
+    #[arg(long, conflicts_with = "json")]
+    logs: bool,
     /// Also print the messages that each node has received
     #[arg(short, long)]
     verbose: bool,
@@ -79,6 +83,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         Some(_) => Observe::OVERVIEW,
         None => Observe::STORY,
     };
+    if options.logs {
+        say_logs(&runner, &Trial::of(seed))?;
+    }
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| _ = sim.observe(trace.clone()));
     let finished = runner.run_with(&Trial::of(seed), &observe, &attach)?.with_inert_faults();
     interrupt::listen();
@@ -121,6 +128,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if let Some(mut directory) = directory {
         let written = add_figures(&mut directory, scenario, &finished).and_then(|()| {
             directory.add("summary.json", format!("{summary:#}\n"))?;
+            keep(&runner, &found.as_ref().map_or(Trial::of(seed), |found| found.trial()), &mut directory)?;
             let runs = match found {
                 Some(found) => found.runs(&warn)?,
                 None => vec![whole(&runner, &finished, seed, command, &warn)?],

@@ -172,6 +172,9 @@ fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
             && figures.iter().any(|figure| figure.eq_ignore_ascii_case(stem))
 }
 
+/// Writes a directory at a path, and returns whether there was anything to write.
+type WriteTree = Box<dyn FnOnce(&Path) -> Result<bool>>;
+
 /// The directory of `--out`. Its files appear together when it is finished.
 pub(crate) struct Directory {
     path: PathBuf,
@@ -180,6 +183,7 @@ pub(crate) struct Directory {
     files: Vec<(String, PartialFile)>,
     results: BTreeSet<Entry>,
     has_page: bool,
+    tree: Option<(PathBuf, WriteTree)>,
     /// The earlier results. `None` if this command only writes failures.
     written: Option<(Written, Lock)>,
     /// The directories that did not exist before, the innermost first.
@@ -209,6 +213,7 @@ impl Directory {
             files: Vec::new(),
             results: BTreeSet::new(),
             has_page: false,
+            tree: None,
             written: None,
             _created: created,
         })
@@ -254,6 +259,11 @@ impl Directory {
         let file = self.write(name, content.as_ref())?;
         self.files.push(file);
         Ok(())
+    }
+
+    /// Adds a directory of results, which [`Directory::finish`] lets `write` create.
+    pub(crate) fn add_tree(&mut self, name: &str, write: impl FnOnce(&Path) -> Result<bool> + 'static) {
+        self.tree = Some((self.path.join(name), Box::new(write)));
     }
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
@@ -318,7 +328,14 @@ impl Directory {
             written.finish(&self.results, self.has_page);
         }
         self.save_list()?;
-        Ok(self.failures.into_iter().chain(self.files.into_iter().map(|(path, _)| path)).collect())
+        let mut paths: Vec<String> =
+            self.failures.into_iter().chain(self.files.into_iter().map(|(path, _)| path)).collect();
+        if let Some((path, write)) = self.tree
+            && write(&path)?
+        {
+            paths.push(format!("{}/", path.display()));
+        }
+        Ok(paths)
     }
 
     fn save_list(&self) -> Result<()> {
@@ -345,7 +362,7 @@ fn needs(why: &str) -> &'static str {
 pub(crate) fn say_written(files: &[String]) {
     let mut stems: Vec<(&str, Vec<&str>)> = Vec::new();
     for file in files {
-        let (stem, extension) = file.rsplit_once('.').unwrap_or((file, ""));
+        let (stem, extension) = file.rsplit_once('.').filter(|_| !file.ends_with('/')).unwrap_or((file, ""));
         match stems.last_mut().filter(|(last, _)| *last == stem) {
             Some((_, extensions)) => extensions.push(extension),
             None => stems.push((stem, vec![extension])),
@@ -354,6 +371,7 @@ pub(crate) fn say_written(files: &[String]) {
     stems.sort_by_key(|(_, extensions)| extensions[0] != "html");
     for (stem, extensions) in stems {
         match &extensions[..] {
+            [""] => say(&format!("  wrote {stem}")),
             [extension] => say(&format!("  wrote {stem}.{extension}")),
             extensions => say(&format!("  wrote {stem}.{{{}}}", extensions.join(","))),
         }

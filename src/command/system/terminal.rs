@@ -92,7 +92,7 @@ pub(crate) fn has_lost_output() -> bool {
 
 /// Escapes control characters, which scenarios, histories and file names may contain. The result is also valid in a string
 /// of JSON.
-fn printable(text: &str) -> Cow<'_, str> {
+pub(crate) fn printable(text: &str) -> Cow<'_, str> {
     let is_plain = |c: char| !c.is_control() || c == '\n' || c == '\t';
     if text.chars().all(is_plain) {
         return Cow::Borrowed(text);

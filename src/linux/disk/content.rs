@@ -13,7 +13,7 @@ const ZEROS: Page = [0; PAGE as usize];
 /// Files are read and written in pieces of this size.
 const CHUNK: u64 = 64 * PAGE;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(crate) struct Content {
     size: u64,
     /// By offset. Missing pages are zeros, and so are the bytes after `size`.

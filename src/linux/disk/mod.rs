@@ -5,6 +5,7 @@
 
 mod changes;
 mod content;
+mod export;
 mod image;
 mod journal;
 mod names;

@@ -109,6 +109,7 @@ pub(crate) struct Kernel {
     pub(crate) wall_offset: u64,
     pub(crate) random: Random,
     pub(crate) boot_id: [u8; 16],
+    pub(crate) snapshots: crate::snapshot::Dying,
 
     pub(crate) processes: BTreeMap<Pid, Process>,
     pub(crate) threads: BTreeMap<Tid, Thread>,
@@ -173,6 +174,7 @@ impl Kernel {
             now: 0,
             wall_offset: 0,
             boot_id: random.bytes(16).try_into().expect("16 bytes"),
+            snapshots: Default::default(),
             random,
             processes: BTreeMap::new(),
             threads: BTreeMap::new(),

@@ -19,6 +19,18 @@ pub(crate) fn path_of(file: &File) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", file.as_raw_fd()))
 }
 
+/// Creates a file in memory, which stays open when a program is executed.
+pub(crate) fn memory_file() -> Result<File> {
+    // SAFETY: the name ends with a zero, and nothing else owns the new fd.
+    unsafe { Ok(File::from_raw_fd(checked(libc::memfd_create(c"core".as_ptr(), 0))? as i32)) }
+}
+
+/// Lets a file stay open when a program is executed.
+pub(crate) fn inheritable(file: File) -> Result<File> {
+    // SAFETY: the call takes numbers only.
+    checked(unsafe { libc::fcntl(file.as_raw_fd(), libc::F_SETFD, 0) }).map(|_| file)
+}
+
 /// Opens `path` with `O_PATH`. `resolve` has the flags of `openat2`.
 pub(crate) fn open_path(directory: &File, path: &Path, flags: i32, resolve: u64) -> Result<File> {
     let (path, how) = (c_path(path)?, [(flags | libc::O_PATH | libc::O_CLOEXEC) as u64, 0, resolve]);

@@ -102,6 +102,14 @@ impl RealThread {
         self.get(libc::PTRACE_GETREGS, 0)
     }
 
+    pub(crate) fn register_bytes(self) -> [u8; size_of::<Registers>()] {
+        self.get(libc::PTRACE_GETREGS, 0)
+    }
+
+    pub(crate) fn float_registers(self) -> [u8; 512] {
+        self.get(libc::PTRACE_GETFPREGS, 0)
+    }
+
     pub(crate) fn set_registers(self, registers: &Registers) {
         let _ = self.request(libc::PTRACE_SETREGS, 0, std::ptr::from_ref(registers) as u64);
     }

@@ -2,6 +2,7 @@
 
 use super::Tracer;
 use super::run::{Next, Stop};
+use crate::Note;
 use crate::arch::clock;
 use crate::errno::Result;
 use crate::kernel::process::Wait;
@@ -13,6 +14,9 @@ use crate::tracees::Site;
 use std::fs::{File, read_to_string};
 use std::io;
 use std::os::unix::fs::FileExt;
+
+const DAEMON: &str =
+    "a process in the background, which ends with the first one; run daemons in the foreground";
 
 impl Tracer {
     /// A thread has created another one, or a process.
@@ -139,6 +143,9 @@ impl Tracer {
         }
         kernel.threads_of(pid).into_iter().for_each(|tid| self.forget(kernel, tid));
         if pid == INIT {
+            if status == 0 && !kernel.threads.is_empty() {
+                kernel.note(Note::Unsupported(DAEMON.into()));
+            }
             return self.end_node(kernel, status);
         }
         kernel.exit(pid, status);

@@ -1,9 +1,11 @@
 //! Runs the threads of a node, one at a time. Only the thread that has started a program can trace it, so each boot has a thread.
 
+mod core_file;
 mod lifecycle;
 mod outside;
 mod run;
 mod signals;
+mod snapshots;
 mod watch;
 
 use crate::arch::clock::ClockPage;
@@ -14,7 +16,7 @@ use crate::net::Network;
 use crate::random::Random;
 use crate::sys::processor::Processor;
 use crate::tracees::Tracees;
-use crate::{limits, sys, syscall};
+use crate::{Snapshot, limits, sys, syscall};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufWriter};
@@ -31,11 +33,15 @@ const LOG_VARIABLE: &str = "NETSPLIT_CALLS";
 
 /// The simulation's handle on a tracer. Dropping it kills the programs.
 pub(crate) struct TracerThread {
-    /// The time of a turn, and whether it lists calls.
-    requests: Option<mpsc::Sender<(u64, bool)>>,
+    requests: Option<mpsc::Sender<Request>>,
     replies: Mutex<mpsc::Receiver<()>>,
     thread: Option<JoinHandle<()>>,
     _processor: Arc<Processor>,
+}
+
+enum Request {
+    Turn { now: u64, lists_calls: bool },
+    Snapshots(mpsc::Sender<io::Result<Vec<Snapshot>>>),
 }
 
 impl TracerThread {
@@ -57,11 +63,16 @@ impl TracerThread {
                 Err(error) => return drop(started.send(Err(error))),
             };
             let _ = started.send(Ok(kernel.clone()));
-            for (now, lists_calls) in requested {
-                (tracer.horizon, tracer.lists_calls) = (now + AHEAD, lists_calls);
-                tracer.serve(&mut kernel.lock(), &container.start);
-                tracer.turn(&mut kernel.lock());
-                let _ = reply.send(());
+            for request in requested {
+                match request {
+                    Request::Turn { now, lists_calls } => {
+                        (tracer.horizon, tracer.lists_calls) = (now + AHEAD, lists_calls);
+                        tracer.serve(&mut kernel.lock(), &container.start);
+                        tracer.turn(&mut kernel.lock());
+                        let _ = reply.send(());
+                    }
+                    Request::Snapshots(reply) => drop(reply.send(tracer.snapshot_all(&kernel.lock()))),
+                }
             }
         })?;
         let mut tracer = TracerThread {
@@ -76,9 +87,15 @@ impl TracerThread {
 
     /// Runs the programs until they are blocked, or ahead of `now`.
     pub(crate) fn run(&mut self, now: u64, lists_calls: bool) -> io::Result<()> {
-        let _ = self.requests.as_ref().map(|requests| requests.send((now, lists_calls)));
+        let _ = self.requests.as_ref().map(|requests| requests.send(Request::Turn { now, lists_calls }));
         let reply = self.replies.get_mut().expect("it is never locked").recv();
         reply.map_err(|_| self.failure())
+    }
+
+    pub(crate) fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
+        let (reply, replies) = mpsc::channel();
+        let _ = self.requests.as_ref().map(|requests| requests.send(Request::Snapshots(reply)));
+        replies.recv().map_err(io::Error::other)?
     }
 
     /// Returns the panic with which the thread has ended.

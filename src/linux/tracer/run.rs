@@ -144,6 +144,9 @@ impl Tracer {
                 self.busy_seconds = 0;
                 self.spins.entry(tid).and_modify(|spins| *spins = 0);
                 let site = Site { registers: real.registers(), is_at_exit: false };
+                if kernel.snapshots.are_taken {
+                    self.snapshot_at_call(kernel, tid, real, &site.registers);
+                }
                 self.stops.insert(tid, Stop::Call(Box::new((site, Progress::default()))));
             }
             Status::Event(libc::PTRACE_EVENT_EXEC) => return self.executed(kernel, tid),

@@ -22,7 +22,7 @@ const STOPPING: u64 = signal_bit(libc::SIGSTOP)
 
 impl RealThread {
     /// Returns the sets of signals that have no effect on its process, and of those that have a handler.
-    fn dispositions(self) -> (u64, u64) {
+    pub(super) fn dispositions(self) -> (u64, u64) {
         let status = std::fs::read_to_string(self.proc("status")).unwrap_or_default();
         let set = |name| field(&status, name).and_then(|set| u64::from_str_radix(set, 16).ok()).unwrap_or(0);
         (set("SigIgn") | HARMLESS & !set("SigCgt"), set("SigCgt"))
@@ -114,6 +114,9 @@ impl Tracer {
     /// Resumes a thread that is about to get a signal.
     pub(super) fn deliver(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread, signal: i32) -> Next {
         let (pid, bit) = (kernel.thread(tid).pid, signal_bit(signal));
+        if kernel.snapshots.are_taken {
+            self.snapshot_at_signal(kernel, tid, real, signal);
+        }
         if bit & HARMLESS == 0 && (pid == INIT || bit & STOPPING != 0) {
             let (ignored, handled) = real.dispositions();
             match bit & !(ignored | handled) {

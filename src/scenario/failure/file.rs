@@ -218,6 +218,17 @@ impl Saved {
         self.case.clone().unwrap_or_else(|| Case::new(self.file.seed, &self.file.plan, &[]))
     }
 
+    /// Returns the trial of the shrunk case, or else of the whole run.
+    pub fn trial(&self) -> Trial<'_> {
+        let faults = self.case.as_ref().map_or(Faults::Plan(&self.file.plan), Faults::Case);
+        Trial { faults, ..Trial::of(self.file.seed) }
+    }
+
+    /// Returns the name of the check that the shrunk case violates.
+    pub fn check(&self) -> Option<&str> {
+        self.file.shrunk.as_ref().map(|shrunk| shrunk.violation.check.as_str())
+    }
+
     /// Runs the shrunk case, or else the whole run.
     ///
     /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where their
@@ -308,7 +319,6 @@ impl Saved {
 /// Checks the text of a failure file, and handles the events at the start of its run.
 pub fn check(models: &Models, text: &str) -> Result<()> {
     let saved = Saved::parse(models, "failure.json".to_string(), text)?;
-    let faults = saved.case.as_ref().map_or(Faults::Plan(&saved.file.plan), Faults::Case);
-    let trial = Trial { faults, limit: Time::ZERO, ..Trial::of(saved.file.seed) };
+    let trial = Trial { limit: Time::ZERO, ..saved.trial() };
     saved.runner.run(&trial, &Observe::METRICS).map(drop)
 }

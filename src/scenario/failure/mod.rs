@@ -6,6 +6,7 @@ use crate::page::{of_case, whole};
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use file::{FailureFile, Saved};
+use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Failure, Options, Progress, Shrunk};
 use netsplit::judge::Checked;
 use netsplit::page::Run;
@@ -87,6 +88,16 @@ impl Reduction<'_> {
 }
 
 impl Counterexample<'_> {
+    /// Returns the trial that a report describes: the shrunk case, if there is one.
+    pub fn trial(&self) -> Trial<'_> {
+        match (&self.shrunk, self.violation) {
+            (Some(Shrunk { case, .. }), _) => Trial::case(case),
+            (None, Violation::Seed { seed, .. }) => Trial::of(*seed),
+            (None, Violation::Case(case, _)) => Trial::case(case),
+            (None, Violation::Saved(saved, _)) => saved.trial(),
+        }
+    }
+
     /// Returns the runs of its page: the shrunk case, and the whole run if a seed led to it. This can take long and can fail, so
     /// save the file first.
     pub fn runs(&self, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {

@@ -7,10 +7,11 @@ use super::summary;
 use super::tally::{FailingCheck, Row, SweepResults};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
+use crate::inspection::{keep, say_logs};
 use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{report, say, warn};
+use crate::system::terminal::{report, say, say_aside, warn};
 use anyhow::{Result, ensure};
 use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Found;
@@ -39,6 +40,9 @@ pub(crate) struct ReportOptions {
     /// Print one JSON object instead of the summary
     #[arg(long)]
     pub(crate) json: bool,
+    /// First print the output of all nodes in the first failure, after shrinking it
+    #[arg(long, conflicts_with = "json")]
+    logs: bool,
     /// Print everything that was measured, with confidence intervals, and each check that holds
     #[arg(short, long)]
     verbose: bool,
@@ -70,6 +74,8 @@ pub(crate) fn conclude(
     for row in &mut results.rows {
         explain(results.plan, row, directory.as_mut(), options)?;
     }
+
+    inspect(&results.rows, directory.as_mut(), options.logs)?;
 
     let summary = summary::json(&results);
     match options.json {
@@ -105,6 +111,30 @@ pub(crate) fn conclude(
         true => Exit::Success,
         false => Exit::Violated,
     })
+}
+
+/// Prints the logs of the first failure on request, and keeps them with the files of its nodes.
+fn inspect(rows: &[Row], directory: Option<&mut Directory>, prints_logs: bool) -> Result<()> {
+    let first = rows.iter().find_map(|row| {
+        // A case of the search can be run again only in its shrunk form.
+        let searched =
+            row.searched.iter().map(|(_, failure)| failure).filter(|failure| failure.shrunk.is_some());
+        Some((&row.runner, row.failures.iter().chain(searched).next()?))
+    });
+    let Some((runner, FailingCheck { seed, shrunk, .. })) = first else {
+        if prints_logs {
+            say_aside(
+                "note: --logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed",
+            );
+        }
+        return Ok(());
+    };
+    let trial = shrunk.as_ref().map_or(Trial::of(*seed), |shrunk| Trial::case(&shrunk.case));
+    if prints_logs {
+        say_logs(runner, &trial)?;
+    }
+    report(directory.map(|directory| keep(runner, &trial, directory)).transpose());
+    Ok(())
 }
 
 /// The maximum number of rows without a failure from which the page of a sweep shows a run, for comparison.

@@ -1,0 +1,76 @@
+//! The directory `files` of `--out`, with the files that each node has written.
+
+use crate::system::terminal::say_aside;
+use anyhow::{Context, Result};
+use netsplit::fingerprint::fingerprint;
+use netsplit_host::inspection::Machine;
+use std::fs;
+use std::io;
+use std::path::Path;
+
+pub(super) const DIRECTORY: &str = "files";
+/// The file in it that has a fingerprint of the others. A directory that was changed since belongs to the user.
+const SEAL: &str = ".netsplit";
+/// The most files that are named as left out, for each node.
+const MAX_NAMED: usize = 5;
+
+/// Returns the name of a node as that of a file, with `%2F` for a slash and so on.
+pub(super) fn file_name(node: &str) -> String {
+    let is_plain = |at: usize, c: char| c.is_alphanumeric() || "-_".contains(c) || c == '.' && at > 0;
+    let escape = |(at, c)| if is_plain(at, c) { c.to_string() } else { format!("%{:02X}", u32::from(c)) };
+    node.char_indices().map(escape).collect()
+}
+
+/// Replaces the files of an earlier run with those of these machines. Returns whether there are any.
+pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Result<bool> {
+    let cannot = || format!("{}: cannot keep the files of the nodes", directory.display());
+    let seal = fs::read_to_string(directory.join(SEAL));
+    if seal.is_ok_and(|seal| !directory.is_symlink() && seal_of(directory).is_ok_and(|now| now == seal)) {
+        fs::remove_dir_all(directory).with_context(cannot)?;
+    }
+    if machines.is_empty() {
+        return Ok(false);
+    }
+    if directory.symlink_metadata().is_ok() {
+        let (path, why) = (directory.display(), "is not from netsplit, or has changed since");
+        let other = directory.with_added_extension("new");
+        say_aside(&format!("note: {path} {why}; the files of the nodes are in {}", other.display()));
+        return replace(&other, machines).map(|_| false);
+    }
+    fs::create_dir(directory).with_context(cannot)?;
+    for (name, machine) in machines {
+        let left_out = machine.export_files(&directory.join(name)).with_context(cannot)?;
+        left_out
+            .iter()
+            .take(MAX_NAMED)
+            .for_each(|file| say_aside(&format!("note: not kept of {name}: {file}")));
+        if left_out.len() > MAX_NAMED {
+            say_aside(&format!("note: not kept of {name}: {} more files", left_out.len() - MAX_NAMED));
+        }
+    }
+    if fs::remove_dir(directory).is_ok() {
+        return Ok(false);
+    }
+    seal_of(directory).and_then(|seal| fs::write(directory.join(SEAL), seal)).with_context(cannot)?;
+    Ok(true)
+}
+
+/// Returns a fingerprint of the names, sizes and times of all files below a directory.
+fn seal_of(directory: &Path) -> io::Result<String> {
+    let (mut pending, mut files) = (vec![directory.to_path_buf()], Vec::new());
+    while let Some(path) = pending.pop() {
+        let metadata = path.symlink_metadata()?;
+        if metadata.is_dir() {
+            fs::read_dir(&path)?.try_for_each(|entry| entry.map(|entry| pending.push(entry.path())))?;
+        } else if path != directory.join(SEAL) {
+            files.push(format!(
+                "{:?} {} {:?}",
+                path.strip_prefix(directory),
+                metadata.len(),
+                metadata.modified()?
+            ));
+        }
+    }
+    files.sort();
+    Ok(format!("{:032x}\n", fingerprint(&files)))
+}

@@ -1,0 +1,105 @@
+//! The output of all nodes in simulated order, with the faults in between.
+
+use crate::system::terminal::{printable, say};
+use netsplit::fault::Fault;
+use netsplit::node::NodeId;
+use netsplit::time::Time;
+use netsplit::world::World;
+use netsplit_host::inspection::Turn;
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+pub(super) struct Log {
+    names: Vec<String>,
+    width: usize,
+    /// Whether lines are printed at once, instead of kept.
+    prints: bool,
+    /// Each line with its node. Faults have none.
+    lines: Vec<(Option<NodeId>, String)>,
+    /// The text after the last newline of stdout and of stderr.
+    unfinished: BTreeMap<NodeId, [String; 2]>,
+}
+
+impl Log {
+    pub(super) fn new(world: &World, prints: bool) -> Log {
+        let names: Vec<String> = world.ids().map(|node| world.name(node).to_string()).collect();
+        let width = names.iter().map(|name| name.chars().count()).max().unwrap_or_default();
+        Log { names, width, prints, ..Log::default() }
+    }
+
+    pub(super) fn name(&self, node: NodeId) -> &str {
+        &self.names[node.index()]
+    }
+
+    pub(super) fn turn(&mut self, time: Time, node: NodeId, turn: &Turn) {
+        for line in &turn.lines {
+            let mark = if line.process.is_some() { '+' } else { '|' };
+            self.add(time, Some(node), mark, &without_colors(&line.text));
+        }
+        if let Some(unfinished) = &turn.unfinished {
+            self.unfinished.insert(node, unfinished.clone());
+        }
+        if let Some(status) = turn.exit_status {
+            self.add(time, Some(node), '*', &format!("exits with status {status}"));
+        }
+    }
+
+    pub(super) fn line(&mut self, time: Time, node: NodeId, text: &str) {
+        self.add(time, Some(node), '|', &without_colors(text));
+    }
+
+    pub(super) fn fault(&mut self, time: Time, fault: &Fault) {
+        // After a kill, the kernel finishes the lines.
+        if let Fault::Crash(node) = fault {
+            self.finish_lines(time, *node);
+        }
+        let named = |piece: &str| {
+            let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
+            let name = word.strip_prefix('n').and_then(|index| self.names.get(index.parse::<usize>().ok()?));
+            name.map_or(piece.to_string(), |name| format!("{name}{}", &piece[word.len()..]))
+        };
+        let text: String =
+            fault.to_string().split_inclusive(|c: char| !c.is_alphanumeric()).map(named).collect();
+        self.add(time, None, '*', &text);
+    }
+
+    /// Adds the lines that have no newline at the end of the run.
+    pub(super) fn end(&mut self, time: Time) {
+        while let Some((node, _)) = self.unfinished.first_key_value() {
+            self.finish_lines(time, *node);
+        }
+    }
+
+    fn finish_lines(&mut self, time: Time, node: NodeId) {
+        let texts = self.unfinished.remove(&node).into_iter().flatten();
+        texts.filter(|text| !text.is_empty()).for_each(|text| self.line(time, node, &text));
+    }
+
+    fn add(&mut self, time: Time, node: Option<NodeId>, mark: char, text: &str) {
+        // Rounded up, so that `--at` with this time comes after the line.
+        let microseconds = time.as_nanoseconds().div_ceil(1_000);
+        let (seconds, fraction) = (microseconds / 1_000_000, microseconds % 1_000_000);
+        let (name, width) = (node.map_or("", |node| self.name(node)), self.width);
+        let line = format!("{seconds:>3}.{fraction:06}s {name:<width$} {mark} {text}");
+        if self.prints { say(&line) } else { self.lines.push((node, line)) }
+    }
+
+    /// Returns the lines of one node, and all faults.
+    pub(super) fn text_of(&self, node: NodeId) -> String {
+        let lines = self.lines.iter().filter(|(of, _)| of.is_none_or(|of| of == node));
+        lines.map(|(_, line)| format!("{}\n", printable(line))).collect()
+    }
+}
+
+/// Removes the sequences that set colors. Other control characters are escaped when a line is printed.
+fn without_colors(text: &str) -> String {
+    let mut pieces = text.split("\x1b[");
+    let mut plain = pieces.next().unwrap_or_default().to_string();
+    for piece in pieces {
+        match piece.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
+            Some(rest) => plain += rest,
+            None => plain.extend(["\x1b[", piece]),
+        }
+    }
+    plain
+}
