@@ -72,7 +72,7 @@ impl Decoder {
             _ if postgres::begins(&first) => Decoder::Postgres(Postgres::default()),
             _ if has_line && http::begins(&first) => Decoder::Http(Http::default()),
             _ if has_line && resp::begins(&first, *port) => Decoder::Resp(Resp::default()),
-            _ if !has_line && (first.len() < 8 || http::begins(&first)) => {
+            _ if !has_line && (first.len() < 8 || http::begins(&first) || resp::begins(&first, *port)) => {
                 dialogue.show(Label::new(undecoded(bytes)));
                 Decoder::Unknown(*port, std::mem::take(&mut first))
             }

@@ -4,6 +4,7 @@
 //! has operations that fail at the right time, and the latency of `curl` includes its handshakes.
 
 use super::label::Label;
+use netsplit::record::is_minor;
 use std::collections::VecDeque;
 
 /// The number of a connection, and that of an operation in it.
@@ -78,7 +79,13 @@ impl Dialogue {
 
     /// Adds a detail to the last message, or shows it as a message of this kind if that was in an earlier segment.
     pub(super) fn show_detail(&mut self, kind: &str, detail: &str) {
-        self.label = Some(self.label.take().unwrap_or_else(|| Label::new(kind)).with(detail));
+        self.label = Some(
+            self.label
+                .take()
+                .filter(|label| !is_minor(label))
+                .unwrap_or_else(|| Label::new(kind))
+                .with(detail),
+        );
     }
 
     pub(super) fn take_label(&mut self) -> Option<Label> {

@@ -2,7 +2,7 @@
 
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
-use super::text::{Head, KEPT, advance, first_line, number, plain};
+use super::text::{Head, KEPT, advance, first_line, number, plain, size};
 use std::collections::VecDeque;
 
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "DELETE", "CONNECT", "OPTIONS", "TRACE", "PATCH"];
@@ -90,7 +90,12 @@ impl Http {
         if from == Side::Server {
             let code = number(rest.as_bytes().get(..3)?).filter(|_| first.starts_with("HTTP/1."))?;
             self.response.status = (code, rest.to_string());
-            dialogue.show(if code == 100 { Label::minor(rest) } else { Label::new(rest) });
+            let text = format!("{} {rest}", if is_served(code) { "Reply" } else { "Error" });
+            dialogue.show(if code == 100 {
+                Label::minor(format!("Interim {rest}"))
+            } else {
+                Label::new(text)
+            });
             return Some(Part::Headers);
         }
         first.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'-').then_some(())?;
@@ -129,8 +134,7 @@ impl Http {
             (Part::Start, Side::Server) => {
                 let (code, text) = std::mem::take(&mut self.response).status;
                 self.methods.pop_front();
-                // Other codes of 4xx are answers of a server that works.
-                dialogue.respond(&text, code < 500 && code != 408 && code != 429);
+                dialogue.respond(&text, is_served(code));
             }
             (_, Side::Client) => self.request.part = part,
             (_, Side::Server) => self.response.part = part,
@@ -166,11 +170,11 @@ impl Message {
 
     fn body(&mut self, bytes: &mut &[u8], dialogue: &mut Dialogue) -> Part {
         let mut left = if let Part::Body(left) = self.part { left } else { u64::MAX };
+        let length = if self.part == Part::UntilClose { bytes.len() as u64 } else { left };
         let taken = advance(bytes, &mut left);
-        if !std::mem::replace(&mut self.is_body_shown, true)
-            && let Some(line) = first_line(taken)
-        {
-            dialogue.show_detail("Body", &line);
+        // Each chunk may be an event of a stream.
+        if !std::mem::replace(&mut self.is_body_shown, left > 0) {
+            dialogue.show_detail("Body", &first_line(taken).unwrap_or_else(|| format!("({})", size(length))));
         }
         match (self.part, left) {
             (Part::UntilClose, _) => Part::UntilClose,
@@ -181,10 +185,15 @@ impl Message {
     }
 }
 
+/// Codes of 4xx are answers of a server that works, except for a timeout and overload.
+fn is_served(code: u16) -> bool {
+    code < 500 && code != 408 && code != 429
+}
+
 fn chunk(line: &[u8]) -> Option<Part> {
     let digits = str::from_utf8(line).ok()?.split(';').next()?.trim();
     Some(match u64::from_str_radix(digits, 16).ok()? {
         0 => Part::Trailers,
-        size => Part::Body(size),
+        length => Part::Body(length),
     })
 }

@@ -41,7 +41,7 @@ impl Label {
 
     /// Adds a detail to the last message.
     pub(super) fn with(mut self, detail: &str) -> Label {
-        if self.left_out == 0 {
+        if self.left_out == 0 && self.text.len() < FULL {
             self.text = format!("{} {detail}", self.text);
         }
         self

@@ -99,8 +99,8 @@ impl Wire {
         if by_program && connection.has_received {
             connection.decoder.close(Side::Client, &mut connection.dialogue);
         }
-        // A client that closes as it sends, as with the alert that ends TLS, awaits no response.
-        if by_program && connection.has_sent {
+        // Undecoded bytes just before a close are a goodbye, like the alert that ends TLS, and no request.
+        if by_program && connection.has_sent && matches!(connection.decoder, Decoder::Other | Decoder::Tls) {
             self.derived.retain(|derived| !connection.dialogue.is_invocation_of_waiting(derived));
         }
         connection.dialogue.end(reason, by_program && connection.incoming.is_some());

@@ -2,7 +2,7 @@
 
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
-use super::text::{Head, plain, shortened, shown};
+use super::text::{Head, shortened, shown};
 use std::collections::BTreeMap;
 
 /// The max number of prepared statements whose text is kept.
@@ -161,7 +161,7 @@ impl Postgres {
             }
             b'G' => self.has_executed |= self.is_extended,
             // The log that a primary streams to a replica, as opposed to its keepalives.
-            b'd' if body.first() == Some(&b'w') && plain(body).is_none() => dialogue.show(Label::new("WAL")),
+            b'd' if body.first() == Some(&b'w') => dialogue.show(Label::new("WAL")),
             b'Z' | b'W' => {
                 let (text, is_ok) = self.outcome.take().unwrap_or(("ready".to_string(), true));
                 dialogue.show(Label::minor("Ready"));

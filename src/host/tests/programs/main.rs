@@ -35,6 +35,7 @@ mod runs;
 #[path = "../skip/mod.rs"]
 mod skip;
 mod starting;
+mod traffic;
 
 /// Cargo builds examples with the tests.
 fn counter() -> Host {

@@ -274,7 +274,7 @@ function drawSteps(closeup, labels) {
       const from = Math.min(free, pen.width - width - 3);
       const at = isBetween || from < free ? y - 12 : y;
       pen.dot(lane, y, 4.4, colours.ground, colours.ink, 2);
-      if (!isUnnamed(name) && labels.take(from, at - 8, width, 16))
+      if (!isUnnamed(name) && (invokes || !recording.minor.has(text[row])) && labels.take(from, at - 8, width, 16))
         pen.text(name, from, at, { color: colours.soft, size: 13, halo: colours.ground });
     }
     pen.context.globalAlpha = 1;

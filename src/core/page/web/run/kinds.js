@@ -76,14 +76,13 @@ export function nameOf(text) {
 }
 
 /**
- * Messages are noise if timers send nearly all of them and most change nothing, like heartbeats. Processes that
- * mark minor events know better.
+ * Messages are noise if timers send nearly all of them and most change nothing, like heartbeats. Minor ones are, too.
  * @param {Recording} recording
  * @param {Messages} messages
  * @param {Uint16Array} ofMessage
  * @param {Kind[]} all
  */
-function markNoise({ kind, step, first, minor }, { count, row, end }, ofMessage, all) {
+function markNoise({ kind, step, first }, { count, row, end }, ofMessage, all) {
   const byTimer = new Uint32Array(all.length);
   const handled = new Uint32Array(all.length);
   const quiet = new Uint32Array(all.length);
@@ -100,6 +99,6 @@ function markNoise({ kind, step, first, minor }, { count, row, end }, ofMessage,
   all.forEach((it, which) => {
     const isSentByTimers = byTimer[which] > 0.9 * it.count;
     const changesNothing = quiet[which] > 0.7 * handled[which];
-    it.isNoise = it.isMinor || (!minor.size && it.count >= FEWEST && isSentByTimers && changesNothing);
+    it.isNoise = it.isMinor || (it.count >= FEWEST && isSentByTimers && changesNothing);
   });
 }

@@ -86,8 +86,9 @@ export function decode(given) {
   const text = Int32Array.from(json.text);
   const recorded = json.full ?? json.end;
   const rows = { count, end: json.end, recorded, nodes: json.nodes, texts: json.texts, time, kind, node, of, text };
-  const linked = { ...rows, number: Float64Array.from(json.number), answer: answers(count, kind, of, json.number) };
-  return { ...linked, ...stepsOf(linked), minor: new Set(json.minor) };
+  const minor = new Set(json.minor);
+  const linked = { ...rows, minor, number: Float64Array.from(json.number), answer: answers(count, kind, of, json.number) };
+  return { ...linked, ...stepsOf(linked) };
 }
 
 /**

@@ -74,6 +74,7 @@ export function whatHappened(run, step) {
         whyLost(run, message),
       ];
     case ROW.fired:
+      if (run.recording.minor.has(text[row])) return [at, " runs"];
       return isUnnamed(texts[text[row]])
         ? ["A timer of ", at, " fires"]
         : ["Timer ", code(text[row]), " of ", at, " fires"];
@@ -124,7 +125,8 @@ export function effectsOf(run, step) {
         break;
       }
       case ROW.set:
-        if (!isStart) effects.push(isUnnamed(code.code) ? [`sets a timer to ${span}`] : ["sets timer ", code, ` to ${span}`]);
+        if (isStart || run.recording.minor.has(text[row])) break;
+        effects.push(isUnnamed(code.code) ? [`sets a timer to ${span}`] : ["sets timer ", code, ` to ${span}`]);
         break;
       case ROW.syncing:
         effects.push(["writes, and waits for the sync"]);
@@ -188,6 +190,7 @@ export function inShort(run, step) {
     case ROW.dropped:
       return `${messageLabel(run, message)} is lost`;
     case ROW.fired:
+      if (recording.minor.has(text[row])) return "runs";
       return isUnnamed(texts[text[row]]) ? "a timer" : `timer ${brief(texts[text[row]], 18)}`;
     case ROW.synced:
       return "writes are durable";
@@ -323,6 +326,9 @@ export function spellLabels({ recording }, { kind, nodes: concerned, oneWay, tex
   return [`${what}: ${names}`, ...(concerned.length > 1 ? [`${what}: ${concerned.length} nodes`] : []), what, names];
 }
 
+/** The max number of characters on an arrow. */
+const LONGEST_LABEL = 32;
+
 /**
  * Names a message in the diagram: its kind, and the value that its colour stands for or else a short first value.
  * @param {Run} run
@@ -333,6 +339,8 @@ export function messageLabel({ recording, messages, hues, kinds }, message) {
   const { text } = messages;
   const whole = texts[text[message]];
   const kind = kinds.all[kinds.ofMessage[message]]?.name ?? nameOf(whole);
+  // Processes that mark minor events, as the hosts of programs do, word their messages for people.
+  if (recording.minor.size) return whole.length <= LONGEST_LABEL ? whole : `${whole.slice(0, LONGEST_LABEL - 1)}…`;
   const items = taken(whole)?.items ?? [];
   const coloured = hues.ofMessage[message]
     ? items.find(([, value]) => hues.byKey.get(scalar(value)) === hues.ofMessage[message])
