@@ -43,6 +43,7 @@ pages! {
     start "start",
     sweep "sweep",
     syscalls "syscalls",
+    traffic "traffic",
     test "test",
     watch "watch",
     writing_scenarios "writing-scenarios",
