@@ -9,6 +9,8 @@
 //! | file or directory | holds |
 //! |---|---|
 //! | `node.rs` | a host as a node of the simulation |
+//! | `names.rs` | the addresses and names of the nodes |
+//! | `restart.rs` | restart policies |
 //! | `packet.rs` | the packets that hosts send each other |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |
 //! | `history.rs` | the events that client programs print |
@@ -22,15 +24,19 @@ mod history;
 pub mod inspection;
 pub mod maelstrom;
 mod message;
+mod names;
 mod node;
 mod operations;
 mod packet;
+mod restart;
 mod streams;
 mod wire;
 
 pub use history::{ClientEvent, consistent};
-pub use node::{Host, Line, Runs, address};
+pub use names::{AddressBook, Identity, address};
+pub use node::{Host, Line, Runs};
 pub use packet::{Content, Packet, Segment};
+pub use restart::Restart;
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///

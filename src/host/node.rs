@@ -3,21 +3,23 @@
 use crate::history;
 use crate::inspection::{self, Snapshot};
 use crate::message::{readable, receiver};
+use crate::names::AddressBook;
 use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
+use crate::restart::{Restart, Supervisor};
 use crate::streams::Streams;
 use crate::wire::Wire;
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent, Status};
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::{
-    Closed, DiskState, DiskUse, EPOCH, Event, Hosts, Input, Machine, Note, Program, Running, Turn,
-    find_executable, variable_for,
+    Closed, DiskState, DiskUse, EPOCH, Event, Input, Machine, Note, Program, Running, Turn, find_executable,
+    variable_for,
 };
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Termination;
 use std::sync::{Arc, Once};
@@ -29,13 +31,6 @@ const NOTE: usize = 500;
 const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
 const BUSY: u64 = 300_000;
-/// The address of the first node.
-const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
-
-/// Returns the address of a node: `n0` is 10.0.0.1. Programs can also use its name.
-pub fn address(node: impl Into<NodeId>) -> Ipv4Addr {
-    Ipv4Addr::from(u32::from(FIRST) + node.into().index() as u32)
-}
 
 /// A node that runs an unchanged program.
 pub struct Host {
@@ -46,6 +41,8 @@ pub struct Host {
     /// Its standard streams, if they carry messages.
     streams: Option<Streams>,
     aborts_loops: bool,
+    book: Arc<AddressBook>,
+    supervisor: Supervisor,
     seen: Seen,
     wire: Wire,
     operations: Operations,
@@ -112,6 +109,8 @@ impl Host {
             running: None,
             streams: None,
             aborts_loops: false,
+            book: Arc::default(),
+            supervisor: Supervisor::default(),
             seen: Seen::default(),
             wire: Wire::default(),
             operations: Operations::default(),
@@ -252,7 +251,20 @@ impl Host {
         self.operations.last_success
     }
 
-    /// Returns what the program has printed since it started.
+    /// Sets the addresses and names of all nodes. Each host of the run needs the same book.
+    #[must_use]
+    pub fn address_book(self, book: Arc<AddressBook>) -> Host {
+        Host { book, ..self }
+    }
+
+    /// Sets when the program starts again after it has exited. By default, it starts only with its node.
+    #[must_use]
+    pub fn restart(mut self, policy: Restart) -> Host {
+        self.supervisor.policy = Some(policy);
+        self
+    }
+
+    /// Returns what the program has printed since its node started.
     pub fn lines(&self) -> &[Line] {
         &self.seen.lines
     }
@@ -297,9 +309,9 @@ impl Host {
         let _ = ctx.monotonic();
         let seed = ctx.seed();
         let restarted = self.machine.is_some().then(|| ctx.true_time());
-        let hosts = || Hosts {
-            all: ctx.nodes().map(|node| (address(node), vec![ctx.name(node), node.to_string()])).collect(),
-            own: ctx.id().index(),
+        let hosts = || {
+            let nodes: Vec<_> = ctx.nodes().map(|node| (node, ctx.name(node))).collect();
+            self.book.hosts(&nodes, ctx.id())
         };
         let mut machine = self.machine.take().map_or_else(|| Machine::new(&self.program, hosts()), Ok);
         machine.iter_mut().filter(|_| self.aborts_loops).for_each(Machine::abort_endless_loops);
@@ -310,8 +322,19 @@ impl Host {
         self.seen = Seen { restarted, ..Seen::default() };
         self.operations.restart();
         self.streams.iter_mut().for_each(Streams::restart);
+        self.supervisor.started(ctx.monotonic());
         self.turn(Event::Timer, ctx);
         self.speak(ctx);
+    }
+
+    /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
+    fn start_again(&mut self, ctx: &mut Context<Self>) {
+        ctx.note("restarts");
+        self.turn(Event::Kill, ctx);
+        self.running = None;
+        let earlier = std::mem::take(&mut self.seen.lines);
+        self.start(ctx);
+        self.seen.lines.splice(..0, earlier);
     }
 
     /// Ends the run with a failure of the simulator, which is an error and never a verdict on the program.
@@ -341,6 +364,9 @@ impl Host {
     }
 
     fn turn(&mut self, event: Event, ctx: &mut Context<Self>) {
+        if self.running.is_none() && self.supervisor.is_finished {
+            return;
+        }
         let now = ctx.monotonic();
         let wall_offset = i128::from(EPOCH) + ctx.signed_now() - i128::from(now.as_nanoseconds());
         if let Event::Packet(packet) = &event {
@@ -405,6 +431,7 @@ impl Host {
         if let Some(status) = exit_status {
             ctx.note(format_args!("exits with status {status}"));
             self.seen.ended = Some(status);
+            self.supervisor.exited(status, now);
         }
         self.seen.heard = received;
         self.seen.guesses += guesses;
@@ -415,7 +442,7 @@ impl Host {
             SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
         }
         self.transmit(packets, closed, wake, ctx);
-        match wake {
+        match wake.into_iter().chain(self.supervisor.due.map(Time::as_nanoseconds)).min() {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
@@ -445,8 +472,7 @@ impl Host {
     fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
         let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
         let SocketAddr::V4(to) = packet.to else { return };
-        let index = u32::from(*to.ip()).wrapping_sub(u32::from(FIRST)) as usize;
-        let receiver = ctx.nodes().nth(index);
+        let receiver = self.book.owner(*to.ip()).and_then(|index| ctx.nodes().nth(index));
         let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
         let Some(packet) = Packet::from_kernel(packet) else { return };
         match (receiver, label) {
@@ -486,7 +512,9 @@ impl Process for Host {
     type Timer = Runs;
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
-        self.start(ctx);
+        if !self.supervisor.is_finished {
+            self.start(ctx);
+        }
     }
 
     fn on_message(&mut self, _: NodeId, packet: Packet, ctx: &mut Context<Self>) {
@@ -498,6 +526,9 @@ impl Process for Host {
     }
 
     fn on_timer(&mut self, _: Runs, ctx: &mut Context<Self>) {
+        if self.supervisor.due.is_some_and(|due| due <= ctx.monotonic()) {
+            return self.start_again(ctx);
+        }
         self.turn(Event::Timer, ctx);
         self.speak(ctx);
     }
@@ -535,6 +566,8 @@ impl Clone for Host {
             running: None,
             streams: self.streams.clone(),
             aborts_loops: self.aborts_loops,
+            book: self.book.clone(),
+            supervisor: self.supervisor.clone(),
             seen: self.seen.clone(),
             wire: Wire::default(),
             operations: self.operations.clone(),

@@ -65,9 +65,9 @@ impl Packet {
         Some(Packet { from: self.to, to: self.from, payload })
     }
 
-    /// Returns whether this is a broadcast or a multicast. All nodes are in 10.0.0.0/16.
+    /// Returns whether this is a broadcast or a multicast. The subnet of each node has a prefix of 16 bits.
     pub fn is_for_many(&self) -> bool {
         let SocketAddr::V4(to) = self.to else { return false };
-        to.ip().is_broadcast() || to.ip().is_multicast() || to.ip().octets() == [10, 0, 255, 255]
+        to.ip().is_multicast() || matches!(to.ip().octets(), [.., 255, 255]) && !to.ip().is_loopback()
     }
 }

@@ -1,6 +1,6 @@
 //! The description of a node: its program, and the other hosts that it can name.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 /// A command with the files that it needs.
@@ -29,10 +29,12 @@ pub struct Program {
 /// The hosts of a network.
 #[derive(Clone, Debug, Default)]
 pub struct Hosts {
-    /// Each host's address and names. The first name is its hostname.
+    /// Each host's address and names. The first name is its hostname. Hosts can share a name.
     pub all: Vec<(Ipv4Addr, Vec<String>)>,
     /// The index of this node in `all`.
     pub own: usize,
+    /// More entries of this node's `/etc/hosts`.
+    pub extra: Vec<(String, IpAddr)>,
 }
 
 impl Hosts {
@@ -44,5 +46,22 @@ impl Hosts {
     /// Returns the hostname of this node.
     pub fn name(&self) -> &str {
         &self.all[self.own].1[0]
+    }
+
+    /// Returns the content of `/etc/hosts`. Shared names are left to the name server, since the C library would find only their first line.
+    pub fn file(&self) -> String {
+        let mut owners = std::collections::BTreeMap::<&str, usize>::new();
+        self.all.iter().flat_map(|(_, names)| names).for_each(|name| *owners.entry(name).or_default() += 1);
+        let mut text = "127.0.0.1 localhost\n::1 ip6-localhost ip6-loopback\n".to_string();
+        text.extend(self.extra.iter().map(|(name, address)| format!("{address} {name}\n")));
+        for (index, (address, names)) in self.all.iter().enumerate() {
+            let is_listed = |name: &&str| {
+                let is_hidden = self.extra.iter().any(|(extra, _)| extra == name);
+                owners[name] == 1 && !is_hidden || index == self.own && *name == self.name()
+            };
+            let listed: Vec<&str> = names.iter().map(String::as_str).filter(is_listed).collect();
+            text.extend((!listed.is_empty()).then(|| format!("{address} {}\n", listed.join(" "))));
+        }
+        text
     }
 }

@@ -230,3 +230,48 @@ fn the_name_in_a_failure_file_is_no_path() {
     expect(place.netsplit(&format!("shrink {file}")), 0, "netsplit-failures/.._below_s-seed-1");
     assert_eq!(fs::read_dir(place.0.join("below")).expect("the directory").count(), 0);
 }
+
+#[test]
+fn a_policy_restarts_a_program_with_growing_delays_and_its_files() {
+    let Some(place) = Place::new("restart") else { return };
+    let run = |status: u8, rest: &str| {
+        let script = format!("echo >> lives; echo life $(wc -l < lives) at $(date +%S.%1N); exit {status}");
+        place.run(&shell(&script, rest))
+    };
+    expect(run(0, "restart = \"always\"\nnever_prints = \"life 5\""), 1, "life 5 at 01.5");
+    expect(run(0, "restart = \"on-failure\"\nnever_prints = \"life 2\""), 0, "holds");
+    expect(run(3, "restart = \"always\""), 1, "no program fails");
+    let twice = "restart = \"on-failure:2\"\nmay_fail = true\nprints = \"life 3\"\nnever_prints = \"life 4\"";
+    expect(run(3, twice), 0, "holds");
+    let job = format!("restart = \"no\"\nnever_prints = \"life 2\"\n{}", fault("crash = \"node\""));
+    expect(run(0, &job), 0, "holds");
+    expect(run(0, "restart = \"often\""), 2, "s.toml:4: unknown restart policy");
+}
+
+#[test]
+fn names_lead_to_fixed_addresses_and_to_all_replicas() {
+    let Some(place) = Place::new("names") else { return };
+    let script = "echo $(hostname) $(for name in web front-2 far node; do \
+                  getent ahostsv4 $name | cut -d' ' -f1 | sort -u; done) $(getent hosts other || echo none) $(date +%S) \
+                  $(bash -c ': < /dev/tcp/front-2/80' 2>&1 | grep -om1 refused)";
+    let web = "[nodes.web]\ncommand = [\"sleep\", \"100\"]\ncount = 2\naliases = [\"front-{number}\"]";
+    let run = |address: &str| {
+        let keys = "hostname = \"own\"\nextra_hosts = { far = \"192.0.2.7\" }\nnever_prints = \"own\"";
+        place.run(&shell(script, &format!("{keys}\n{web}\naddress = \"{address}\"")))
+    };
+    expect(run("172.20.0.8"), 1, "own 172.20.0.8 172.20.0.9 172.20.0.9 192.0.2.7 10.0.0.1 none 00 refused");
+    expect(run("10.0.0.1"), 1, "own 10.0.0.1 10.0.0.2 10.0.0.2 192.0.2.7 10.0.0.4 none 00 refused");
+    expect(run("127.0.0.2"), 2, "a node cannot have the address 127.0.0.2");
+}
+
+#[test]
+fn a_failure_file_does_not_contain_secrets() {
+    let Some(place) = Place::new("secrets") else { return };
+    place.write("key.txt", "swordfish");
+    let secrets = "secrets = { \"/run/secrets/key\" = { file = \"key.txt\" } }";
+    expect(place.run(&shell("exit $(wc -c < /run/secrets/key)", secrets)), 1, "status 9");
+    let file = place.failure("s.toml");
+    assert!(!fs::read_to_string(place.0.join(&file)).expect("the file").contains("swordfish"));
+    fs::remove_file(place.0.join("key.txt")).expect("it was written");
+    expect(place.netsplit(&format!("replay {file}")), 2, "secrets: cannot read key.txt");
+}

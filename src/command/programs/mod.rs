@@ -1,5 +1,6 @@
 //! The model `programs`: the unchanged programs that the sections `nodes` and `files` of a scenario describe.
 
+mod names;
 mod printed;
 
 use anyhow::{Context, Result};
@@ -10,7 +11,7 @@ use netsplit::property::Property;
 use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::maelstrom::Maelstrom;
-use netsplit_host::{Host, KERNEL, Packet};
+use netsplit_host::{Host, KERNEL, Packet, Restart};
 use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
@@ -96,7 +97,10 @@ fn check(scenario: &Scenario) -> Result<()> {
 }
 
 fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host {
-    let filled = |text: &String| text.replace("{name}", name).replace("{index}", &index.to_string());
+    let filled = |text: &String| match node.verbatim {
+        true => text.clone(),
+        false => text.replace("{name}", name).replace("{index}", &index.to_string()),
+    };
     let directory = &scenario.directory;
     let (program, arguments) = node.command.split_first().expect("a node has a command");
     let mut host =
@@ -121,13 +125,27 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
         let host = host(scenario, node, name.get_ref(), 0);
         host.check().map_err(|error| scenario.error(name.span(), error))?;
     }
-    let mut groups = Vec::new();
+    let (mut groups, book) = (Vec::new(), Arc::new(names::address_book(scenario)?));
     for (role, node) in scenario.nodes() {
+        let policy = node.restart.as_ref().map(|policy| {
+            policy.get_ref().parse::<Restart>().map_err(|error| scenario.error(policy.span(), error))
+        });
+        let policy = policy.transpose()?;
+        let secrets = node.secrets.iter().map(|(path, secret)| Ok((path, secret.read(&scenario.directory)?)));
+        let secrets = secrets.collect::<Result<Vec<_>>>().map_err(|error| {
+            scenario.setting_error(&["nodes", role, "secrets"], &format!("secrets: {error:#}"))
+        })?;
+        let placed = |host: Host| {
+            let host = secrets.iter().fold(host, |host, (path, content)| host.file(*path, content.clone()));
+            policy.into_iter().fold(host.address_book(book.clone()), Host::restart)
+        };
         let name = |index: usize| {
             if node.count.is_none() { role.to_string() } else { format!("{role}-{index}") }
         };
-        let hosts: Vec<Host> =
-            (0..node.count.unwrap_or(1)).map(|index| host(scenario, node, &name(index), index)).collect();
+        let hosts: Vec<Host> = (0..node.count.unwrap_or(1))
+            .map(|index| host(scenario, node, &name(index), index))
+            .map(placed)
+            .collect();
         groups.push((role.to_string(), node.client, node.count.is_none(), hosts));
     }
     let setup = scenario.setup.clone();
@@ -150,9 +168,12 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
 fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
     let expected: Vec<(String, i32)> =
         nodes.iter().filter_map(|(role, node)| Some((role.to_string(), node.exit_status?))).collect();
+    let exempt: Vec<String> =
+        nodes.iter().filter(|(_, node)| node.may_fail).map(|(role, _)| role.to_string()).collect();
     let mut properties = vec![Property::always("no program fails", move |world: &World| {
         let is_expected = |node: NodeId, status: i32| {
             status == 0
+                || exempt.iter().any(|role| world.role(role).any(|other| other == node))
                 || expected
                     .iter()
                     .any(|(role, of)| *of == status && world.role(role).any(|other| other == node))

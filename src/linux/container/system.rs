@@ -66,16 +66,12 @@ pub(super) static STATE_DIRECTORIES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
 
 /// Returns the files that describe the node: its name, users, network and hardware.
 pub(super) fn own_files(hosts: &Hosts) -> Vec<(PathBuf, Vec<u8>)> {
-    let names = hosts.all.iter().map(|(address, names)| format!("{address} {}\n", names.join(" ")));
     let passwd = format!(
         "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}:user:/home/user:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"
     );
     let mac = crate::net::netlink::mac(hosts.address()).map(|byte| format!("{byte:02x}")).join(":");
     let files = [
-        (
-            "/etc/hosts",
-            format!("127.0.0.1 localhost\n::1 ip6-localhost ip6-loopback\n{}", names.collect::<String>()),
-        ),
+        ("/etc/hosts", hosts.file()),
         ("/etc/hostname", hosts.name().into()),
         ("/etc/resolv.conf", format!("nameserver {}\n", dns::SERVER.ip())),
         ("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n".into()),

@@ -1,6 +1,6 @@
 //! The name server of a node (RFC 1035). It has A and PTR records for all nodes, and answers over UDP.
 
-use crate::Hosts;
+use crate::{Hosts, Random};
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 /// The address that Docker's name server has, too.
@@ -10,9 +10,11 @@ const HEADER: usize = 12;
 const A: u16 = 1;
 const PTR: u16 = 12;
 const NXDOMAIN: u8 = 3;
+/// A response has at most 512 bytes.
+const MAX_RECORDS: usize = 24;
 
 /// Returns the response to a query, or `None` if it is none.
-pub(super) fn answer(query: &[u8], hosts: &Hosts) -> Option<Vec<u8>> {
+pub(super) fn answer(query: &[u8], hosts: &Hosts, random: &mut Random) -> Option<Vec<u8>> {
     // Answering a response could go on for ever.
     query.get(2).filter(|flags| *flags & 0x80 == 0)?;
     let (mut labels, mut at) = (Vec::new(), HEADER);
@@ -24,7 +26,7 @@ pub(super) fn answer(query: &[u8], hosts: &Hosts) -> Option<Vec<u8>> {
     let kind = u16::from_be_bytes([query[at + 1], query[at + 2]]);
 
     let localhost = (Ipv4Addr::LOCALHOST, vec!["localhost".to_string()]);
-    let record = hosts.all.iter().chain([&localhost]).find_map(|(address, names)| {
+    let records = hosts.all.iter().chain([&localhost]).filter_map(|(address, names)| {
         let [a, b, c, d] = address.octets();
         if name.eq_ignore_ascii_case(&format!("{d}.{c}.{b}.{a}.in-addr.arpa")) {
             let labels = names[0].split('.').chain([""]);
@@ -35,13 +37,20 @@ pub(super) fn answer(query: &[u8], hosts: &Hosts) -> Option<Vec<u8>> {
         }
         names.iter().any(|known| known.eq_ignore_ascii_case(&name)).then(|| (A, vec![a, b, c, d]))
     });
-    let code = if record.is_some() { 0 } else { NXDOMAIN };
-    let record = record.filter(|(found, _)| *found == kind);
+    let mut records: Vec<(u16, Vec<u8>)> = records.collect();
+    let code = if records.is_empty() { NXDOMAIN } else { 0 };
+    records.retain(|(found, _)| *found == kind);
+    if records.len() > 1 {
+        // Clients take the first address, so this spreads them over the replicas.
+        let first = random.below(records.len());
+        records.rotate_left(first);
+        records.truncate(MAX_RECORDS);
+    }
     // An authoritative response with one question, in which recursion is available.
     let header =
-        [query[0], query[1], 0x84 | query[2] & 1, 0x80 | code, 0, 1, 0, record.is_some().into(), 0, 0, 0, 0];
+        [query[0], query[1], 0x84 | query[2] & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
     let mut response = [&header, question].concat();
-    if let Some((kind, data)) = record {
+    for (kind, data) in records {
         // A pointer to the name in the question, the type, the class IN, a TTL of 600 s, and the length.
         let fields = [0xc000 | HEADER as u16, kind, 1, 0, 600, data.len() as u16];
         response.extend(fields.iter().flat_map(|field| field.to_be_bytes()).chain(data));

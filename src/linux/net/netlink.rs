@@ -5,8 +5,6 @@ use crate::errno::{ENODEV, EOPNOTSUPP, Errno};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 const HEADER: usize = 16;
-/// The node routes everything through this address, where nothing answers.
-pub(crate) const GATEWAY: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 254);
 
 pub(crate) struct Interface {
     pub(crate) index: i32,
@@ -23,6 +21,11 @@ pub(crate) struct Interface {
 impl Interface {
     pub(crate) fn netmask(&self) -> Ipv4Addr {
         Ipv4Addr::from(!0 << (32 - self.prefix))
+    }
+
+    /// Returns the address through which the node routes everything. Nothing answers there.
+    pub(crate) fn gateway(&self) -> Ipv4Addr {
+        self.address & self.netmask() | Ipv4Addr::new(0, 0, 255, 254)
     }
 
     pub(crate) fn broadcast(&self) -> Option<Ipv4Addr> {
@@ -122,7 +125,7 @@ fn routes(eth0: &Interface) -> Vec<Vec<u8>> {
     };
     let subnet = eth0.address & eth0.netmask();
     vec![
-        route(0, libc::RT_SCOPE_UNIVERSE, attribute(libc::RTA_GATEWAY, &GATEWAY.octets())),
+        route(0, libc::RT_SCOPE_UNIVERSE, attribute(libc::RTA_GATEWAY, &eth0.gateway().octets())),
         route(eth0.prefix, libc::RT_SCOPE_LINK, attribute(libc::RTA_DST, &subnet.octets())),
     ]
 }

@@ -6,7 +6,7 @@ use super::{Call, Reply, address, stat};
 use crate::errno::{ENOENT, Result};
 use crate::kernel::Tid;
 use crate::kernel::process::Wait;
-use crate::net::netlink::{GATEWAY, interfaces};
+use crate::net::netlink::interfaces;
 use crate::net::{EPHEMERAL_PORTS, SOMAXCONN};
 use crate::sys::field;
 use crate::sys::fs::path_of;
@@ -265,7 +265,7 @@ fn network(call: &Call<'_>, name: &str) -> Option<String> {
         "net/route" => format!(
             "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n\
              eth0\t00000000\t{}\t0003\t0\t0\t0\t00000000\t0\t0\t0\neth0\t{}\t00000000\t0001\t0\t0\t0\t{}\t0\t0\t0\n",
-            word(GATEWAY),
+            word(eth0.gateway()),
             word(eth0.address & eth0.netmask()),
             word(eth0.netmask()),
         ),

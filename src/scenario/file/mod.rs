@@ -11,6 +11,7 @@ mod keys;
 pub mod nodes;
 pub mod overrides;
 mod requests;
+pub mod secrets;
 pub mod shipped;
 pub mod steps;
 pub mod tasks;

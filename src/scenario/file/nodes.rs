@@ -2,11 +2,13 @@
 
 use super::Scenario;
 use super::keys::{one_or_more, section, variables};
+use super::secrets::Secret;
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::checker::files::SPECIFICATIONS;
 use std::collections::BTreeMap;
 use std::fs;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
 use toml::Spanned;
@@ -37,6 +39,27 @@ section! {
         /// Files and directories of the real system that the program can read, at the same path.
         #[serde(default, alias = "sees")]
         pub read_only_mounts: Vec<String>,
+        /// Files whose content stays out of failure files: `{ "/run/secrets/key" = { file = "key.txt" } }`, or `{ variable = "KEY" }`.
+        #[serde(default)]
+        pub secrets: BTreeMap<String, Secret>,
+        /// `true` leaves `{name}` and `{index}` in `command` and `environment` as they are.
+        #[serde(default)]
+        pub verbatim: bool,
+        /// When the program starts again after it has exited: `"no"`, `"always"`, `"on-failure"` or `"on-failure:3"`.
+        pub restart: Option<Spanned<String>>,
+        /// `true` exempts the node from the check "no program fails".
+        #[serde(default)]
+        pub may_fail: bool,
+        /// A fixed IPv4 address. With `count`, that of the first node; the others follow it.
+        pub address: Option<Ipv4Addr>,
+        /// The hostname, which other nodes can resolve, too. Default: the name of the node.
+        pub hostname: Option<String>,
+        /// More names of the node. Here and in `hostname`, `{number}` counts the nodes from 1.
+        #[serde(default)]
+        pub aliases: Vec<String>,
+        /// More entries of the node's `/etc/hosts`: `{ "api.example" = "10.0.0.2" }`.
+        #[serde(default)]
+        pub extra_hosts: BTreeMap<String, IpAddr>,
         /// The time that passes after each simulated syscall, up to `"1s"`.
         #[serde(default, with = "netsplit::time::span")]
         pub call_time: Duration,

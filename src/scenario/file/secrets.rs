@@ -1,0 +1,43 @@
+//! The key `secrets` of a node: files that a scenario refers to, so that failure files do not contain them.
+
+use anyhow::{Context, Result};
+use std::path::Path;
+
+/// The source of a file of a node.
+#[derive(Clone, Debug, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Secret {
+    /// A file, relative to the scenario.
+    File(String),
+    /// A variable of netsplit's own environment.
+    Variable(String),
+    /// The content itself, for files that are not private.
+    Text(String),
+}
+
+impl Secret {
+    /// Returns the content. `directory` is that of the scenario.
+    pub fn read(&self, directory: &Path) -> Result<Vec<u8>> {
+        match self {
+            Secret::File(file) => {
+                std::fs::read(directory.join(file)).with_context(|| format!("cannot read {file}"))
+            }
+            // Environment: a scenario can name any variable as the source of a secret.
+            Secret::Variable(name) => {
+                let value =
+                    std::env::var_os(name).with_context(|| format!("the variable {name} is not set"))?;
+                Ok(value.into_encoded_bytes())
+            }
+            Secret::Text(text) => Ok(text.clone().into_bytes()),
+        }
+    }
+
+    /// Names the source if it is outside the scenario.
+    pub fn outside(&self) -> Option<String> {
+        match self {
+            Secret::File(file) => Some(file.clone()),
+            Secret::Variable(name) => Some(format!("${name}")),
+            Secret::Text(_) => None,
+        }
+    }
+}
