@@ -1,19 +1,20 @@
 //! Arguments that several commands share.
 
 use crate::system::output::protect;
-use crate::system::terminal::{program, quoted};
+use crate::system::terminal::{program, quoted, warn};
 use anyhow::{Context, Result};
 use netsplit::shrink::Options as Search;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 /// A scenario and changes to it.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
 pub(crate) struct ScenarioArguments {
-    /// The scenario: a file, or a name of `netsplit list`; `netsplit template` prints an example
+    /// The scenario: a file, a compose file, or a name of `netsplit list`; `netsplit template` prints an example
     pub(crate) scenario: PathBuf,
     /// Set a parameter of the model (replicas=5) or a key of the scenario (network.delay=5ms)
     #[arg(long, value_name = "KEY=VALUE")]
@@ -25,7 +26,7 @@ impl ScenarioArguments {
     pub(crate) fn read(&self, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set).into_iter().chain(varied).collect();
-        let scenario = Scenario::read(&self.scenario, &settings)?;
+        let scenario = read_scenario(&self.scenario, &settings)?;
         scenario.inputs.iter().for_each(|input| protect(input));
         Ok(scenario)
     }
@@ -35,6 +36,21 @@ impl ScenarioArguments {
         let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
         run_line(&self.scenario, seed, &self.set.iter().cloned().chain(varied).collect::<Vec<_>>())
     }
+}
+
+/// Reads a scenario or a compose file. A sweep reads it for each row, so each warning is printed only once.
+pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    static WARNED: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    let mut warnings = Vec::new();
+    let scenario = netsplit_compose::read(path, settings, &mut warnings);
+    let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
+    for warning in warnings {
+        if !warned.contains(&warning) {
+            warn(&warning);
+            warned.push(warning);
+        }
+    }
+    scenario
 }
 
 /// Returns the command that runs a seed of a scenario with these settings.

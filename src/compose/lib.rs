@@ -1,3 +1,11 @@
 //! Container images and compose files, for the command `netsplit`. This crate is internal: its API may change in any release.
 
 pub mod image;
+mod keys;
+mod mounts;
+mod project;
+mod resolve;
+mod scenario;
+mod service;
+
+pub use scenario::{read, shared_in_failures};

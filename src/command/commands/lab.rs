@@ -214,7 +214,7 @@ impl Lab<'_> {
 
     fn read(&self, file: &Path, settings: &[String]) -> Result<Scenario> {
         let settings: Vec<String> = self.settings.iter().chain(settings).cloned().collect();
-        Scenario::read(file, &Setting::all(&settings))
+        crate::arguments::read_scenario(file, &Setting::all(&settings))
     }
 }
 

@@ -62,7 +62,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
         (&*files[(task % count) as usize], first..end.min(first + SHARING))
     };
     let runner = |file: &Path, settings: &[String]| -> Result<Runner> {
-        let scenario = Scenario::read(file, &Setting::all(settings))?;
+        let scenario = crate::arguments::read_scenario(file, &Setting::all(settings))?;
         let mut runner = Runner::new(models, scenario)?;
         runner.experiment.properties.retain(|property| property.when == When::Always);
         runner.experiment.promises.retain(Promise::holds_before);

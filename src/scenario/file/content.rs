@@ -99,6 +99,8 @@ section! {
         pub faults: Vec<Spanned<FaultEntry>>,
         /// Random faults, generated for each seed.
         pub nemesis: Option<Spanned<NemesisEntry>>,
+        /// A compose file whose services become `nodes`, or a list of files that Compose merges.
+        pub compose: Option<Spanned<toml::Value>>,
         /// Unchanged programs, in the place of a model.
         #[serde(default)]
         pub nodes: BTreeMap<Spanned<String>, NodeEntry>,

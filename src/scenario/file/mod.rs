@@ -18,7 +18,7 @@ pub mod tasks;
 
 pub use content::{Content, SECTIONS};
 pub use figures::Plots;
-pub use input::read_text;
+pub use input::{LARGEST_SCENARIO, read_text, read_text_up_to};
 
 use crate::did_you_mean::unknown;
 use crate::model::Setup;
@@ -26,7 +26,6 @@ use crate::parameters::Field;
 use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, StorageEntry};
 use errors::{in_plain_words, lookalike};
-use input::{LARGEST_SCENARIO, read_text_up_to};
 use netsplit::network::{Link, Probability};
 use netsplit::topology::Topology;
 use netsplit::world::World;
@@ -88,8 +87,27 @@ impl Scenario {
                 false => bail!("{file}:1: expected a scenario in TOML, not JSON"),
             }
         }
-        let directory = path.parent().unwrap_or(Path::new(""));
-        let inputs = RefCell::new(vec![path.clone()]);
+        Scenario::of_text(path, name, Scenario::text_with(&file, text, settings)?)
+    }
+
+    /// Returns the text of a scenario after `settings`. Errors name `file`.
+    pub fn text_with(file: &str, text: String, settings: &[Setting]) -> Result<Text> {
+        if text.trim().is_empty() {
+            bail!("{file}:1: the scenario is empty; `netsplit template` prints an example");
+        }
+        let mut text = Text::new(text);
+        // Settings can only be applied to valid TOML.
+        parse::<toml::Table>(&text, file)?;
+        for setting in settings {
+            text.set(setting, &Content::names())?;
+        }
+        Ok(text)
+    }
+
+    /// Parses the text that stands for the file at `path`, and reads the files that it names.
+    pub fn of_text(path: &Path, name: String, text: Text) -> Result<Scenario> {
+        let (file, directory) = (shipped::shown(path), path.parent().unwrap_or(Path::new("")));
+        let inputs = RefCell::new(vec![path.to_path_buf()]);
         let read = |named: &str, what: &str| {
             let path = shipped::table(directory, named);
             let text = read_text(&path, what)?;
@@ -98,8 +116,7 @@ impl Scenario {
         };
         let matrix = |named: &str| read(named, "the round-trip times");
         let requests = |named: &str| read(named, "the times of the requests");
-        let mut scenario =
-            Scenario::parse_with_requests(file, name, text, settings, matrix, requests, directory)?;
+        let mut scenario = Scenario::parse_with_requests(file, name, text, matrix, requests, directory)?;
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
         Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
     }
@@ -115,7 +132,8 @@ impl Scenario {
         let requests = |named: &str| {
             bail!("cannot read {named} here; requests.times can also contain the lines of the file")
         };
-        Scenario::parse_with_requests(file, name, text, settings, matrix, requests, Path::new(""))
+        let text = Scenario::text_with(&file, text, settings)?;
+        Scenario::parse_with_requests(file, name, text, matrix, requests, Path::new(""))
     }
 
     /// Like [`Scenario::parse`], where `requests` reads the file of `requests.times`. Its times become a part of the text, so
@@ -123,22 +141,16 @@ impl Scenario {
     fn parse_with_requests(
         file: String,
         name: String,
-        text: String,
-        settings: &[Setting],
+        mut text: Text,
         matrix: impl FnOnce(&str) -> Result<Matrix>,
         requests: impl FnOnce(&str) -> Result<Matrix>,
         directory: &Path,
     ) -> Result<Scenario> {
-        if text.trim().is_empty() {
-            bail!("{file}:1: the scenario is empty; `netsplit template` prints an example");
-        }
-        let mut text = Text::new(text);
-        // Settings can only be applied to valid TOML.
-        parse::<toml::Table>(&text, &file)?;
-        for setting in settings {
-            text.set(setting, &Content::names())?;
-        }
         let mut content: Content = parse(&text, &file)?;
+        if let Some(compose) = &content.compose {
+            let place = text.place(&file, compose.span().start);
+            bail!("{place}: compose files cannot be used here; `netsplit run` and `sweep` take them");
+        }
         if content.nodes.is_empty() && content.model.span().is_empty() {
             bail!("{file}:1: missing key \"model\"");
         }
@@ -362,8 +374,8 @@ mod tests {
         let parsed = Scenario::parse("template.toml".to_string(), String::new(), text.clone(), &[], matrix);
         parsed.map(|_| ()).expect("a valid scenario");
         let table: toml::Table = text.parse().expect("valid TOML");
-        // The first two take the place of a model, and the last one is for tests of programs.
-        let others = ["nodes", "files", "grade"];
+        // The first three take the place of a model, and the last one is for tests of programs.
+        let others = ["nodes", "files", "compose", "grade"];
         assert!(
             Content::names().iter().filter(|key| !others.contains(key)).all(|key| table.contains_key(*key)),
             "{table:?}"

@@ -142,6 +142,36 @@ impl Text {
         Ok(())
     }
 
+    /// Removes a top-level key with all that it contains.
+    pub fn remove(&mut self, key: &str) {
+        let mut ranges = Vec::new();
+        if let Ok(document) = DeTable::parse(&self.text) {
+            match find(document.get_ref(), &[key]) {
+                Some(old) if is_spread(old, &self.text) => add_entries(old, &self.text, &mut ranges),
+                old => ranges.extend(old.map(Spanned::span)),
+            }
+        }
+        self.end_line();
+        self.remove_lines(ranges);
+    }
+
+    /// Adds a line at the start. Errors in it name `place`.
+    pub fn prepend(&mut self, line: &str, place: &str) {
+        self.splice(0..0, &format!("{line}\n"), place);
+    }
+
+    /// Adds a line at the end. Errors in it name `place`.
+    pub fn append(&mut self, line: &str, place: &str) {
+        self.end_line();
+        self.splice(self.text.len()..self.text.len(), &format!("{line}\n"), place);
+    }
+
+    fn end_line(&mut self) {
+        if !self.text.is_empty() && !self.text.ends_with('\n') {
+            self.text.push('\n');
+        }
+    }
+
     /// Returns whether a header such as `[[moments]]` begins at `offset`.
     fn is_header(&self, offset: usize) -> bool {
         self.line_start(offset) == offset && self.text[offset..].starts_with("[[")

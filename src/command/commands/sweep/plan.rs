@@ -18,7 +18,7 @@ pub(crate) struct Plan {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) others: Vec<PathBuf>,
     /// The seeds, without B: 0..1000
-    #[arg(long, value_name = "A..B", value_parser = seeds, required = false, required_unless_present = "time")]
+    #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..100")]
     #[arg(default_value_if("time", ArgPredicate::IsPresent, "0..1000000000000"))]
     pub(crate) seeds: Range<u64>,
     /// Sweep once for each value of a key. Several --vary sweep all combinations

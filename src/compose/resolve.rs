@@ -1,0 +1,108 @@
+//! Lets Compose resolve compose files: variables, anchors, `extends`, `include`, `env_file` and profiles.
+
+use anyhow::{Context, Result, bail};
+use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
+use serde_json::Value;
+use std::path::PathBuf;
+use std::process::{Command, Output};
+
+/// The commands that can print a compose file as JSON. None of them needs a daemon for that.
+const TOOLS: [&[&str]; 3] = [&["docker", "compose"], &["docker-compose"], &["podman", "compose"]];
+
+/// Returns the project that `files` describe with these variables. A single file may be Compose's output already.
+pub(crate) fn resolve(
+    files: &[PathBuf],
+    variables: &[(String, String)],
+    warnings: &mut Vec<String>,
+) -> Result<Value> {
+    let read = |file: &PathBuf| read_text_up_to(LARGEST_SCENARIO, file, "the compose file");
+    let (texts, shown) = (files.iter().map(read).collect::<Result<Vec<_>>>()?, files[0].display());
+    let mut project = match &texts[..] {
+        [text] if text.trim_start().starts_with('{') => {
+            if let Some((name, _)) = variables.first() {
+                bail!(
+                    "{shown}: cannot set {name}: it is not a key of scenarios, and the variables in JSON are resolved already"
+                );
+            }
+            serde_json::from_str(text).with_context(|| format!("{shown}: the file is not valid JSON"))?
+        }
+        _ => {
+            let is_used = |name: &str| {
+                let mut words =
+                    texts.iter().flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'));
+                name.starts_with("COMPOSE_") || words.any(|word| word == name)
+            };
+            if let Some((name, _)) = variables.iter().find(|(name, _)| !is_used(name)) {
+                bail!(
+                    "{shown}: cannot set {name}: it is neither a key of scenarios nor a variable in this file"
+                );
+            }
+            let other = files[0]
+                .with_extension(format!("override.{}", files[0].extension().unwrap_or_default().display()));
+            if other.is_file() && !files.contains(&other) {
+                warnings.push(format!(
+                    "{} is not used; a scenario can name both files in `compose`",
+                    other.display()
+                ));
+            }
+            call_compose(files, variables, warnings)?
+        }
+    };
+    unescape(&mut project);
+    Ok(project)
+}
+
+fn call_compose(
+    files: &[PathBuf],
+    variables: &[(String, String)],
+    warnings: &mut Vec<String>,
+) -> Result<Value> {
+    let shown = files[0].display();
+    for tool in TOOLS {
+        let run = |arguments: &[&str]| {
+            let mut command = Command::new(tool[0]);
+            command.args(&tool[1..]).envs(variables.iter().cloned());
+            files
+                .iter()
+                .fold(&mut command, |command, file| command.arg("-f").arg(file))
+                .args(arguments)
+                .output()
+        };
+        let Ok(Output { status, stdout, stderr }) = run(&["config", "--format", "json"]) else { continue };
+        let (said, tool) = (String::from_utf8_lossy(&stderr), tool.join(" "));
+        if status.success() {
+            let messages =
+                said.lines().filter_map(|line| line.split_once("level=warning msg=")).map(|it| it.1);
+            let messages = messages.map(|text| serde_json::from_str(text).unwrap_or(text.to_string()));
+            warnings.extend(
+                messages
+                    .filter(|text| !text.contains("`version` is obsolete"))
+                    .map(|text| format!("{tool}: {text}")),
+            );
+            return serde_json::from_slice(&stdout)
+                .with_context(|| format!("{shown}: `{tool} config` printed no JSON"));
+        }
+        // The command also fails if it lacks the plugin, or is too old for JSON.
+        let help = run(&["config", "--help"]);
+        if help.is_ok_and(|help| {
+            help.status.success() && String::from_utf8_lossy(&help.stdout).contains("--format")
+        }) {
+            bail!("{shown}: `{tool} config` rejects the file: {}", said.trim());
+        }
+    }
+    bail!(
+        "{shown}: reading a compose file needs Compose 2 or later, as `docker compose`, `docker-compose` or `podman compose`\n\
+         Install it (the package docker-compose-plugin or docker-compose; no daemon is needed), or run\n\
+         `docker compose config --format json > compose.json` on another machine, and use that file"
+    )
+}
+
+/// Compose doubles each `$` in its output, so that it can read it again.
+fn unescape(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = text.replace("$$", "$"),
+        Value::Array(entries) => entries.iter_mut().for_each(unescape),
+        Value::Object(entries) => entries.values_mut().for_each(unescape),
+        _ => {}
+    }
+}

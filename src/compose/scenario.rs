@@ -1,0 +1,169 @@
+//! Makes an ordinary scenario of a compose file, or of a scenario that names one.
+
+use crate::project::nodes;
+use crate::resolve::resolve;
+use anyhow::{Context, Result, anyhow, bail};
+use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::file::overrides::{Setting, Text};
+use netsplit_scenario::file::{LARGEST_SCENARIO, Scenario, read_text_up_to, shipped};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use toml::{Table, Value};
+
+/// Leaves time for a health check with Docker's default interval after the last fault.
+const DURATION: &str = "2min";
+
+/// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
+pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
+    let found = &shipped::resolve(path)?;
+    let (file, source) = (shipped::shown(found), read_text_up_to(LARGEST_SCENARIO, found, "the scenario")?);
+    let own: Option<Table> = source.parse().ok();
+    let is_yaml = found.extension().is_some_and(|it| it == "yaml" || it == "yml");
+    let is_json = source.trim_start().starts_with('{') && !source.contains("\"netsplit failure\"");
+    let has_services = source.lines().any(|line| line.starts_with("services:"))
+        || is_json && source.contains("\"services\"");
+    let is_bare = is_yaml || own.is_none() && has_services;
+    if !is_bare && !own.is_some_and(|own| own.contains_key("compose")) {
+        return Scenario::read(path, settings);
+    }
+    let name = found.file_name().unwrap_or_default().display().to_string();
+    let source = if is_bare { format!("compose = {}\n", Value::from(name)) } else { source };
+    let mut text = Scenario::text_with(&file, source, settings)?;
+    let own: Table =
+        text.text.parse().map_err(|error: toml::de::Error| anyhow!("{file}: {}", error.message()))?;
+    let directory = found.parent().unwrap_or(Path::new(""));
+    let files = files(&own["compose"], directory).with_context(|| {
+        format!(
+            "{}: expected the name of a compose file, or a list of names",
+            place(&text, &file, &["compose"])
+        )
+    })?;
+    let parameters = own.get("parameters").and_then(Value::as_table).into_iter().flatten();
+    let variables: Vec<_> = parameters
+        .map(|(name, it)| (name.clone(), it.as_str().map_or(it.to_string(), str::to_string)))
+        .collect();
+    let project = resolve(&files, &variables, warnings)?;
+    let real = std::path::absolute(directory.join("."))?;
+    let shown = files[0].display().to_string();
+    let nodes =
+        nodes(&project, &real, &|_| serde_json::Value::Null, warnings).with_context(|| shown.clone())?;
+    rewrite(&mut text, &file, &own, nodes, &shown)?;
+    let stem = found.file_stem().unwrap_or_default().display().to_string();
+    let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
+    let mut scenario = Scenario::of_text(found, name, text)?;
+    scenario.inputs.extend(files);
+    warnings.extend(blind_spots(&scenario));
+    Ok(scenario)
+}
+
+fn files(named: &Value, directory: &Path) -> Option<Vec<PathBuf>> {
+    let names = named.as_array().map_or(std::slice::from_ref(named), Vec::as_slice);
+    let files: Option<Vec<_>> = names.iter().map(|name| Some(directory.join(name.as_str()?))).collect();
+    files.filter(|files| !files.is_empty())
+}
+
+fn place(text: &Text, file: &str, path: &[&str]) -> String {
+    text.place(file, text.find(path).map_or(0, |span| span.start))
+}
+
+/// Writes the nodes of the services and the defaults into the text. The scenario's `own` keys win, and keep their place in errors.
+fn rewrite(
+    text: &mut Text,
+    file: &str,
+    own: &Table,
+    mut nodes: BTreeMap<String, Table>,
+    compose: &str,
+) -> Result<()> {
+    let services: Vec<String> = nodes.keys().cloned().collect();
+    let mut places = BTreeMap::new();
+    let not_table = |path: &[&str]| format!("{}: expected a section [nodes.NAME]", place(text, file, path));
+    let added = own.get("nodes").map(|added| added.as_table().with_context(|| not_table(&["nodes"])));
+    for (name, keys) in added.transpose()?.into_iter().flatten() {
+        let keys = keys.as_table().with_context(|| not_table(&["nodes", name]))?;
+        if !services.contains(name) {
+            let place = place(text, file, &["nodes", name]);
+            if !keys.contains_key("command") && !keys.contains_key("image") {
+                bail!("{place}: {}", unknown("service", name, &services));
+            }
+            places.insert((name.as_str(), ""), place);
+        }
+        for (key, value) in keys {
+            places.insert((name, key), place(text, file, &["nodes", name, key]));
+            let node = nodes.entry(name.clone()).or_default();
+            let is_other_probe =
+                key == "ready" && ["port", "prints"].iter().any(|it| value.get(it).is_some());
+            match (node.get_mut(key), value) {
+                (Some(Value::Table(old)), Value::Table(new)) if !is_other_probe => old.extend(new.clone()),
+                _ => drop(node.insert(key.clone(), value.clone())),
+            }
+        }
+    }
+    ["compose", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
+    if !own.contains_key("duration") {
+        text.prepend(&format!("duration = \"{DURATION}\""), compose);
+    }
+    if !own.contains_key("nemesis") && !own.contains_key("faults") {
+        text.append("[nemesis]", compose);
+    }
+    // A job that others wait for has ended when the faults begin.
+    let is_job = |name: &String| {
+        nodes.values().any(|it| it.get("after").and_then(|after| after.get(name)?.as_str()) == Some("exited"))
+    };
+    for (name, node) in &nodes {
+        let of_service = format!("{compose}: service {name}");
+        let place = |key: &str| places.get(&(name.as_str(), key)).unwrap_or(&of_service).clone();
+        text.append(&format!("\n[nodes.{}]", toml_key(name)), &place(""));
+        node.iter()
+            .for_each(|(key, value)| text.append(&format!("{} = {value}", toml_key(key)), &place(key)));
+        if node.contains_key("ready") && !node.contains_key("recovers") && !is_job(name) {
+            text.append("recovers = true", &of_service);
+        }
+    }
+    Ok(())
+}
+
+fn toml_key(name: &str) -> String {
+    let is_bare = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
+    if is_bare { name.to_string() } else { Value::from(name).to_string() }
+}
+
+/// Says what a verdict of "holds" would not cover.
+fn blind_spots(scenario: &Scenario) -> Vec<String> {
+    let nodes = scenario.nodes();
+    let is_unchecked = |name: &&str| scenario.text.find(&["nodes", name, "recovers"]).is_none();
+    let servers = nodes.iter().filter(|(_, node)| !node.client);
+    let unchecked: Vec<&str> = servers.map(|(name, _)| *name).filter(is_unchecked).collect();
+    let mut spots = Vec::new();
+    if !unchecked.is_empty() {
+        spots.push(format!(
+            "no health check for {}: only exits are noticed there, not hangs",
+            unchecked.join(", ")
+        ));
+    }
+    if !nodes.iter().any(|(_, node)| node.client) {
+        spots.push(
+            "no service is a client, so there are no figures, and the system may be idle under the faults; \
+             name one that sends requests: --set nodes.SERVICE.client=true"
+                .to_string(),
+        );
+    }
+    spots
+}
+
+/// Returns which private data a failure file of this scenario contains, and which files its replay needs, if it runs images.
+pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
+    let text: Table = scenario.text.text.parse().ok()?;
+    let nodes = text.get("nodes")?.as_table()?;
+    nodes.values().find(|node| node.get("image").is_some())?;
+    let volumes = nodes.values().filter_map(|node| node.get("volumes")?.as_array()).flatten();
+    let bound = volumes.filter_map(|it| Some(it.as_str()?.split_once(':')?.0.to_string()));
+    let secrets = scenario.content.nodes.values().flat_map(|node| node.secrets.values());
+    let mut needed: Vec<String> =
+        bound.filter(|it| it.starts_with(['.', '/'])).chain(secrets.filter_map(|it| it.outside())).collect();
+    needed.sort();
+    needed.dedup();
+    let needed: String = needed.iter().map(|it| format!(", {it}")).collect();
+    Some(format!(
+        "a failure file contains all commands and variables, also those from .env files. It does not contain what a replay also needs: the images{needed}"
+    ))
+}

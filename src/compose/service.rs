@@ -1,0 +1,198 @@
+//! Translates a service, as `docker compose config` prints it, into the keys of a node.
+
+use anyhow::{Context, Result, anyhow, bail};
+use netsplit::time::{format_span, parse_span};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+use toml::Table;
+
+/// A service of a resolved project.
+pub(crate) struct Service<'p> {
+    pub(crate) name: &'p str,
+    pub(crate) project: &'p Value,
+    /// The real path of the scenario's directory.
+    pub(crate) directory: &'p Path,
+}
+
+/// Sets a key of a node, unless there is no value.
+pub(crate) fn set(node: &mut Table, key: &str, value: Option<impl Into<toml::Value>>) {
+    node.extend(value.map(|value| (key.to_string(), value.into())));
+}
+
+pub(crate) fn nonempty<T>(list: Vec<T>) -> Option<Vec<T>> {
+    Some(list).filter(|list| !list.is_empty())
+}
+
+impl<'p> Service<'p> {
+    /// Returns the value at a path such as `deploy.replicas`, or `None` if it is missing or null.
+    pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>> {
+        let value = path.split('.').fold(&self.project["services"][self.name], |value, key| &value[key]);
+        serde_json::from_value(value.clone()).map_err(|error| {
+            anyhow!("{path}: {error}, as in the output of `docker compose config --format json`")
+        })
+    }
+
+    /// Returns the list or the map at a path, which is empty if it is missing.
+    pub(crate) fn all<T: DeserializeOwned + Default>(&self, path: &str) -> Result<T> {
+        Ok(self.get(path)?.unwrap_or_default())
+    }
+
+    fn other(&self, name: &'p str) -> Service<'p> {
+        Service { name, ..*self }
+    }
+
+    pub(crate) fn replicas(&self) -> Result<u32> {
+        Ok(self.get("deploy.replicas")?.or(self.get("scale")?).unwrap_or(1))
+    }
+
+    /// Returns the name that Compose gives to the image and the containers of the service.
+    fn full_name(&self) -> Option<String> {
+        Some(format!("{}-{}", self.project["name"].as_str()?, self.name))
+    }
+
+    /// Returns the keys of the node, without its files and its health check.
+    pub(crate) fn node(&self, warnings: &mut Vec<String>) -> Result<Table> {
+        let mut node = Table::new();
+        let built = self.get::<Value>("build")?.and(self.full_name());
+        set(&mut node, "image", Some(self.get("image")?.or(built).context("expected `image` or `build`")?));
+        set(&mut node, "count", Some(self.replicas()?).filter(|count| *count != 1));
+        set(&mut node, "entrypoint", self.get::<Vec<String>>("entrypoint")?);
+        set(&mut node, "command", self.get::<Vec<String>>("command")?);
+        let variables: BTreeMap<String, Option<String>> = self.all("environment")?;
+        let variables: Table =
+            variables.into_iter().filter_map(|(name, it)| Some((name, it?.into()))).collect();
+        set(&mut node, "environment", Some(variables).filter(|variables| !variables.is_empty()));
+        let has_placeholder = ["{name}", "{index}"].iter().any(|it| node.to_string().contains(it));
+        set(&mut node, "verbatim", has_placeholder.then_some(true));
+        for key in ["user", "working_dir", "hostname"] {
+            set(&mut node, key, self.get::<String>(key)?.filter(|text| !text.is_empty()));
+        }
+        set(&mut node, "init", self.get::<bool>("init")?);
+        set(&mut node, "restart", Some(self.restart()?));
+        set(&mut node, "after", Some(self.after(warnings)?).filter(|after| !after.is_empty()));
+        self.add_names(&mut node, warnings)?;
+        Ok(node)
+    }
+
+    fn restart(&self) -> Result<String> {
+        if self.get::<Value>("deploy.restart_policy")?.is_none() {
+            return Ok(self.get("restart")?.unwrap_or("no".to_string()));
+        }
+        let max = self.get::<u32>("deploy.restart_policy.max_attempts")?.unwrap_or(0);
+        Ok(match self.get::<String>("deploy.restart_policy.condition")?.as_deref() {
+            Some("none") => "no".to_string(),
+            Some("on-failure") => format!("on-failure:{max}"),
+            Some("any") | None => "always".to_string(),
+            Some(other) => other.to_string(),
+        })
+    }
+
+    fn after(&self, warnings: &mut Vec<String>) -> Result<Table> {
+        let mut after = Table::new();
+        for (name, entry) in &self.all::<BTreeMap<String, Value>>("depends_on")? {
+            let (is_optional, other) = (entry["required"] == false, Service { name, ..*self });
+            let exists = self.project["services"].get(name).is_some();
+            if !exists && !is_optional {
+                bail!("depends_on: there is no service {name:?}");
+            } else if !exists || other.replicas()? == 0 {
+                continue;
+            }
+            let condition = match entry["condition"].as_str() {
+                Some("service_started") => "started",
+                Some("service_healthy") => "ready",
+                Some("service_completed_successfully") => "exited",
+                _ => bail!("depends_on: unknown condition {}", entry["condition"]),
+            };
+            if is_optional && condition != "started" {
+                warnings.push(format!("depends_on: {name} is waited for, although it is not required"));
+            }
+            after.insert(name.clone(), condition.into());
+        }
+        Ok(after)
+    }
+
+    fn add_names(&self, node: &mut Table, warnings: &mut Vec<String>) -> Result<()> {
+        let numbered = self.full_name().map(|name| format!("{name}-{{number}}"));
+        let mut aliases: Vec<String> = self.get("container_name")?.or(numbered).into_iter().collect();
+        let mut addresses = Vec::new();
+        for network in self.all::<BTreeMap<String, Value>>("networks")?.values() {
+            let named = serde_json::from_value::<Option<Vec<String>>>(network["aliases"].clone());
+            aliases.extend(named.context("networks.aliases")?.into_iter().flatten());
+            addresses.extend(network["ipv4_address"].as_str().map(str::to_string));
+        }
+        for name in self.project["services"].as_object().into_iter().flat_map(|services| services.keys()) {
+            let links: Vec<String> = self.other(name).all("links")?;
+            let links = links.iter().filter_map(|link| link.split_once(':'));
+            aliases.extend(links.filter(|(to, _)| *to == self.name).map(|(_, alias)| alias.to_string()));
+        }
+        if let [first, _, ..] = &addresses[..] {
+            warnings.push(format!("networks.ipv4_address: a node has one address, {first}"));
+        }
+        set(node, "address", addresses.into_iter().next());
+        set(node, "aliases", nonempty(aliases));
+        let mut extra = Table::new();
+        for entry in self.all::<Vec<String>>("extra_hosts")? {
+            match entry
+                .split_once(['=', ':'])
+                .with_context(|| format!("extra_hosts: {entry} has no address"))?
+            {
+                (name, "host-gateway") => warnings.push(format!("extra_hosts: {name} is not reachable")),
+                (name, address) => drop(extra.entry(name).or_insert(address.trim_matches(['[', ']']).into())),
+            }
+        }
+        set(node, "extra_hosts", Some(extra).filter(|extra| !extra.is_empty()));
+        Ok(())
+    }
+
+    /// Returns the key `ready`. Each setting that the service lacks is that of `inherited`, the `Healthcheck` of its image.
+    pub(crate) fn ready(&self, inherited: &Value) -> Result<Option<Table>> {
+        let of_image = || serde_json::from_value(inherited["Test"].clone()).ok();
+        let test: Vec<String> = nonempty(self.all("healthcheck.test")?).or_else(of_image).unwrap_or_default();
+        let command = match test.split_first() {
+            _ if self.all("healthcheck.disable")? => return Ok(None),
+            Some((kind, rest)) if kind == "CMD" && !rest.is_empty() => rest.to_vec(),
+            Some((kind, rest)) if kind == "CMD-SHELL" => vec!["/bin/sh".into(), "-c".into(), rest.join(" ")],
+            Some((kind, _)) if kind != "NONE" => {
+                bail!("healthcheck.test: expected CMD or CMD-SHELL and a command, or NONE")
+            }
+            _ => return Ok(None),
+        };
+        let mut ready = Table::new();
+        set(&mut ready, "command", Some(command));
+        let spans = ["interval", "timeout", "start_period", "start_interval"];
+        for (key, field) in spans.into_iter().zip(["Interval", "Timeout", "StartPeriod", "StartInterval"]) {
+            let own = self.get::<String>(&format!("healthcheck.{key}"))?;
+            let own = own.map(|text| {
+                go_duration(&text).with_context(|| format!("healthcheck.{key}: {text:?} is not a duration"))
+            });
+            // Zero stands for the default.
+            let spans =
+                own.transpose()?.into_iter().chain(inherited[field].as_u64().map(Duration::from_nanos));
+            set(&mut ready, key, spans.into_iter().find(|span| !span.is_zero()).map(format_span));
+        }
+        let of_image = inherited["Retries"].as_u64().and_then(|retries| u32::try_from(retries).ok());
+        set(
+            &mut ready,
+            "retries",
+            self.get("healthcheck.retries")?.into_iter().chain(of_image).find(|it| *it > 0),
+        );
+        Ok(Some(ready))
+    }
+}
+
+/// Parses a duration as Go prints it: `1m30s`.
+fn go_duration(text: &str) -> Option<Duration> {
+    let (text, mut total) = (text.replace('µ', "u"), Duration::ZERO);
+    let mut rest = text.as_str();
+    while !rest.is_empty() {
+        let unit = rest.find(char::is_alphabetic)?;
+        let end = rest[unit..].find(|c: char| !c.is_alphabetic()).map_or(rest.len(), |end| unit + end);
+        let part =
+            if rest[..end].ends_with('m') { format!("{}in", &rest[..end]) } else { rest[..end].to_string() };
+        (total, rest) = (total.checked_add(parse_span(&part).ok()?)?, &rest[end..]);
+    }
+    Some(total)
+}
