@@ -11,6 +11,8 @@
 //! | `node.rs` | a host as a node of the simulation |
 //! | `names.rs` | the addresses and names of the nodes |
 //! | `restart.rs` | restart policies |
+//! | `startup.rs` | the order of starts, and readiness |
+//! | `shaper.rs` | the queues of throttled links |
 //! | `packet.rs` | the packets that hosts send each other |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |
 //! | `history.rs` | the events that client programs print |
@@ -29,6 +31,8 @@ mod node;
 mod operations;
 mod packet;
 mod restart;
+mod shaper;
+mod startup;
 mod streams;
 mod wire;
 
@@ -37,8 +41,9 @@ pub use names::{AddressBook, Identity, address};
 pub use node::{Host, Line, Runs};
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
+pub use startup::{Probe, Ready, Stage, Startup};
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///
 /// Raise it whenever the digest of a run of programs changes. Failure files include it.
-pub const KERNEL: u32 = 2;
+pub const KERNEL: u32 = 3;

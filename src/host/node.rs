@@ -7,10 +7,12 @@ use crate::names::AddressBook;
 use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
 use crate::restart::{Restart, Supervisor};
+use crate::shaper::Shaper;
+use crate::startup::{POLL, Readiness, Ready, Stage, Startup};
 use crate::streams::Streams;
-use crate::wire::Wire;
+use crate::wire::{Label, Wire};
 use netsplit::prelude::*;
-use netsplit::process::{Caveat, Disk, DiskEvent, Status};
+use netsplit::process::{Caveat, Disk, DiskEvent, Notice, Status};
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::{
     Closed, DiskState, DiskUse, EPOCH, Event, Input, Machine, Note, Program, Running, Turn, find_executable,
@@ -27,6 +29,7 @@ use std::time::Duration;
 
 /// The characters of a line that pages show.
 const NOTE: usize = 500;
+const SIGTERM: i32 = 15;
 /// The warning for a run in which a thread was preempted by real CPU time.
 const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
@@ -46,6 +49,8 @@ pub struct Host {
     seen: Seen,
     wire: Wire,
     operations: Operations,
+    readiness: Readiness,
+    shaper: Shaper,
 }
 
 /// The timer of a host: its programs have something to do. It is [minor](netsplit::record::is_minor).
@@ -69,6 +74,8 @@ struct Seen {
     heard: u64,
     ended: Option<i32>,
     guesses: u64,
+    /// It has got `SIGTERM` from a fault.
+    is_terminated: bool,
 }
 
 /// A line that a program has printed.
@@ -114,6 +121,8 @@ impl Host {
             seen: Seen::default(),
             wire: Wire::default(),
             operations: Operations::default(),
+            readiness: Readiness::default(),
+            shaper: Shaper::default(),
         }
     }
 
@@ -183,6 +192,33 @@ impl Host {
     /// Fails if there is no such program.
     pub fn executable(&self) -> io::Result<(PathBuf, Option<PathBuf>)> {
         find_executable(&self.program)
+    }
+
+    /// Sets the sign that the program is ready.
+    #[must_use]
+    pub fn ready(mut self, sign: Ready) -> Host {
+        self.readiness.sign = Some(sign);
+        self
+    }
+
+    /// Reports the program's stages to `startup`, and delays its first start until other nodes have reached theirs.
+    #[must_use]
+    pub fn after(mut self, startup: &Startup, stages: Vec<(NodeId, Stage)>) -> Host {
+        (self.readiness.startup, self.readiness.after) = (startup.clone(), stages);
+        self
+    }
+
+    /// Returns the stage of another node for which its first start waits.
+    pub fn awaited(&self) -> Option<(NodeId, Stage)> {
+        self.readiness.awaited()
+    }
+
+    /// Returns the true time of the last sign that the program is [ready](Self::ready).
+    ///
+    /// # Errors
+    /// Says what is missing: `does not listen on port 80 for other nodes`.
+    pub fn last_ready(&self) -> Result<Time, String> {
+        self.readiness.last_sign()
     }
 
     /// Lets the program read a file or a directory of the real system, at the same path.
@@ -307,6 +343,9 @@ impl Host {
     fn start(&mut self, ctx: &mut Context<Self>) {
         // Fails under exhaustive search before anything is started.
         let _ = ctx.monotonic();
+        if self.readiness.awaited().is_some() {
+            return ctx.set_timer(Runs, POLL);
+        }
         let seed = ctx.seed();
         let restarted = self.machine.is_some().then(|| ctx.true_time());
         let hosts = || {
@@ -321,6 +360,7 @@ impl Host {
         }
         self.seen = Seen { restarted, ..Seen::default() };
         self.operations.restart();
+        self.readiness.start(ctx);
         self.streams.iter_mut().for_each(Streams::restart);
         self.supervisor.started(ctx.monotonic());
         self.turn(Event::Timer, ctx);
@@ -345,6 +385,9 @@ impl Host {
 
     /// Tells a program that listens to its standard input what it can be told.
     fn speak(&mut self, ctx: &mut Context<Self>) {
+        while let Some(event) = self.readiness.next(ctx.monotonic()) {
+            self.turn(event, ctx);
+        }
         while let Some(packet) = self.streams.as_mut().and_then(Streams::next) {
             self.turn(packet.into_event(), ctx);
         }
@@ -364,7 +407,7 @@ impl Host {
     }
 
     fn turn(&mut self, event: Event, ctx: &mut Context<Self>) {
-        if self.running.is_none() && self.supervisor.is_finished {
+        if self.running.is_none() && self.supervisor.is_finished || self.machine.is_none() {
             return;
         }
         let now = ctx.monotonic();
@@ -384,6 +427,8 @@ impl Host {
         let (machine, running) =
             self.machine.as_ref().zip(self.running.as_mut()).expect("a running program was not copied");
         let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
+        let mut turn = turn.unwrap_or_else(|error| self.fail(error, ctx));
+        self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
         let Turn {
             lines,
             unfinished,
@@ -397,7 +442,7 @@ impl Host {
             disk,
             calls,
             ..
-        } = turn.unwrap_or_else(|error| self.fail(error, ctx));
+        } = turn;
         disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
         calls.iter().for_each(|call| ctx.note(call));
         for line in lines {
@@ -430,6 +475,11 @@ impl Host {
         }
         if let Some(status) = exit_status {
             ctx.note(format_args!("exits with status {status}"));
+        }
+        // Any way of obeying SIGTERM is a part of the fault. Another fatal signal is not.
+        if let Some(status) =
+            exit_status.filter(|status| !self.seen.is_terminated || *status > 128 && *status != 128 + SIGTERM)
+        {
             self.seen.ended = Some(status);
             self.supervisor.exited(status, now);
         }
@@ -442,7 +492,9 @@ impl Host {
             SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
         }
         self.transmit(packets, closed, wake, ctx);
-        match wake.into_iter().chain(self.supervisor.due.map(Time::as_nanoseconds)).min() {
+        let due = self.supervisor.due.into_iter().chain(self.shaper.due()).map(Time::as_nanoseconds);
+        let wake = wake.into_iter().chain(due).min();
+        match wake {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
@@ -456,6 +508,7 @@ impl Host {
         wake: Option<u64>,
         ctx: &mut Context<Self>,
     ) {
+        self.shaper.release(ctx.monotonic()).into_iter().for_each(|(to, packet)| send_to(to, packet, ctx));
         packets.into_iter().for_each(|packet| self.send(packet, ctx));
         closed.into_iter().for_each(|closed| self.wire.close(closed));
         if wake.is_none_or(|wake| wake > ctx.monotonic().as_nanoseconds() + self.program.call_time + BUSY) {
@@ -475,14 +528,24 @@ impl Host {
         let receiver = self.book.owner(*to.ip()).and_then(|index| ctx.nodes().nth(index));
         let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
         let Some(packet) = Packet::from_kernel(packet) else { return };
-        match (receiver, label) {
-            (Some(node), Some(label)) => ctx.send_labelled(node, packet, label),
-            (Some(node), None) => ctx.send(node, packet),
-            (None, _) if is_for_many => {
+        match receiver {
+            Some(node) => self
+                .shaper
+                .hold(node, (packet, label), ctx.monotonic())
+                .into_iter()
+                .for_each(|packet| send_to(node, packet, ctx)),
+            None if is_for_many => {
                 ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
             }
-            (None, _) => {}
+            None => {}
         }
+    }
+}
+
+fn send_to(node: NodeId, (packet, label): (Packet, Option<Label>), ctx: &mut Context<Host>) {
+    match label {
+        Some(label) => ctx.send_labelled(node, packet, label),
+        None => ctx.send(node, packet),
     }
 }
 
@@ -517,7 +580,10 @@ impl Process for Host {
         }
     }
 
-    fn on_message(&mut self, _: NodeId, packet: Packet, ctx: &mut Context<Self>) {
+    fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<Self>) {
+        if self.machine.is_none() {
+            return Host::refuse(&packet).into_iter().for_each(|refusal| ctx.send(from, refusal));
+        }
         match &mut self.streams {
             Some(streams) => streams.receive(packet),
             None => self.turn(packet.into_event(), ctx),
@@ -529,12 +595,34 @@ impl Process for Host {
         if self.supervisor.due.is_some_and(|due| due <= ctx.monotonic()) {
             return self.start_again(ctx);
         }
+        if self.machine.is_none() {
+            return self.start(ctx);
+        }
         self.turn(Event::Timer, ctx);
         self.speak(ctx);
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {
+        // The queues do not outlive the host, and its last packets must not get lost in them.
+        self.shaper.lift_limits();
         self.turn(Event::Kill, ctx);
+    }
+
+    fn on_notice(&mut self, notice: Notice, ctx: &mut Context<Self>) {
+        match notice {
+            Notice::Terminate if self.seen.ended.is_none() => {
+                self.seen.is_terminated = true;
+                self.turn(Event::Signal { process: None, signal: SIGTERM }, ctx);
+            }
+            Notice::Reset => self.turn(Event::Reset, ctx),
+            Notice::Bandwidth { to, bytes_per_second } => {
+                self.shaper.limit(to, bytes_per_second);
+                if self.shaper.has_freed() {
+                    ctx.set_timer(Runs, Duration::ZERO);
+                }
+            }
+            _ => {}
+        }
     }
 
     fn refuse(packet: &Packet) -> Option<Packet> {
@@ -571,6 +659,8 @@ impl Clone for Host {
             seen: self.seen.clone(),
             wire: Wire::default(),
             operations: self.operations.clone(),
+            readiness: self.readiness.clone(),
+            shaper: Shaper::default(),
         }
     }
 }

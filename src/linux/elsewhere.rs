@@ -28,6 +28,10 @@ impl Machine {
 }
 
 impl Running {
+    pub fn is_listening(&self, _: u16) -> bool {
+        false
+    }
+
     pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
         match *self {}
     }

@@ -73,6 +73,11 @@ impl Machine {
 }
 
 impl Running {
+    /// Returns whether other nodes can connect to a TCP port.
+    pub fn is_listening(&self, port: u16) -> bool {
+        self.kernel.lock().net.is_listening(port)
+    }
+
     /// Takes a snapshot of each process.
     ///
     /// # Errors

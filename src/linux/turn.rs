@@ -29,6 +29,8 @@ pub enum Event {
     Line(String),
     /// All processes are killed. The kernel closes their connections.
     Kill,
+    /// All TCP connections to other nodes are reset.
+    Reset,
     /// A further process starts, with the user, the directory and the variables of the first. Its stdin is empty. If it cannot start, it
     /// prints the reason and ends with 127 or 126, as in a shell.
     Spawn {

@@ -63,6 +63,8 @@ pub struct Finished {
     pub metrics: Metrics,
     /// The end of the scenario, or earlier if something panicked.
     pub end: Time,
+    /// The end of the start-up, from which the faults of the file count.
+    pub ready: Time,
     pub staleness: Staleness,
     pub impact: Impact,
     pub caveats: Caveats,
@@ -119,9 +121,10 @@ impl Runner {
         let targets = model.targets();
         let file_faults = scenario.file_faults(sim.world(), &targets)?;
         if !model.runs_programs() {
-            scenario.refuse_disk_errors()?;
+            scenario.refuse_faults_of_programs()?;
         }
-        let mut faults = FaultSchedule { nemesis: scenario.nemesis(&targets)?, ..FaultSchedule::default() };
+        let mut faults =
+            FaultSchedule { nemesis: scenario.nemesis(sim.world(), &targets)?, ..FaultSchedule::default() };
         for fault in &file_faults {
             fault.add_to(&mut faults);
         }
@@ -217,20 +220,23 @@ impl Runner {
             self.others.as_ref().filter(|_| observe.recording.is_some() && trial.stop == Stop::Never);
         let others = others.map(|others| others.run(trial, &Observe::METRICS)).transpose()?;
         let others = others.map(|others| others.checks).unwrap_or_default();
+        let ready = sim.world().ready_at().unwrap_or(end);
+        let entries = self.file_faults_from(ready);
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
         Ok(Finished {
             digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
             metrics,
             end,
+            ready,
             staleness: sim.observer(staleness).clone(),
-            kinds: self.kinds(&drawn.origins, &plan, &impact),
+            kinds: Self::kinds(&entries, &drawn.origins, &plan, &impact),
             counts: self
                 .counts
                 .iter()
                 .filter_map(|count| Some((count.name, (count.of)(sim.world())?)))
                 .collect(),
             unsynced,
-            inert: self.inert(&plan, &impact),
+            inert: Self::inert(&entries, &plan, &impact),
             impact,
             caveats: sim.caveats().clone(),
             plan,
@@ -257,8 +263,17 @@ impl Runner {
         run.map_or(true, |run| !run.checks.iter().all(Checked::holds))
     }
 
+    fn file_faults_from(&self, ready: Time) -> Vec<FileFault> {
+        self.file_faults.iter().map(|entry| entry.counted_from(ready)).collect()
+    }
+
     /// Returns [`Finished::kinds`].
-    fn kinds(&self, drawn: &[Origin], plan: &FaultPlan, impact: &Impact) -> BTreeMap<String, (bool, bool)> {
+    fn kinds(
+        entries: &[FileFault],
+        drawn: &[Origin],
+        plan: &FaultPlan,
+        impact: &Impact,
+    ) -> BTreeMap<String, (bool, bool)> {
         let mut kinds: BTreeMap<String, (bool, bool)> = BTreeMap::new();
         let mut add = |name: String, (occurred, had_effect): (bool, bool)| {
             let kind = kinds.entry(name).or_default();
@@ -267,7 +282,7 @@ impl Runner {
         for origin in drawn {
             add(origin.name.clone(), impact.of_drawn(origin));
         }
-        for entry in &self.file_faults {
+        for entry in entries {
             entry.kind.into_iter().for_each(|kind| add(kind.to_string(), entry.effect(plan, impact)));
         }
         kinds
@@ -276,7 +291,7 @@ impl Runner {
     /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.
     pub fn spans_of_faults(&self, finished: &Finished) -> Vec<String> {
         let metrics = &finished.metrics;
-        let ends = ends(&self.file_faults, &finished.plan, metrics);
+        let ends = ends(&self.file_faults_from(finished.ready), &finished.plan, metrics);
         let span = |(band, end): (&Band, Option<Time>)| {
             let to = end.map_or("the end".to_string(), |end| end.to_string());
             format!("{}, {} to {to}", band.label, band.from)
@@ -285,8 +300,8 @@ impl Runner {
     }
 
     /// Returns [`Finished::inert`].
-    fn inert(&self, plan: &FaultPlan, impact: &Impact) -> Vec<String> {
-        let judged = self.file_faults.iter().filter(|entry| !entry.may_be_inert && !entry.is_empty());
+    fn inert(entries: &[FileFault], plan: &FaultPlan, impact: &Impact) -> Vec<String> {
+        let judged = entries.iter().filter(|entry| !entry.may_be_inert && !entry.is_empty());
         let inert = judged.filter(|entry| !entry.effect(plan, impact).1);
         inert.map(|entry| entry.label.clone()).collect()
     }

@@ -2,6 +2,7 @@
 
 mod names;
 mod printed;
+mod readiness;
 
 use anyhow::{Context, Result};
 use netsplit::node::NodeId;
@@ -55,7 +56,10 @@ impl AnyModel for Programs {
         check(scenario).and_then(|()| simulation(scenario))
     }
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>> {
-        properties(scenario.map(Scenario::nodes).unwrap_or_default())
+        let (nodes, duration) = scenario.map(|it| (it.nodes(), it.content.duration)).unwrap_or_default();
+        let recovers: Vec<_> =
+            nodes.iter().filter_map(|(role, node)| readiness::recovers(role, node, duration)).collect();
+        properties(nodes).into_iter().chain(recovers).collect()
     }
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
         let nodes = scenario.into_iter().flat_map(Scenario::nodes);
@@ -113,7 +117,6 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host
     }
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
-    host = host.call_time(node.call_time);
     if node.client && node.history.is_none() {
         host = host.derive_operations();
     }
@@ -146,12 +149,17 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
             .map(|index| host(scenario, node, &name(index), index))
             .map(placed)
             .collect();
-        groups.push((role.to_string(), node.client, node.count.is_none(), hosts));
+        groups.push((role.to_string(), node.clone(), hosts));
     }
     let setup = scenario.setup.clone();
+    let starts = readiness::Starts::of(scenario);
     Ok(Box::new(move |seed| {
         let mut sim: Simulation<Packet> = setup.simulation(seed);
-        for (role, is_client, is_single, hosts) in &groups {
+        let startup = starts.begin(&mut sim);
+        for (role, node, hosts) in &groups {
+            let hosts: Vec<Host> =
+                hosts.iter().map(|host| starts.join(host.clone(), node, &startup, seed)).collect();
+            let (is_client, is_single) = (node.client, node.count.is_none());
             let mut each = hosts.iter().cloned();
             let next = |_, _: &[NodeId]| each.next().expect("there is one for each node");
             match (is_client, is_single) {

@@ -94,6 +94,10 @@ pub struct Run {
 
 /// The name of the check that fails if a handler panics.
 pub const NO_PANIC: &str = "nothing panics";
+/// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
+pub const BECOMES_READY: &str = "all nodes become ready";
+/// The max duration of a start-up without faults.
+const START_UP: Duration = Duration::from_secs(300);
 /// Appended to the name of a property that panics.
 pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
@@ -163,9 +167,10 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns a failed check if setting up the scenario panics or the case does not fit the scenario.
     pub fn run(&self, trial: &Trial<'_>, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
-        let (mut sim, mut plan, drawn, healed) = self.start(trial, observe)?;
+        let (mut sim, mut plan, mut drawn, healed) = self.start(trial, observe)?;
         let (checks, story) = self.judge(&mut sim, trial, healed);
         plan.extend(&sim.resolved());
+        drawn.count_from(sim.world().ready_at().unwrap_or(Time::ZERO));
         Ok(Run { sim, plan, drawn, checks, story })
     }
 
@@ -203,9 +208,16 @@ impl Experiment<'_> {
             cut
         };
         let ran = caught(|| self.drive(sim, trial.limit, healed, &mut judge, &mut watch));
-        let (now, world) = (sim.now(), sim.world());
-        let mut checks =
-            judge.conclude(world, now, cut || ran.is_err(), &|held| self.never(sim, healed, held));
+        let (now, world, is_late) = (sim.now(), sim.world(), sim.now() >= healed + START_UP);
+        let (is_starting, healed) = (world.ready_at().is_none(), sim.quiet_from(healed));
+        let healed = if is_starting { now } else { healed };
+        let is_cut = cut || ran.is_err() || is_starting;
+        let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
+        if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
+        {
+            let how = format!("not ready at {now}: {why}");
+            checks.push(Checked::violated(BECOMES_READY, When::EventuallyAfterHeal.word(), how, now));
+        }
         if let Err(panic) = ran {
             // To tell a property that panics from a handler, evaluate all properties again.
             let panics = |property: &&Property<'_>| caught(|| property.holds(world)).is_err();
@@ -239,7 +251,26 @@ impl Experiment<'_> {
         judge: &mut Judge<'_>,
         is_over: &mut dyn FnMut(&Engine, &mut Judge<'_>) -> bool,
     ) {
-        let end = self.end_of_faults(healed).min(limit);
+        if !sim.become_ready() {
+            let end = (healed + START_UP).min(limit);
+            *judge = judge.healed_at(Time::MAX);
+            while !sim.become_ready() {
+                if !sim.step_before(end) {
+                    return sim.run_for(end - sim.now());
+                }
+                if is_over(sim, judge) {
+                    return;
+                }
+            }
+            *judge = judge.healed_at(sim.quiet_from(healed));
+        }
+        let (healed, start_up) =
+            (sim.quiet_from(healed), sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO);
+        let end = match self.end {
+            End::At(end) => end + start_up,
+            End::Settled { .. } => healed,
+        };
+        let end = end.min(limit);
         while sim.step_before(end) {
             if is_over(sim, judge) {
                 return;

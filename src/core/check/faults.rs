@@ -83,6 +83,12 @@ impl FaultSchedule {
     pub(super) fn schedule(&self, sim: &mut Engine, from: Time, seed: u64) -> (FaultPlan, Drawn) {
         let mut drawn = self.draw(sim.world(), seed);
         let mut plan = self.plan.clone();
+        if sim.world().ready_at().is_none() && from == Time::ZERO {
+            sim.postpone(&std::mem::take(&mut plan));
+            if !drawn.strike_start_up(seed) {
+                sim.postpone(&std::mem::take(&mut drawn.plan));
+            }
+        }
         plan.extend(&drawn.plan);
         if from > Time::ZERO {
             let mut later = Case::new(seed, &plan, &[]);

@@ -8,6 +8,7 @@
 //! - An event waits for a paused node.
 //! - A node reads a clock that has jumped.
 //! - A node reads a clock that drifts, or sets a timer on it.
+//! - A node is terminated, has a connection that is reset, or sends on a throttled link.
 //! - A node syncs on a slow disk, or gets an error from a faulty or full one.
 //!
 //! Repairs, such as heal and restart, do not count as faults.
@@ -39,6 +40,8 @@ pub struct Impact {
     places: BTreeMap<(Time, Option<NodeId>), Vec<usize>>,
     /// The faults in force, with their indices in `applied`.
     in_force: InForce<usize>,
+    /// Whether a reset or a throttle has happened. Only then do sent messages matter.
+    watches_sends: bool,
 }
 
 impl Impact {
@@ -101,8 +104,16 @@ impl Observer for Impact {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
             What::Fault { fault, lost_writes, lost_state } => {
-                // Only a crash or a kill loses anything.
-                self.fault(record.time, fault, lost_writes > 0 || lost_state);
+                self.fault(record.time, fault, lost_writes > 0 || lost_state || matches!(fault, Fault::Terminate { .. }));
+                self.watches_sends |= matches!(fault, Fault::Reset(_) | Fault::Throttle { .. });
+            }
+            What::Sent { address, .. } if self.watches_sends => {
+                if let Some(last) = self.applied.last_mut() {
+                    last.touched |= last.at == record.time && last.fault == Fault::Reset(address.from);
+                }
+                self.touch(None, |fault| {
+                    matches!(fault, Fault::Throttle { links, .. } if links.contains(address.from, address.to))
+                });
             }
             What::Dropped { address, reason: DropReason::Partition, .. } => {
                 self.touch(None, |fault| {

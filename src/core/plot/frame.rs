@@ -331,11 +331,11 @@ fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, shaded: &[Band], w
 
 fn fault_colour(kind: &str) -> Colour {
     match kind {
-        "crash" | "kill" => ORANGE,
+        "crash" | "kill" | "terminate" => ORANGE,
         "partition" | "isolate" => PURPLE,
         "pause" => GREEN,
         "clock" => SKY,
-        "slow" => YELLOW,
+        "slow" | "throttle" => YELLOW,
         _ => GREY,
     }
 }

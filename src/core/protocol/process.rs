@@ -58,6 +58,10 @@ pub trait Process: Value {
     #[allow(unused_variables)]
     fn on_kill(&mut self, ctx: &mut Context<Self>) {}
 
+    /// Called for the faults that only an operating system can carry out. Does nothing by default.
+    #[allow(unused_variables)]
+    fn on_notice(&mut self, notice: Notice, ctx: &mut Context<Self>) {}
+
     /// Returns what the operating system answers to a message for a process that was killed, such as "connection refused".
     /// Nothing by default.
     #[allow(unused_variables)]
@@ -87,6 +91,23 @@ pub trait Process: Value {
     fn waiting_tasks(&self) -> Vec<String> {
         Vec::new()
     }
+}
+
+/// The part of a fault that the node itself carries out. See [`Process::on_notice`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Notice {
+    /// The process is [asked to exit](crate::fault::Fault::Terminate).
+    Terminate,
+    /// Its connections are [reset](crate::fault::Fault::Reset).
+    Reset,
+    /// The [bandwidth](crate::fault::Fault::Throttle) to a node has changed. A paused node is told, too, and must send nothing.
+    Bandwidth {
+        /// The other end of the link.
+        to: NodeId,
+        /// `None` is no limit.
+        bytes_per_second: Option<std::num::NonZeroU32>,
+    },
 }
 
 /// A short description of what a node is doing. See [`Process::status`].

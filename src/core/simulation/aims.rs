@@ -97,10 +97,10 @@ impl Engine {
         aimed.chain(self.triggers.iter().map(|trigger| (&*trigger.target, false)))
     }
 
-    /// Returns the aimed faults that have happened so far as a plan, with their repairs. Scheduling this plan
+    /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
     /// instead of the aimed faults gives the same run.
     pub fn resolved(&self) -> FaultPlan {
-        let mut plan = FaultPlan::default();
+        let mut plan = self.postponed();
         for AimedFaults { at, until, resolved, .. } in &self.aimed {
             for fault in resolved {
                 plan.add(*at, fault.clone());

@@ -124,7 +124,9 @@ impl Engine {
             Pending::Synced(node) => format!("sync of {}", name(*node)),
             Pending::Processed(node) => format!("processing at {}", name(*node)),
             Pending::Periodic(_) => "periodic message".to_string(),
-            Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) => "scheduled fault".to_string(),
+            Pending::Fault(_) | Pending::Aim(_) | Pending::GraceEnds(_) | Pending::Reseed(_) => {
+                "scheduled fault".to_string()
+            }
         }
     }
 }

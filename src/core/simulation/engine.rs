@@ -7,6 +7,7 @@ use super::disks::Disks;
 use super::parts::CheckedPart;
 use super::pending::{AimedFaults, Pending, Trigger};
 use super::scheduler::Scheduler;
+use super::start_up::StartUp;
 use crate::base::distribution::Distribution;
 use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::random::Random;
@@ -48,6 +49,9 @@ pub struct Engine {
     pub(super) planned: Vec<Fault>,
     pub(super) aimed: Vec<AimedFaults>,
     pub(super) triggers: Vec<Trigger>,
+    /// The end of the latest grace period of each node.
+    pub(super) graces: BTreeMap<NodeId, Time>,
+    pub(super) start_up: StartUp,
     pub(super) parts: Vec<CheckedPart>,
     /// The processing times of roles, for nodes that are added later.
     pub(super) processing: BTreeMap<String, Distribution>,
@@ -91,6 +95,8 @@ impl Engine {
             planned: Vec::new(),
             aimed: Vec::new(),
             triggers: Vec::new(),
+            graces: BTreeMap::new(),
+            start_up: StartUp::default(),
             parts: Vec::new(),
             processing: BTreeMap::new(),
             sent_before: Vec::new(),

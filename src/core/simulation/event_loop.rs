@@ -90,6 +90,7 @@ impl Engine {
                 self.apply(&fault);
             }
             Pending::Aim(number) => self.apply_aimed(number),
+            Pending::GraceEnds(node) => self.end_grace(node),
             Pending::Reseed(seed) => self.reseed(seed),
             Pending::Periodic(interval) => self.send_periodic(interval),
             Pending::Start(node) | Pending::Synced(node) | Pending::Processed(node) => {

@@ -9,6 +9,7 @@ use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::network::links::Links;
 use crate::observe::record::{DropReason, What};
+use crate::protocol::process::Notice;
 use crate::world::Event;
 use std::time::Duration;
 
@@ -191,7 +192,12 @@ impl Engine {
     #[track_caller]
     pub fn apply(&mut self, fault: &Fault) {
         self.check_fault(fault);
-        let (mut lost_writes, mut lost_state) = (0, false);
+        if let Fault::Restart(node) = *fault
+            && self.world.is_terminating(node)
+        {
+            self.kill_terminated(node);
+        }
+        let (mut lost_writes, mut lost_state, was_throttled) = (0, false, self.world.has_throttles());
         let clock = |node| self.world.clock(node);
         let event = match fault.normalized() {
             Fault::Partition(links) => Event::Partition(links),
@@ -199,6 +205,16 @@ impl Engine {
             Fault::Heal => Event::Heal,
             Fault::HealPartition(links) => Event::HealPartition(links),
             Fault::HealSlowLinks { links, by } => Event::HealSlow(links, by),
+            Fault::Throttle { links, bytes_per_second } => Event::Throttle(links, bytes_per_second),
+            Fault::HealThrottle { links, bytes_per_second } => Event::HealThrottle(links, bytes_per_second),
+            Fault::Reset(node) if self.world.is_ready(node) => Event::Notice(node, Notice::Reset),
+            Fault::Terminate { node, grace }
+                if self.world.is_ready(node) && !self.world.is_terminating(node) =>
+            {
+                self.begin_grace(node, grace);
+                Event::Notice(node, Notice::Terminate)
+            }
+            Fault::Reset(_) | Fault::Terminate { .. } => return,
             Fault::JumpClock { node, by } => Event::Clock { node, clock: Some(clock(node).jumped(by)) },
             Fault::DriftClock { node, parts_per_million } => {
                 let clock = clock(node).drifting(parts_per_million, self.now);
@@ -252,6 +268,9 @@ impl Engine {
             }
             _ => self.transition(event),
         }
+        if was_throttled || self.world.has_throttles() {
+            self.tell_bandwidths();
+        }
     }
 
     /// Schedules repairs of all links, clocks, disks and nodes at the current time. The loss rate of the network stays.
@@ -264,7 +283,7 @@ impl Engine {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
         }
         for node in self.world.ids() {
-            if !self.world.is_up(node) {
+            if !self.world.is_up(node) || self.world.is_terminating(node) {
                 self.schedule(Duration::ZERO, Fault::Restart(node));
             } else if self.world.is_paused(node) {
                 self.schedule(Duration::ZERO, Fault::Resume(node));
@@ -287,7 +306,7 @@ impl Engine {
     }
 
     /// Removes everything that a crash cancels: the node's timers, its sync, and its deferred events.
-    fn cancel_events(&mut self, node: NodeId) {
+    pub(super) fn cancel_events(&mut self, node: NodeId) {
         let timers = self.world.alarms(node).into_iter().filter_map(Option::take);
         for handle in timers.filter_map(|alarm| alarm.handle).chain(self.backlogs.awaited(node).take()) {
             self.scheduler.cancel(handle);

@@ -30,6 +30,8 @@ impl Engine {
             planned: self.planned.clone(),
             aimed,
             triggers: Vec::new(),
+            graces: self.graces.clone(),
+            start_up: self.start_up.clone(),
             parts: self.parts.clone(),
             processing: self.processing.clone(),
             sent_before: self.sent_before.clone(),

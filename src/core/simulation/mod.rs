@@ -38,6 +38,7 @@ mod event_loop;
 mod explicit;
 mod faults;
 mod fork;
+mod notices;
 mod observers;
 mod parts;
 mod pending;
@@ -46,6 +47,7 @@ mod rehearsal;
 mod scheduler;
 #[cfg(feature = "explorer")]
 mod search_start;
+mod start_up;
 mod transmission;
 
 pub use caller::{Caller, Unanswered};

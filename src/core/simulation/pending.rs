@@ -38,6 +38,8 @@ pub(super) enum Pending {
     Fault(usize),
     /// An aimed fault happens or is repaired. An index into `Engine::aimed`.
     Aim(usize),
+    /// The grace period of a terminated node ends.
+    GraceEnds(NodeId),
     /// From now on, random numbers come from this seed.
     Reseed(u64),
     /// See `Engine::add_periodic_message`. The interval is in nanoseconds.
@@ -56,7 +58,7 @@ impl Pending {
         match self {
             Pending::Message(message) => Some(message.address.to),
             Pending::Start(node) | Pending::Fire { node, .. } => Some(*node),
-            Pending::Synced(node) | Pending::Processed(node) => Some(*node),
+            Pending::Synced(node) | Pending::Processed(node) | Pending::GraceEnds(node) => Some(*node),
             Pending::Fault(_) | Pending::Aim(_) | Pending::Reseed(_) | Pending::Periodic(_) => None,
         }
     }

@@ -5,6 +5,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Duration;
 use crate::network::links::Links;
 use crate::protocol::mail::Letter;
+use crate::protocol::process::Notice;
 
 /// An event that changes the world.
 #[derive(Clone, Debug)]
@@ -28,6 +29,7 @@ pub(crate) enum Event {
         torn: bool,
     },
     Kill(NodeId),
+    Notice(NodeId, Notice),
     Restart(NodeId),
     Pause(NodeId),
     Resume(NodeId),
@@ -45,6 +47,8 @@ pub(crate) enum Event {
     Heal,
     HealPartition(Links),
     HealSlow(Links, Duration),
+    Throttle(Links, u32),
+    HealThrottle(Links, u32),
 }
 
 impl Event {
@@ -56,6 +60,8 @@ impl Event {
             Event::Fire { node, .. } | Event::Crash { node, .. } | Event::Message { to: node, .. } => {
                 Some(*node)
             }
+            Event::Notice(node, _) => Some(*node),
+            Event::Throttle(..) | Event::HealThrottle(..) => None,
             Event::Clock { .. } | Event::Partition(_) | Event::Slow(..) => None,
             Event::Heal | Event::HealPartition(_) | Event::HealSlow(..) => None,
             Event::DiskFault(_) | Event::RepairDisk(_) => None,

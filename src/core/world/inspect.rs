@@ -68,12 +68,14 @@ impl World {
         for (node, id) in self.nodes.iter().zip(self.ids()) {
             let kind = match node.process {
                 None => Some(FaultKind::Crash),
+                Some(_) if self.is_terminating(id) => Some(FaultKind::Terminate),
                 Some(_) => node.is_paused().then_some(FaultKind::Pause),
             };
             faults.extend(kind.map(|kind| (kind, vec![id])));
         }
         faults.extend(self.partitions.iter().map(|links| (FaultKind::Partition, smaller_side(links))));
         faults.extend(self.slow.iter().map(|(links, _)| (FaultKind::SlowLinks, smaller_side(links))));
+        faults.extend(self.throttles.iter().map(|(links, _)| (FaultKind::Throttle, smaller_side(links))));
         faults.extend(self.wrong_clocks().map(|node| (FaultKind::Clock, vec![node])));
         faults.extend(self.faulty_disks.iter().map(|node| (FaultKind::Disk, vec![*node])));
         describe(faults, &|node| self.name(node).to_string())

@@ -17,6 +17,15 @@ impl World {
         !self.slow.is_empty()
     }
 
+    pub(crate) fn has_throttles(&self) -> bool {
+        !self.throttles.is_empty()
+    }
+
+    /// Returns the bytes per second of the link from `from` to `to`, if they are limited.
+    pub(crate) fn bandwidth(&self, from: NodeId, to: NodeId) -> Option<u32> {
+        self.throttles.iter().filter(|(links, _)| links.contains(from, to)).map(|(_, rate)| *rate).min()
+    }
+
     /// Returns the extra delay of the link from `from` to `to`.
     pub(crate) fn slowdown(&self, from: NodeId, to: NodeId) -> Duration {
         let slow = self.slow.iter().filter(|(links, _)| links.contains(from, to));

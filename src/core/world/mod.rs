@@ -23,7 +23,7 @@ use crate::base::time::{Duration, Time};
 use crate::network::links::Links;
 use crate::protocol::effect::{Core, Effect, Environment, Other, Synced};
 use crate::protocol::mail::{AnyMail, Letter};
-use crate::protocol::process::{AnyMessage, AnyValue, Process};
+use crate::protocol::process::{AnyMessage, AnyValue, Notice, Process};
 use crate::protocol::storage::Storage;
 use crate::protocol::timers::Alarm;
 use changes::Changes;
@@ -55,6 +55,10 @@ pub struct World {
     ignores_syncs: bool,
     partitions: Vec<Links>,
     slow: Vec<(Links, Duration)>,
+    /// Links, and their bytes per second.
+    throttles: Vec<(Links, u32)>,
+    /// The nodes that were asked to exit, and are not killed yet.
+    terminating: Set<NodeId>,
     /// The node of each disk fault in force. Always empty under exhaustive search.
     faulty_disks: Vec<NodeId>,
     /// The clocks that faults have changed and that were not reset. Always empty under exhaustive search.
@@ -68,6 +72,7 @@ pub struct World {
     changes: Changes,
     now: Option<Time>,
     last_fault: Option<Time>,
+    pub(crate) ready: Option<Time>,
 }
 
 impl World {
@@ -75,6 +80,7 @@ impl World {
         World {
             now: Some(Time::ZERO),
             last_fault: None,
+            ready: Some(Time::ZERO),
             roster: Arc::new(Roster::new()),
             nodes: Vec::new(),
             absent: 0,
@@ -82,6 +88,8 @@ impl World {
             ignores_syncs: false,
             partitions: Vec::new(),
             slow: Vec::new(),
+            throttles: Vec::new(),
+            terminating: Set::new(),
             faulty_disks: Vec::new(),
             clocks: Map::new(),
             gains: Map::new(),
@@ -155,6 +163,16 @@ impl World {
         self.node(node.into()).is_paused()
     }
 
+    /// Returns whether the node was [asked to exit](crate::fault::Fault::Terminate), and is not killed yet.
+    pub(crate) fn is_terminating(&self, node: NodeId) -> bool {
+        self.terminating.contains(&node)
+    }
+
+    /// Returns when the system [became ready](crate::simulation::Engine::set_ready_when), or `None` while it starts.
+    pub fn ready_at(&self) -> Option<Time> {
+        self.ready
+    }
+
     /// Returns whether the node waits for a sync.
     #[track_caller]
     pub fn is_syncing(&self, node: impl Into<NodeId>) -> bool {
@@ -167,6 +185,8 @@ impl World {
         self.absent == 0
             && self.partitions.is_empty()
             && self.slow.is_empty()
+            && self.throttles.is_empty()
+            && self.terminating.is_empty()
             && self.clocks.is_empty()
             && self.faulty_disks.is_empty()
     }
@@ -359,6 +379,12 @@ impl World {
                 self.crash(id, 0, false);
                 self.killed.insert(id);
             }
+            Event::Notice(id, notice) => {
+                if notice == Notice::Terminate {
+                    self.terminating.insert(id);
+                }
+                self.run_handler(id, Input::Notice(notice), mail, environment, effects);
+            }
             Event::Restart(id) => {
                 self.killed.remove(&id);
                 let successor = self.successors.remove(&id);
@@ -385,6 +411,12 @@ impl World {
             Event::Heal => {
                 self.partitions.clear();
                 self.slow.clear();
+                self.throttles.clear();
+            }
+            Event::Throttle(links, rate) => self.throttles.push((links, rate)),
+            Event::HealThrottle(links, rate) => {
+                let place = self.throttles.iter().position(|other| *other == (links.clone(), rate));
+                place.map(|place| self.throttles.swap_remove(place));
             }
             Event::HealPartition(links) => {
                 let place = self.partitions.iter().position(|other| *other == links);
@@ -399,6 +431,7 @@ impl World {
     }
 
     fn crash(&mut self, id: NodeId, kept: usize, torn: bool) {
+        self.terminating.remove(&id);
         let node = &mut self.nodes[id.index()];
         if let Some(successor) = node.process.as_ref().and_then(|process| process.get().after_crash()) {
             self.successors.insert(id, CowProcess::Owned(successor));

@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::protocol::calls::{Calls, FIRST_SLOT};
 use crate::protocol::effect::{Core, Effect};
 use crate::protocol::mail::{AnyMail, Letter, Mail};
-use crate::protocol::process::{AnyValue, Context, Process, Status};
+use crate::protocol::process::{AnyValue, Context, Notice, Process, Status};
 use crate::protocol::timers::{Alarm, Timers};
 use std::any::Any;
 use std::fmt::Debug;
@@ -16,6 +16,7 @@ pub(crate) enum Input {
     Start,
     Restart,
     Kill,
+    Notice(Notice),
     Message { from: NodeId, letter: Letter },
     Fire { slot: usize },
 }
@@ -116,6 +117,7 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
             Input::Start => self.process.on_start(&mut ctx),
             Input::Restart => self.process.on_restart(&mut ctx),
             Input::Kill => self.process.on_kill(&mut ctx),
+            Input::Notice(notice) => self.process.on_notice(notice, &mut ctx),
             Input::Message { from, letter } => {
                 let message = ctx.mail.take(letter);
                 self.process.on_message(from, message, &mut ctx);

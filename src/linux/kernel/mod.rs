@@ -242,6 +242,7 @@ impl Kernel {
             Event::Packet(packet) => self.net.receive(&packet),
             Event::Line(line) => self.type_line(&line),
             Event::Kill => self.was_killed = true,
+            Event::Reset => self.net.reset_connections(),
             Event::Spawn { id, command, environment } => {
                 self.request = Some(Request::Spawn { id, command, environment })
             }

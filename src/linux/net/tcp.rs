@@ -163,6 +163,29 @@ impl Network {
         self.settle(id);
     }
 
+    /// Resets all established connections to other nodes, at both ends.
+    pub(crate) fn reset_connections(&mut self) {
+        let ids: Vec<SocketId> =
+            self.connections.values().copied().filter(|id| self.is_on_wire(*id)).collect();
+        for id in ids {
+            let Some(connection) = self.socket(id).connection().filter(|it| it.state == State::Established)
+            else {
+                continue;
+            };
+            let rst = connection.abort();
+            connection.error = Some(crate::errno::ECONNRESET);
+            rst.into_iter().for_each(|rst| self.emit_segment(id, rst));
+            self.changed.push((id, !0));
+            self.settle(id);
+        }
+    }
+
+    /// Returns whether other nodes can connect to a port.
+    pub(crate) fn is_listening(&self, port: u16) -> bool {
+        let mut sockets = super::on_port(&self.receivers, port).map(|id| self.get(id));
+        sockets.any(|socket| socket.is_listening() && socket.covers(self.hosts.address().into()))
+    }
+
     fn emit_segment(&mut self, id: SocketId, segment: Segment) {
         let socket = self.get(id);
         let (from, to) = (socket.local, socket.remote.expect("it is connected"));

@@ -1,10 +1,13 @@
 //! The top level of a scenario file, its small sections, and the list of all sections.
 
-use super::entries::{ClockEntry, DiskEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry};
+use super::entries::{
+    ClockEntry, DiskEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry, ThrottleEntry,
+};
 use super::figures::FiguresEntry;
 use super::grade::GradeEntry;
 use super::keys::{Key, section, some_span};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
+use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
 use super::steps::StepEntry;
 use super::tasks::TaskEntry;
@@ -16,7 +19,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 20] = [
+pub const SECTIONS: [(&str, &[Key]); 22] = [
     ("", Content::KEYS),
     ("[network]", NETWORK),
     ("[[links]]", LinksEntry::KEYS),
@@ -25,10 +28,12 @@ pub const SECTIONS: [(&str, &[Key]); 20] = [
     ("[storage]", StorageEntry::KEYS),
     ("[[faults]]", FaultEntry::KEYS),
     ("[faults.slow]", SlowEntry::KEYS),
+    ("[faults.throttle]", ThrottleEntry::KEYS),
     ("[faults.clock]", ClockEntry::KEYS),
     ("[faults.disk]", DiskEntry::KEYS),
     ("[nemesis]", NemesisEntry::KEYS),
     ("[nodes.NAME]", NodeEntry::KEYS),
+    ("[nodes.NAME.ready]", ReadyEntry::KEYS),
     ("[[files]]", FileEntry::KEYS),
     ("[[plots]]", netsplit::plot::Plot::KEYS),
     ("[figures]", FiguresEntry::KEYS),

@@ -22,6 +22,14 @@ section! {
         crash: Option<Names>,
         /// Nodes whose process ends. Their writes survive.
         kill: Option<Names>,
+        /// Programs that get `SIGTERM`. They are killed after `grace`, or at their restart.
+        terminate: Option<Names>,
+        /// The grace period of `terminate`. Default: `"10s"`.
+        pub grace: Option<Spanned<String>>,
+        /// Programs whose TCP connections are reset.
+        reset: Option<Names>,
+        /// Links of programs with limited bandwidth.
+        throttle: Option<ThrottleEntry>,
         /// Nodes that start again.
         restart: Option<Names>,
         /// Nodes that freeze. Messages to them wait.
@@ -60,6 +68,8 @@ section! {
 pub enum Action<'e> {
     /// A fault or a repair of each node.
     Nodes(&'e Names, fn(NodeId) -> Fault),
+    Terminate(&'e Names),
+    Throttle(&'e ThrottleEntry),
     Isolate(&'e Names),
     Partition(&'e [Names; 2]),
     Clock(&'e ClockEntry),
@@ -95,6 +105,19 @@ section! {
         pub between: Option<[Names; 2]>,
         /// The delay that is added. Required.
         pub by: Spanned<String>,
+    }
+}
+
+section! {
+    /// Limited bandwidth between a node and all others, or between two sides.
+    pub struct ThrottleEntry {
+        /// The nodes whose links to all others are limited.
+        pub node: Option<Names>,
+        /// Or two sides, as in a partition.
+        #[serde(default, deserialize_with = "two_sides")]
+        pub between: Option<[Names; 2]>,
+        /// The bandwidth of each link in each direction, such as `10_000`. Required.
+        pub bytes_per_second: u32,
     }
 }
 
@@ -177,6 +200,9 @@ impl FaultEntry {
             nodes(&self.restart, Fault::Restart),
             nodes(&self.resume, Fault::Resume),
             nodes(&self.set_clock, Fault::SetClock),
+            nodes(&self.reset, Fault::Reset),
+            self.terminate.as_ref().map(Action::Terminate),
+            self.throttle.as_ref().map(Action::Throttle),
             self.isolate.as_ref().map(Action::Isolate),
             self.partition.as_ref().map(Action::Partition),
             self.clock.as_ref().map(Action::Clock),
@@ -195,6 +221,8 @@ impl FaultEntry {
             Action::Clock(_) => Some(FaultKind::Clock),
             Action::Slow(_) => Some(FaultKind::SlowLinks),
             Action::Disk(_) => Some(FaultKind::Disk),
+            Action::Terminate(_) => Some(FaultKind::Terminate),
+            Action::Throttle(_) => Some(FaultKind::Throttle),
             Action::Heal => None,
         }
     }
@@ -202,9 +230,11 @@ impl FaultEntry {
     /// Returns the nodes that the entry names, unless it names two sides.
     fn names(&self) -> Option<&Names> {
         match *self.actions().first()? {
-            Action::Nodes(names, _) | Action::Isolate(names) => Some(names),
+            Action::Nodes(names, _) | Action::Isolate(names) | Action::Terminate(names) => Some(names),
             Action::Clock(ClockEntry { node, .. }) | Action::Disk(DiskEntry { node, .. }) => Some(node),
-            Action::Slow(SlowEntry { node, .. }) => node.as_ref(),
+            Action::Slow(SlowEntry { node, .. }) | Action::Throttle(ThrottleEntry { node, .. }) => {
+                node.as_ref()
+            }
             _ => None,
         }
     }
@@ -228,13 +258,14 @@ impl FaultEntry {
 section! {
     /// The section `nemesis`: faults that are drawn for each seed.
     pub struct NemesisEntry {
-        /// The kinds of fault, such as `["partitions", "crashes@leader"]`. `netsplit template` lists all. Required.
-        pub kinds: Vec<Spanned<DrawnKind>>,
-        /// The kinds to leave out of `"all"`, such as `["pauses"]`. `"partitions"` stands for all kinds of partitions.
+        /// The kinds of fault, such as `["partitions", "crashes@leader"]`. `netsplit template` lists all. Required for models;
+        /// programs have `["default"]`.
+        pub kinds: Option<Vec<Spanned<DrawnKind>>>,
+        /// The kinds to leave out of `"all"` or `"default"`, such as `["pauses"]`. `"partitions"` stands for all kinds of partitions.
         #[serde(default)]
         pub without: Vec<Spanned<DrawnKind>>,
-        /// The time by which all faults are repaired. Required.
-        pub until: Spanned<String>,
+        /// The time by which all faults are repaired. Default: half of `duration`.
+        pub until: Option<Spanned<String>>,
         /// The min and max duration of a fault. Default: from 1 ms to a seventh of `until`.
         #[serde(default, deserialize_with = "two_spans")]
         pub lasting: Option<[Spanned<String>; 2]>,
@@ -293,10 +324,12 @@ impl MomentEntry {
     }
 }
 
-/// A kind with an optional target: `crashes` or `crashes@leader`.
+/// A kind with an optional target: `crashes`, `crashes@leader` or `crashes@server`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct DrawnKind {
-    untargeted: Nemesis,
+    /// `None` for `default`, which depends on the nodes.
+    pub untargeted: Option<Nemesis>,
+    pub hits_one_node: bool,
     pub target: Option<String>,
 }
 
@@ -307,40 +340,32 @@ impl<'de> Deserialize<'de> for DrawnKind {
             Some((kind, target)) => (kind, Some(target.to_string())),
             None => (text.as_str(), None),
         };
-        if kind == "all" {
-            let problem =
-                format!("\"{text}\": some of these faults do not hit one node, so they have no target");
-            return match target {
-                None => Ok(DrawnKind { untargeted: nemesis::all(), target }),
-                Some(_) => Err(de::Error::custom(problem)),
-            };
+        if kind == "all" || kind == "default" {
+            return Ok(DrawnKind {
+                untargeted: (kind == "all").then(nemesis::all),
+                hits_one_node: false,
+                target,
+            });
         }
-        let unlisted =
-            [nemesis::slow_disks, nemesis::write_errors, nemesis::sync_errors, nemesis::full_disks]
-                .map(|new| new());
+        let disks = [nemesis::slow_disks, nemesis::write_errors, nemesis::sync_errors, nemesis::full_disks];
+        let others = [nemesis::terminations, nemesis::resets, nemesis::throttles];
+        let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new())].concat();
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
-            return Ok(DrawnKind { untargeted: untargeted.clone(), target });
+            return Ok(DrawnKind { untargeted: Some(untargeted.clone()), hits_one_node: true, target });
         }
         let kind = Kind::deserialize(kind.into_deserializer()).map_err(|error: de::value::Error| {
             // The error ends with a list of the known kinds.
             let others: String =
                 unlisted.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
-            de::Error::custom(format!("{error}{others}, `all`"))
+            de::Error::custom(format!("{error}{others}, `default`, `all`"))
         })?;
-        if target.is_some() && !kind.hits_one_node() {
-            return Err(de::Error::custom(format!(
-                "\"{text}\": {kind} do not hit one node, so they have no target"
-            )));
-        }
-        Ok(DrawnKind { untargeted: Nemesis::of(kind), target })
+        Ok(DrawnKind { untargeted: Some(Nemesis::of(kind)), hits_one_node: kind.hits_one_node(), target })
     }
 }
 
-impl DrawnKind {
-    pub fn nemesis(&self) -> Nemesis {
-        match &self.target {
-            Some(target) => self.untargeted.clone().at(target),
-            None => self.untargeted.clone(),
-        }
+impl NemesisEntry {
+    /// Returns whether it includes the default nemesis for programs.
+    pub fn has_default(&self) -> bool {
+        self.kinds.as_ref().is_none_or(|kinds| kinds.iter().any(|kind| kind.get_ref().untargeted.is_none()))
     }
 }

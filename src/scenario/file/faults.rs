@@ -1,6 +1,6 @@
-//! Turns the sections `faults` and `nemesis` of a scenario into faults of its nodes.
+//! Turns the section `faults` of a scenario into faults of its nodes.
 
-use super::entries::{Action, ClockEntry, DiskEntry, FaultEntry, Names, NemesisEntry, SlowEntry};
+use super::entries::{Action, ClockEntry, DiskEntry, FaultEntry, Names, SlowEntry, ThrottleEntry};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
@@ -9,10 +9,9 @@ use netsplit::fault::{DiskFault, Fault, FaultKind, FaultPlan, PlannedFault};
 use netsplit::impact::Impact;
 use netsplit::links::Links;
 use netsplit::metrics::{Band, Metrics};
-use netsplit::nemesis::Nemesis;
 use netsplit::node::NodeId;
 use netsplit::simulation::Target;
-use netsplit::time::{Duration, Time, format_span, parse_span};
+use netsplit::time::{Duration, Time, parse_span};
 use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -20,7 +19,7 @@ use std::sync::Arc;
 use toml::Spanned;
 
 /// The targets of a model, by name.
-type Targets = [(&'static str, Target)];
+pub(super) type Targets = [(&'static str, Target)];
 
 /// Finds the named nodes, or returns `None` if a target does not exist at the moment.
 type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
@@ -28,7 +27,12 @@ type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
 /// Makes the faults of an entry, given the state of the world at that time.
 type MakeFaults = Arc<dyn Fn(&World) -> Vec<Fault> + Send + Sync>;
 
+/// The grace period of `docker stop`.
+const GRACE: Duration = Duration::from_secs(10);
+const ONE_OF: &str = "expected either `node` or `between`";
+
 /// An entry of `[[faults]]` with its nodes and times.
+#[derive(Clone)]
 pub struct FileFault {
     pub label: String,
     /// `None` for a repair.
@@ -46,6 +50,12 @@ impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
     pub fn is_empty(&self) -> bool {
         self.aimed.is_none() && self.faults.is_empty()
+    }
+
+    /// Returns the entry as it happens in a run whose start-up ends at `ready`.
+    pub fn counted_from(&self, ready: Time) -> FileFault {
+        let later = |at: Time| ready + (at - Time::ZERO);
+        FileFault { at: later(self.at), until: self.until.map(later), ..self.clone() }
     }
 
     /// Adds the faults and their repairs to `schedule`.
@@ -124,6 +134,12 @@ impl Scenario {
                 return Err(self.error(entry.span(), problem));
             }
         }
+        if until.is_some() && kind == Some(FaultKind::Reset) {
+            return Err(self.error(entry.span(), "a reset takes no time, so it has no `for`"));
+        }
+        if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
+            return Err(self.error(entry.span(), "`grace` needs `terminate`"));
+        }
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
         let (label, may_be_inert) = (fault.label(), fault.may_be_inert() || kind.is_none());
         let mut faults = FileFault { label, kind, may_be_inert, at, until, faults: Vec::new(), aimed: None };
@@ -167,12 +183,17 @@ impl Scenario {
     ) -> Result<(MakeFaults, bool)> {
         let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
         let [action] = actions[..] else {
-            let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, restart, \
-                            resume, set_clock and heal = true";
+            let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
+                            reset, throttle, restart, resume, set_clock and heal = true";
             return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
         };
         if one_way
-            && !matches!(action, Action::Partition(_) | Action::Slow(SlowEntry { between: Some(_), .. }))
+            && !matches!(
+                action,
+                Action::Partition(_)
+                    | Action::Slow(SlowEntry { between: Some(_), .. })
+                    | Action::Throttle(ThrottleEntry { between: Some(_), .. })
+            )
         {
             let problem = "`one_way` needs a partition, or slow with `between`";
             return Err(self.error(entry.span(), problem));
@@ -191,18 +212,20 @@ impl Scenario {
                 links_between(from?, to?, one_way, Fault::Partition)
             }
             Action::Clock(clock) => each(find(&clock.node)?, self.clock_faults(clock)?),
-            Action::Slow(SlowEntry { node, between: sides, by }) => {
-                let span = self.span(by)?;
-                let make = move |links| Fault::SlowLinks { links, by: span };
-                match (node, sides) {
-                    (Some(names), None) => links_between(Some(find(names)?), None, false, make),
-                    (None, Some([from, to])) => {
-                        let [from, to] =
-                            [from, to].map(|side| (!is_rest(side)).then(|| find(side)).transpose());
-                        links_between(from?, to?, one_way, make)
-                    }
-                    _ => return Err(self.error(by.span(), "slow: expected either `node` or `between`")),
-                }
+            Action::Terminate(names) => {
+                let grace = entry.get_ref().grace.as_ref().map_or(Ok(GRACE), |grace| self.span(grace))?;
+                each(find(names)?, move |node| vec![Fault::Terminate { node, grace }])
+            }
+            Action::Slow(SlowEntry { node, between, by }) => {
+                let (by, span) = (self.span(by)?, by.span());
+                let [from, to] =
+                    sides(node, between, find)?.ok_or_else(|| self.error(span, format!("slow: {ONE_OF}")))?;
+                links_between(from, to, one_way, move |links| Fault::SlowLinks { links, by })
+            }
+            Action::Throttle(&ThrottleEntry { ref node, ref between, bytes_per_second }) => {
+                let [from, to] = sides(node, between, find)?
+                    .ok_or_else(|| self.error(entry.span(), format!("throttle: {ONE_OF}")))?;
+                links_between(from, to, one_way, move |links| Fault::Throttle { links, bytes_per_second })
             }
             Action::Disk(disk) => {
                 let faults = self.disk_faults(disk)?;
@@ -237,8 +260,18 @@ impl Scenario {
         })
     }
 
-    /// Refuses the disk faults that only programs can notice.
-    pub(crate) fn refuse_disk_errors(&self) -> Result<()> {
+    /// Refuses the faults that only programs can notice.
+    pub(crate) fn refuse_faults_of_programs(&self) -> Result<()> {
+        for entry in &self.content.faults {
+            if let Some(kind @ (FaultKind::Terminate | FaultKind::Reset | FaultKind::Throttle)) =
+                entry.get_ref().kind()
+            {
+                return Err(self.error(
+                    entry.span(),
+                    format!("{kind}: only programs have this fault, and models do not"),
+                ));
+            }
+        }
         let mut disks = self.content.faults.iter().filter_map(|entry| entry.get_ref().disk.as_ref());
         let problem = "disk: only programs get errors from their disks; for a model, expected `slow`";
         disks
@@ -315,61 +348,6 @@ impl Scenario {
         written.map(|kind| kind.to_string()).collect()
     }
 
-    /// Returns the nemesis of the section `nemesis`.
-    pub fn nemesis(&self, targets: &Targets) -> Result<Option<Nemesis>> {
-        let Some(entry) = &self.content.nemesis else { return Ok(None) };
-        let NemesisEntry { kinds, without, until, lasting, every, max_drift } = entry.get_ref();
-        let (end, duration) = (self.span(until)?, self.content.duration);
-        if end.is_zero() || end > duration {
-            let problem =
-                format!("the nemesis must end after 0s and by the end of the run, {}", format_span(duration));
-            return Err(self.error(until.span(), problem));
-        }
-        let mut nemesis: Option<Nemesis> = None;
-        for (index, kind) in kinds.iter().enumerate() {
-            if kinds[..index].iter().any(|earlier| earlier.get_ref() == kind.get_ref()) {
-                return Err(self.error(kind.span(), "this kind is listed twice"));
-            }
-            if let Some(target) = &kind.get_ref().target {
-                self.find_target(target, kind.span(), targets)?;
-            }
-            let drawn = kind.get_ref().nemesis().until(end);
-            nemesis = Some(match nemesis {
-                Some(others) => others.and(drawn),
-                None => drawn,
-            });
-        }
-        let Some(mut nemesis) = nemesis else {
-            return Err(self.error(entry.span(), "kinds: expected at least one, such as \"partitions\""));
-        };
-        for kind in without {
-            let rest = nemesis.try_without(&kind.get_ref().nemesis());
-            nemesis = rest.map_err(|problem| self.error(kind.span(), format!("without: {problem}")))?;
-        }
-        if let Some([shortest, longest]) = lasting {
-            let spans = self.span(shortest)?..=self.span(longest)?;
-            if spans.start().is_zero() || spans.is_empty() {
-                let problem = "lasting: expected durations above 0s, the shorter one first";
-                return Err(self.error(shortest.span(), problem));
-            }
-            nemesis = nemesis.lasting(spans);
-        }
-        if let Some(every) = every {
-            let span = self.span(every)?;
-            if span.is_zero() {
-                return Err(self.error(every.span(), "every: expected a duration above 0s"));
-            }
-            nemesis = nemesis.every(span);
-        }
-        if let Some(drift) = max_drift {
-            if !(1..1_000_000).contains(drift.get_ref()) {
-                return Err(self.error(drift.span(), "max_drift: expected 1 to 999999 parts per million"));
-            }
-            nemesis = nemesis.max_drift(*drift.get_ref());
-        }
-        Ok(Some(nemesis))
-    }
-
     fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Target> {
         let found = targets.iter().find(|(known, _)| *known == name);
         found.map(|(_, find)| *find).ok_or_else(|| {
@@ -391,6 +369,22 @@ fn each(nodes: FindNodes, make: impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 's
 /// Returns whether a side is `"rest"`: all nodes that are not on the other side.
 fn is_rest(names: &Names) -> bool {
     names.get_ref().as_slice() == ["rest"]
+}
+
+/// Returns the two sides of the keys `node` and `between`, unless both or neither are given.
+fn sides(
+    node: &Option<Names>,
+    between: &Option<[Names; 2]>,
+    mut find: impl FnMut(&Names) -> Result<FindNodes>,
+) -> Result<Option<[Option<FindNodes>; 2]>> {
+    Ok(match (node, between) {
+        (Some(names), None) => Some([Some(find(names)?), None]),
+        (None, Some(sides)) => {
+            let [from, to] = sides.each_ref().map(|side| (!is_rest(side)).then(|| find(side)).transpose());
+            Some([from?, to?])
+        }
+        _ => None,
+    })
 }
 
 /// Makes a fault of the links between two sides. `None` is the rest.

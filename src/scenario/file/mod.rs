@@ -8,8 +8,10 @@ mod figures;
 pub mod grade;
 mod input;
 mod keys;
+mod nemesis;
 pub mod nodes;
 pub mod overrides;
+pub mod readiness;
 mod requests;
 pub mod secrets;
 pub mod shipped;
@@ -190,6 +192,7 @@ impl Scenario {
             text,
         };
         scenario.check_nodes()?;
+        scenario.check_readiness()?;
         if let Some(entry) = &scenario.content.topology {
             let at = entry.round_trip_times.span().start;
             let read = matrix(entry.round_trip_times.get_ref());

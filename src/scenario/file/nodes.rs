@@ -2,6 +2,7 @@
 
 use super::Scenario;
 use super::keys::{one_or_more, section, variables};
+use super::readiness::{Awaited, Progress, ReadyEntry, awaited};
 use super::secrets::Secret;
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
@@ -24,7 +25,7 @@ section! {
         pub command: Vec<String>,
         /// The number of such nodes, named `NAME-0`, `NAME-1` and so on. Default: one, named `NAME`.
         pub count: Option<usize>,
-        /// `true` spares the node from the nemesis.
+        /// `true` spares the node from the nemesis. The default nemesis cuts it off and pauses it, but never kills it.
         #[serde(default)]
         pub client: bool,
         /// Environment variables: `{ PORT = 80, ID = "{name}" }`.
@@ -60,9 +61,16 @@ section! {
         /// More entries of the node's `/etc/hosts`: `{ "api.example" = "10.0.0.2" }`.
         #[serde(default)]
         pub extra_hosts: BTreeMap<String, IpAddr>,
-        /// The time that passes after each simulated syscall, up to `"1s"`.
-        #[serde(default, with = "netsplit::time::span")]
-        pub call_time: Duration,
+        /// The time that passes after each simulated syscall, up to `"1s"`. Default: none, or drawn by the default nemesis.
+        #[serde(default, deserialize_with = "super::keys::some_span")]
+        pub call_time: Option<Duration>,
+        /// The sign that the program is ready, such as `{ port = 6379 }`. Faults and `duration` count from when all nodes are.
+        pub ready: Option<ReadyEntry>,
+        /// The nodes that must be ready before it starts, or a table such as `{ web = "started", migrate = "exited" }`.
+        #[serde(default, deserialize_with = "awaited")]
+        pub after: BTreeMap<String, Awaited>,
+        /// A check: each node still makes progress after the faults. `true`, or the text of a line that shows progress.
+        pub recovers: Option<Progress>,
         /// A check: each node prints a line with this text after the last fault has begun.
         pub prints: Option<String>,
         /// A check: no node prints a line with this text.
@@ -150,7 +158,7 @@ impl Scenario {
                     self.error(history.span(), unknown("data type", history.get_ref(), SPECIFICATIONS))
                 );
             }
-            if node.call_time > Duration::from_secs(1) {
+            if node.call_time > Some(Duration::from_secs(1)) {
                 return Err(self.error(name.span(), "expected a call_time of at most 1s"));
             }
             if node.count == Some(0) {

@@ -103,13 +103,15 @@ pub(super) fn without_node(case: &Case, node: NodeId) -> Case {
 
 pub(super) fn links_of(fault: &Fault) -> Option<&Links> {
     match fault {
-        Fault::Partition(links) | Fault::SlowLinks { links, .. } => Some(links),
+        Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
+            Some(links)
+        }
         _ => None,
     }
 }
 
 pub(super) fn set_links(fault: &mut Fault, to: Links) {
-    if let Fault::Partition(links) | Fault::SlowLinks { links, .. } = fault {
+    if let Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } = fault {
         *links = to;
     }
 }

@@ -163,7 +163,10 @@ impl Spell {
                 continue;
             }
             let ends = |spell: &mut Spell| {
-                let links = matches!(spell.fault, Fault::Partition(_) | Fault::SlowLinks { .. });
+                let links = matches!(
+                    spell.fault,
+                    Fault::Partition(_) | Fault::SlowLinks { .. } | Fault::Throttle { .. }
+                );
                 spell.fault.repair().as_ref() == Some(&fault) || fault == Fault::Heal && links
             };
             let all = matches!(fault, Fault::Heal | Fault::SetClock(_));

@@ -122,6 +122,9 @@ fn fault(fault: &Fault) -> String {
         };
         format!("Fault::{name} {{ node: {}, fault: DiskFault::{fault} }}", node(*id))
     };
+    let throttle = |name: &str, slow: &Links, rate: &u32| {
+        format!("Fault::{name} {{ links: {}, bytes_per_second: {rate} }}", links(slow))
+    };
     match fault {
         Fault::Disk { node: id, fault } => disk("Disk", id, fault),
         Fault::RepairDisk { node: id, fault } => disk("RepairDisk", id, fault),
@@ -130,6 +133,14 @@ fn fault(fault: &Fault) -> String {
         Fault::Heal => "Fault::Heal".to_string(),
         Fault::Crash(id) => one("Crash", id),
         Fault::Kill(id) => one("Kill", id),
+        Fault::Reset(id) => one("Reset", id),
+        Fault::Terminate { node: id, grace } => {
+            format!("Fault::Terminate {{ node: {}, grace: {} }}", node(*id), span(*grace))
+        }
+        Fault::Throttle { links: slow, bytes_per_second } => throttle("Throttle", slow, bytes_per_second),
+        Fault::HealThrottle { links: slow, bytes_per_second } => {
+            throttle("HealThrottle", slow, bytes_per_second)
+        }
         Fault::Restart(id) => one("Restart", id),
         Fault::Pause(id) => one("Pause", id),
         Fault::Resume(id) => one("Resume", id),

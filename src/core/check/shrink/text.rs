@@ -191,6 +191,15 @@ fn read_fault(text: &str) -> Option<Fault> {
         }
         "crash" => Fault::Crash(rest.parse().ok()?),
         "kill" => Fault::Kill(rest.parse().ok()?),
+        "reset" => Fault::Reset(rest.parse().ok()?),
+        "terminate" => {
+            let (node, grace) = rest.split_once(" within ")?;
+            Fault::Terminate { node: node.parse().ok()?, grace: parse_span(grace).ok()? }
+        }
+        "throttle" => {
+            let (sides, rate) = rest.strip_suffix("B/s")?.rsplit_once(" to ")?;
+            Fault::Throttle { links: links(sides)?, bytes_per_second: rate.parse().ok()? }
+        }
         "pause" => Fault::Pause(rest.parse().ok()?),
         "disk" => {
             let (node, fault) = rest.split_once(' ')?;

@@ -12,12 +12,18 @@ pub(crate) struct InForce<T> {
 }
 
 impl<T> InForce<T> {
-    /// Applies `fault`: adds it unless it is a repair, removes the faults that it ends, and returns their keys.
+    /// Applies `fault`: adds it unless it is a repair, removes the faults that it ends, and returns their keys. A fault that
+    /// takes no time ends itself.
     pub(crate) fn happen(&mut self, fault: &Fault, key: T) -> Vec<T> {
         let fault = fault.normalized();
         // Each of these repairs ends only one of several equal faults.
-        let ends_one =
-            matches!(fault, Fault::HealPartition(_) | Fault::HealSlowLinks { .. } | Fault::RepairDisk { .. });
+        let ends_one = matches!(
+            fault,
+            Fault::HealPartition(_)
+                | Fault::HealSlowLinks { .. }
+                | Fault::HealThrottle { .. }
+                | Fault::RepairDisk { .. }
+        );
         let faults = self.faults.entry(fault.node()).or_default();
         let mut ended = Vec::new();
         let ends = |(other, _): &mut (Fault, T)| ends(&fault, other);
@@ -28,8 +34,10 @@ impl<T> InForce<T> {
             }
             false => ended.extend(faults.extract_if(.., ends).map(|(_, key)| key)),
         }
-        if fault.kind().is_some() {
+        if fault.repair().is_some() {
             faults.push((fault, key));
+        } else if fault.kind().is_some() {
+            ended.push(key);
         }
         ended
     }
@@ -43,7 +51,9 @@ impl<T> InForce<T> {
     pub(crate) fn lasting(&self) -> Vec<Lasting> {
         let lasting = |(fault, _): &(Fault, T)| {
             let nodes = match fault {
-                Fault::Partition(links) | Fault::SlowLinks { links, .. } => smaller_side(links),
+                Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
+                    smaller_side(links)
+                }
                 fault => fault.nodes(),
             };
             Some((fault.kind()?, nodes))
@@ -55,7 +65,7 @@ impl<T> InForce<T> {
 /// Returns true if `fault` ends `other`.
 fn ends(fault: &Fault, other: &Fault) -> bool {
     match (fault, other) {
-        (Fault::Heal, Fault::Partition(_) | Fault::SlowLinks { .. }) => true,
+        (Fault::Heal, Fault::Partition(_) | Fault::SlowLinks { .. } | Fault::Throttle { .. }) => true,
         // A node without a process is no longer paused.
         (Fault::Crash(node) | Fault::Kill(node), Fault::Pause(paused)) => node == paused,
         // A new drift replaces the old one.

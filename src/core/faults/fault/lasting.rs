@@ -24,6 +24,7 @@ pub(crate) fn describe(mut faults: Vec<Lasting>, name: &dyn Fn(NodeId) -> String
             FaultKind::Clock => "wrong clock".to_string(),
             FaultKind::Disk => "disk fault".to_string(),
             FaultKind::SlowLinks => "slow links".to_string(),
+            FaultKind::Terminate => "termination".to_string(),
             kind => kind.to_string(),
         };
         match nodes.len() {

@@ -65,6 +65,19 @@ pub enum Fault {
     Disk { node: NodeId, fault: DiskFault },
     /// Ends one [`Disk`](Self::Disk) fault with exactly these values.
     RepairDisk { node: NodeId, fault: DiskFault },
+    /// Asks the process of a node to exit, as `SIGTERM` does. It is [killed](Self::Kill) after `grace`, or at its restart if that
+    /// comes first.
+    Terminate {
+        node: NodeId,
+        #[cfg_attr(feature = "data", serde(with = "crate::base::time::span"))]
+        grace: Duration,
+    },
+    /// Resets the TCP connections of a real program to other nodes, at both ends. It takes no time, and needs no repair.
+    Reset(NodeId),
+    /// Limits the bandwidth of each of these links between real programs, until they heal.
+    Throttle { links: Links, bytes_per_second: u32 },
+    /// Ends one [`Throttle`](Self::Throttle) fault with exactly these values.
+    HealThrottle { links: Links, bytes_per_second: u32 },
 }
 
 /// The kind of a fault.
@@ -85,6 +98,12 @@ pub enum FaultKind {
     Kill,
     /// A slow, faulty or full disk.
     Disk,
+    /// A process that is asked to exit.
+    Terminate,
+    /// Reset connections.
+    Reset,
+    /// Limited bandwidth.
+    Throttle,
 }
 
 impl fmt::Display for FaultKind {
@@ -97,6 +116,9 @@ impl fmt::Display for FaultKind {
             FaultKind::SlowLinks => "slow",
             FaultKind::Kill => "kill",
             FaultKind::Disk => "disk",
+            FaultKind::Terminate => "terminate",
+            FaultKind::Reset => "reset",
+            FaultKind::Throttle => "throttle",
         })
     }
 }
@@ -112,12 +134,16 @@ impl Fault {
             Fault::JumpClock { .. } | Fault::DriftClock { .. } => Some(FaultKind::Clock),
             Fault::SlowLinks { .. } => Some(FaultKind::SlowLinks),
             Fault::Disk { .. } => Some(FaultKind::Disk),
+            Fault::Terminate { .. } => Some(FaultKind::Terminate),
+            Fault::Reset(_) => Some(FaultKind::Reset),
+            Fault::Throttle { .. } => Some(FaultKind::Throttle),
+            Fault::HealThrottle { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
         }
     }
 
-    /// Returns the repair that ends the fault, or `None` if it is itself a repair.
+    /// Returns the repair that ends the fault, or `None` if it takes no time or is itself a repair.
     pub fn repair(&self) -> Option<Fault> {
         match self {
             Fault::Partition(links) => Some(Fault::HealPartition(links.clone())),
@@ -127,6 +153,11 @@ impl Fault {
             Fault::DriftClock { node, .. } => Some(Fault::SetClock(*node)),
             Fault::SlowLinks { links, by } => Some(Fault::HealSlowLinks { links: links.clone(), by: *by }),
             &Fault::Disk { node, fault } => Some(Fault::RepairDisk { node, fault }),
+            Fault::Terminate { node, .. } => Some(Fault::Restart(*node)),
+            &Fault::Throttle { ref links, bytes_per_second } => {
+                Some(Fault::HealThrottle { links: links.clone(), bytes_per_second })
+            }
+            Fault::Reset(_) | Fault::HealThrottle { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
         }
@@ -137,6 +168,8 @@ impl Fault {
         match self {
             Fault::Partition(_) | Fault::HealPartition(_) | Fault::Heal => None,
             Fault::SlowLinks { .. } | Fault::HealSlowLinks { .. } => None,
+            Fault::Throttle { .. } | Fault::HealThrottle { .. } => None,
+            Fault::Terminate { node, .. } | Fault::Reset(node) => Some(*node),
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => Some(*node),
             Fault::Pause(node) | Fault::Resume(node) => Some(*node),
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } => Some(*node),
@@ -148,6 +181,7 @@ impl Fault {
         match self {
             Fault::Partition(links) | Fault::HealPartition(links) => Some(links),
             Fault::SlowLinks { links, .. } | Fault::HealSlowLinks { links, .. } => Some(links),
+            Fault::Throttle { links, .. } | Fault::HealThrottle { links, .. } => Some(links),
             _ => None,
         }
     }
@@ -156,7 +190,9 @@ impl Fault {
         match self {
             Fault::Partition(links) | Fault::HealPartition(links) => links.nodes_mut(),
             Fault::SlowLinks { links, .. } | Fault::HealSlowLinks { links, .. } => links.nodes_mut(),
+            Fault::Throttle { links, .. } | Fault::HealThrottle { links, .. } => links.nodes_mut(),
             Fault::Heal => Vec::new(),
+            Fault::Terminate { node, .. } | Fault::Reset(node) => vec![node],
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => vec![node],
             Fault::Pause(node) | Fault::Resume(node) => vec![node],
             Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => vec![node],
@@ -194,6 +230,7 @@ impl Fault {
             Fault::Disk { fault: DiskFault::Slow(Duration::ZERO), .. } => {
                 Some("a slow disk must add more than 0s".to_string())
             }
+            Fault::Throttle { bytes_per_second: 0, .. } => Some("a bandwidth must not be zero".to_string()),
             _ => {
                 let both = self.clone().links_mut()?.on_both_sides()?;
                 Some(format!("{both} is on both sides"))
@@ -231,6 +268,14 @@ impl fmt::Display for Fault {
             Fault::HealSlowLinks { links, by } => write!(f, "heal slow {links} +{}", format_span(*by)),
             Fault::Disk { node, fault } => write!(f, "disk {node} {fault}"),
             Fault::RepairDisk { node, fault } => write!(f, "repair disk {node} {fault}"),
+            Fault::Terminate { node, grace } => write!(f, "terminate {node} within {}", format_span(*grace)),
+            Fault::Reset(node) => write!(f, "reset {node}"),
+            Fault::Throttle { links, bytes_per_second } => {
+                write!(f, "throttle {links} to {bytes_per_second}B/s")
+            }
+            Fault::HealThrottle { links, bytes_per_second } => {
+                write!(f, "heal throttle {links} to {bytes_per_second}B/s")
+            }
         }
     }
 }
@@ -269,6 +314,13 @@ impl FaultPlan {
     /// Adds all faults of `other`.
     pub fn extend(&mut self, other: &FaultPlan) {
         other.iter().for_each(|planned| self.add(planned.at, planned.fault.clone()));
+    }
+
+    /// Returns the plan with each time replaced.
+    pub(crate) fn moved(&self, to: impl Fn(Time) -> Time) -> FaultPlan {
+        let moved =
+            |planned: &PlannedFault| PlannedFault { at: to(planned.at), fault: planned.fault.clone() };
+        FaultPlan { faults: self.iter().map(moved).collect() }
     }
 
     /// Returns the faults in chronological order.

@@ -78,7 +78,7 @@ impl Kind {
 
     /// Draws faults that happen at the same time. Returns none if there are too few nodes.
     pub(super) fn draw(self, stream: &mut Stream<'_>, nodes: &[NodeId], drifts: (u64, u64)) -> Vec<Fault> {
-        let node = nodes[stream.below(nodes.len() as u64) as usize];
+        let node = one_of(nodes, stream);
         let others = || nodes.iter().copied().filter(|&other| other != node).collect();
         let required = match self {
             Kind::Crashes | Kind::Kills | Kind::Pauses | Kind::ClockJumps | Kind::ClockDrifts => 1,
@@ -133,7 +133,12 @@ impl Kind {
 /// The longest time that a slow disk adds to a sync, in nanoseconds.
 const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 
-/// A [`Kind`], or a kind of disk fault.
+/// The grace period of `docker stop`.
+pub(super) const GRACE: Duration = Duration::from_secs(10);
+/// The bandwidths of throttled links, in bytes per second.
+const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
+
+/// A [`Kind`], or one that was added later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AnyKind {
     Listed(Kind),
@@ -141,6 +146,9 @@ pub(super) enum AnyKind {
     WriteErrors,
     SyncErrors,
     FullDisks,
+    Terminations,
+    Resets,
+    Throttles,
 }
 
 impl fmt::Display for AnyKind {
@@ -151,6 +159,9 @@ impl fmt::Display for AnyKind {
             AnyKind::WriteErrors => "write_errors",
             AnyKind::SyncErrors => "sync_errors",
             AnyKind::FullDisks => "full_disks",
+            AnyKind::Terminations => "terminations",
+            AnyKind::Resets => "resets",
+            AnyKind::Throttles => "throttles",
         })
     }
 }
@@ -164,16 +175,43 @@ impl AnyKind {
             AnyKind::WriteErrors => 14,
             AnyKind::SyncErrors => 15,
             AnyKind::FullDisks => 16,
+            AnyKind::Terminations => 17,
+            AnyKind::Resets => 18,
+            AnyKind::Throttles => 19,
         }
     }
 
     pub(super) fn fault(self) -> FaultKind {
-        if let AnyKind::Listed(kind) = self { kind.fault() } else { FaultKind::Disk }
+        match self {
+            AnyKind::Listed(kind) => kind.fault(),
+            AnyKind::SlowDisks | AnyKind::WriteErrors | AnyKind::SyncErrors | AnyKind::FullDisks => {
+                FaultKind::Disk
+            }
+            AnyKind::Terminations => FaultKind::Terminate,
+            AnyKind::Resets => FaultKind::Reset,
+            AnyKind::Throttles => FaultKind::Throttle,
+        }
+    }
+
+    pub(super) fn hits_one_node(self) -> bool {
+        if let AnyKind::Listed(kind) = self { kind.hits_one_node() } else { true }
     }
 
     pub(super) fn draw(self, stream: &mut Stream<'_>, nodes: &[NodeId], drifts: (u64, u64)) -> Vec<Fault> {
         let fault = match self {
             AnyKind::Listed(kind) => return kind.draw(stream, nodes, drifts),
+            AnyKind::Terminations => {
+                return vec![Fault::Terminate { node: one_of(nodes, stream), grace: GRACE }];
+            }
+            AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
+            AnyKind::Throttles if nodes.len() < 2 => return Vec::new(),
+            AnyKind::Throttles => {
+                let node = one_of(nodes, stream);
+                let links =
+                    Links::between(vec![node], nodes.iter().copied().filter(|it| *it != node).collect());
+                let bytes_per_second = magnitude(stream, BANDWIDTHS.0, BANDWIDTHS.1) as u32;
+                return vec![Fault::Throttle { links, bytes_per_second }];
+            }
             AnyKind::SlowDisks => {
                 DiskFault::Slow(Duration::from_nanos(magnitude(stream, MILLISECOND, SLOWEST_DISK)))
             }
@@ -181,7 +219,7 @@ impl AnyKind {
             AnyKind::SyncErrors => DiskFault::SyncErrors,
             AnyKind::FullDisks => DiskFault::Full,
         };
-        vec![Fault::Disk { node: nodes[stream.below(nodes.len() as u64) as usize], fault }]
+        vec![Fault::Disk { node: one_of(nodes, stream), fault }]
     }
 
     /// Returns the intervals between `from` and `end` in which the faults are in force: one, or several if they
@@ -226,6 +264,10 @@ fn majorities(nodes: &[NodeId]) -> Vec<Fault> {
 pub(crate) fn magnitude(stream: &mut Stream<'_>, low: u64, high: u64) -> u64 {
     let from = low << stream.below(u64::from((high / low).ilog2()) + 1);
     stream.between(from, (2 * from - 1).min(high))
+}
+
+pub(super) fn one_of<T: Copy>(items: &[T], stream: &mut Stream<'_>) -> T {
+    items[stream.below(items.len() as u64) as usize]
 }
 
 /// Returns the nodes in random order (Fisher-Yates shuffle).

@@ -9,10 +9,12 @@
 //! **Each seed uses a random subset of the kinds**, because some faults hide the bugs that others would reveal (Groce et
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
+mod few;
 mod kind;
 mod mishaps;
 mod reactive;
 
+pub use few::for_programs;
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub(crate) use mishaps::Mishaps;
@@ -22,13 +24,13 @@ use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
-use kind::{AnyKind, DRIFTS};
+use kind::{AnyKind, DRIFTS, one_of};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A generator of random fault plans. Clients are never affected.
+/// A generator of random fault plans. Clients are spared, except by [`for_programs`] and [`Nemesis::among`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
     actions: Vec<Action>,
@@ -51,6 +53,20 @@ struct Action {
     drifts: (u64, u64),
     /// If it is a part of [`all`], the longest timeout of the nodes. Zero until it is known.
     timeout: Option<Duration>,
+    /// If it is a part of [`for_programs`], the number of its turns among the kinds.
+    weight: Option<u64>,
+    /// The nodes that it hits, if they are not those other than clients.
+    victims: Option<Victims>,
+}
+
+/// The nodes to which a kind of fault is limited.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Victims {
+    /// Empty for those of [`for_programs`].
+    name: String,
+    nodes: Vec<NodeId>,
+    /// The nodes from which a victim can be cut off, and the victims.
+    all: Vec<NodeId>,
 }
 
 /// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
@@ -169,6 +185,21 @@ pub fn full_disks() -> Nemesis {
     Nemesis::of_any(AnyKind::FullDisks)
 }
 
+/// Repeatedly asks the process of a random node to exit, and restarts it, as a rolling deployment does. See [`Fault::Terminate`].
+pub fn terminations() -> Nemesis {
+    Nemesis::of_any(AnyKind::Terminations)
+}
+
+/// Repeatedly resets the connections of a random node. Affects only real programs.
+pub fn resets() -> Nemesis {
+    Nemesis::of_any(AnyKind::Resets)
+}
+
+/// Repeatedly limits the links of a random node to between 1 kB/s and 1 MB/s. Affects only real programs.
+pub fn throttles() -> Nemesis {
+    Nemesis::of_any(AnyKind::Throttles)
+}
+
 /// The faults that a nemesis has drawn.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Drawn {
@@ -212,8 +243,11 @@ impl AimedFault {
 
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Action { kind, target, .. } = self;
-        match target {
+        let Action { kind, target, victims, .. } = self;
+        match target
+            .as_ref()
+            .or(victims.as_ref().map(|victims| &victims.name).filter(|name| !name.is_empty()))
+        {
             Some(target) => write!(f, "{kind}@{target}"),
             None => write!(f, "{kind}"),
         }
@@ -227,7 +261,16 @@ impl Nemesis {
     }
 
     fn of_any(kind: AnyKind) -> Self {
-        let action = Action { kind, target: None, lasting: None, every: None, drifts: DRIFTS, timeout: None };
+        let action = Action {
+            kind,
+            target: None,
+            lasting: None,
+            every: None,
+            drifts: DRIFTS,
+            timeout: None,
+            weight: None,
+            victims: None,
+        };
         Nemesis { actions: vec![action], until: seconds(10), has_end: false }
     }
 
@@ -348,15 +391,25 @@ impl Nemesis {
         self
     }
 
+    /// Limits all faults to `nodes`, which may be clients, and calls them `name`. `all` are all nodes of the simulation.
+    ///
+    /// A fault of one node's links concerns its links to all others. Other partitions split `nodes`, or cut it off if it is only one.
+    #[must_use]
+    pub fn among(mut self, name: &str, nodes: &[NodeId], all: &[NodeId]) -> Self {
+        let victims = Victims { name: name.to_string(), nodes: nodes.to_vec(), all: all.to_vec() };
+        self.actions.iter_mut().for_each(|action| action.victims = Some(victims.clone()));
+        self
+    }
+
     /// Returns the names of the kinds of faults, as in a scenario: `crashes`, `crashes@leader`.
     pub fn kinds(&self) -> BTreeSet<String> {
         self.actions.iter().map(Action::to_string).collect()
     }
 
-    /// Returns those [`kinds`](Self::kinds) that it has only as a part of [`all`]. They need not have an effect.
+    /// Returns those [`kinds`](Self::kinds) that it has only as a part of [`all`] or [`for_programs`]. They need not have an effect.
     #[doc(hidden)]
     pub fn optional_kinds(&self) -> BTreeSet<String> {
-        let named = self.actions.iter().filter(|action| action.timeout.is_none());
+        let named = self.actions.iter().filter(|action| action.timeout.is_none() && action.weight.is_none());
         &self.kinds() - &named.map(Action::to_string).collect()
     }
 
@@ -405,13 +458,14 @@ impl Nemesis {
         };
         let (pair, half) = (Random::new(random.seed() / 2), random.seed() % 2);
         let is_chosen = |index: &usize| pair.at(Domain::Nemesis, CHOICE | place(*index), 0)[0] % 2 == half;
-        let all = 0..self.actions.len();
+        few::draw(&self.actions, random, whole, &mut drawn);
+        let all = (0..self.actions.len()).filter(|index| self.actions[*index].weight.is_none());
         let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
         for index in if chosen.is_empty() { all.collect() } else { chosen } {
             let action @ Action { kind, .. } = &self.actions[index];
             let mut stream = Stream::new(random, Domain::Nemesis, place(index));
             let mut time = 0;
-            while whole >= SHORTEST && !nodes.is_empty() {
+            while whole >= SHORTEST && !action.victims.as_ref().map_or(nodes, |it| &it.nodes).is_empty() {
                 time += action.pause(&mut stream, whole);
                 let (shortest, longest) = action.spans(whole);
                 let end = (time + magnitude(&mut stream, shortest, longest)).min(whole);
@@ -454,7 +508,11 @@ impl Action {
         match self.lasting {
             Some((shortest, longest)) => (nanoseconds_of(shortest), nanoseconds_of(longest)),
             None => {
-                let shortest = nanoseconds_of(milliseconds(1)).min(whole / 50);
+                // A shorter termination would be a kill.
+                let shortest = match self.kind {
+                    AnyKind::Terminations => nanoseconds_of(seconds(1)).min(whole / 7),
+                    _ => nanoseconds_of(milliseconds(1)).min(whole / 50),
+                };
                 (shortest, self.beyond_timeout().clamp(whole / 7, whole / 2))
             }
         }
@@ -467,7 +525,18 @@ impl Action {
 
     /// Draws faults that happen at the same time.
     fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
-        let mut faults = self.kind.draw(stream, nodes, self.drifts);
+        let mut faults = match &self.victims {
+            None => self.kind.draw(stream, nodes, self.drifts),
+            Some(Victims { nodes, .. }) if !self.kind.hits_one_node() && nodes.len() > 1 => {
+                self.kind.draw(stream, nodes, self.drifts)
+            }
+            Some(Victims { nodes, all, .. }) => {
+                let kind =
+                    if self.kind.hits_one_node() { self.kind } else { AnyKind::Listed(Kind::Isolations) };
+                let (victim, faults) = (one_of(nodes, stream), kind.draw(stream, all, self.drifts));
+                faults.iter().map(|fault| fault.swapped(fault.nodes()[0], victim)).collect()
+            }
+        };
         if let [Fault::SlowLinks { by, .. }] = &mut faults[..]
             && self.beyond_timeout() > SLOWEST
         {
@@ -481,7 +550,33 @@ impl Action {
     }
 }
 
+/// In one of this many seeds, the faults do not wait for the end of the start-up.
+const STRIKES_START_UP: u64 = 8;
+
 impl Drawn {
+    /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether this is such a seed.
+    pub(crate) fn strike_start_up(&mut self, seed: u64) -> bool {
+        let first = self.plan.iter().next().map(|planned| planned.at);
+        let Some(first) = first.filter(|_| seed % STRIKES_START_UP == STRIKES_START_UP - 1) else {
+            return false;
+        };
+        let random = Random::new(seed);
+        let at = magnitude(&mut Stream::new(&random, Domain::Nemesis, CHOICE - 1), 100_000, 2_000_000_000);
+        let moved = |time: Time| Time::from_nanoseconds(at).min(first) + (time - first);
+        self.plan = self.plan.moved(moved);
+        self.origins
+            .iter_mut()
+            .filter(|it| it.fault.is_some())
+            .for_each(|origin| origin.at = moved(origin.at));
+        true
+    }
+
+    /// Gives the faults that have waited for the end of the start-up their times in the run. The engine has taken their plan.
+    pub(crate) fn count_from(&mut self, ready: Time) {
+        let waited = self.origins.iter_mut().filter(|origin| origin.fault.is_some() && self.plan.is_empty());
+        waited.for_each(|origin| origin.at = ready + (origin.at - Time::ZERO));
+    }
+
     fn add(&mut self, at: Time, until: Time, fault: &Fault, action: &Action) {
         let (name, kind) = (action.to_string(), action.kind.fault());
         self.origins.push(Origin { name, at, kind, fault: action.target.is_none().then(|| fault.clone()) });
@@ -492,7 +587,7 @@ impl Drawn {
             }
             None => {
                 self.plan.add(at, fault.clone());
-                self.plan.add(until, fault.repair().expect("a nemesis draws faults, not repairs"));
+                fault.repair().into_iter().for_each(|repair| self.plan.add(until, repair));
             }
         }
     }

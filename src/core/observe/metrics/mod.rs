@@ -266,6 +266,11 @@ impl Metrics {
             },
             Fault::Crash(node) => format!("crash {}", name(node)),
             Fault::Kill(node) => format!("kill {}", name(node)),
+            Fault::Terminate { node, .. } => format!("terminate {}", name(node)),
+            Fault::Reset(node) => format!("reset {}", name(node)),
+            Fault::Throttle { links, bytes_per_second } => {
+                format!("throttle {} to {bytes_per_second}B/s", self.groups(links))
+            }
             Fault::Disk { node, fault } => format!("disk {} {fault}", name(node)),
             Fault::Pause(node) => format!("pause {}", name(node)),
             Fault::JumpClock { node, by } => format!("clock {} {by}", name(node)),

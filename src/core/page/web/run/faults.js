@@ -6,7 +6,8 @@ import { ROW } from "./recording.js";
 /**
  * A fault with its repair.
  * @typedef {object} Spell
- * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk"} kind a killed process counts as crashed
+ * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
+ *   process counts as crashed, and a throttled link as slow
  * @property {string} text as in a case, such as `crash n2`
  * @property {number} from the step of the fault
  * @property {number} to the step of its repair, or -1
@@ -39,7 +40,8 @@ export function spellsOf(recording) {
       if (spell.kind === "crash")
         open = close(open, step[row], time[row], (other) => other.text === `pause n${spell.nodes[0]}`);
       spells.push(spell);
-      open.push(spell);
+      if (spell.kind === "reset") close([spell], step[row], time[row], () => true);
+      else open.push(spell);
     } else open = close(open, step[row], time[row], repaired);
   }
   return spells;
@@ -87,9 +89,9 @@ function repairedBy(text) {
   if (!what) return null;
   if (what === "clock") return (spell) => spell.text.startsWith(`clock ${rest[1]} `);
   if (what === "disk") return (spell) => spell.text === rest.join(" ");
-  if (what !== "links") return (spell) => spell.kind === what && spell.text.endsWith(` ${rest[0]}`);
+  if (what !== "links") return (spell) => spell.kind === what && spell.text.split(" ")[1] === rest[0];
   if (!rest.length) return (spell) => spell.sides.length > 0;
-  const links = rest[0] === "slow" ? rest.join(" ") : `partition ${rest.join(" ")}`;
+  const links = ["slow", "throttle"].includes(rest[0]) ? rest.join(" ") : `partition ${rest.join(" ")}`;
   return (spell) => spell.text === links;
 }
 
@@ -101,7 +103,8 @@ function repairedBy(text) {
  * @returns {Spell}
  */
 function spellOf(text, step, begin, end) {
-  const kind = /** @type {Spell["kind"]} */ (text.split(" ")[0].replace("kill", "crash"));
+  const word = text.split(" ")[0];
+  const kind = /** @type {Spell["kind"]} */ (word.replace(/kill|terminate/, "crash").replace("throttle", "slow"));
   const sides = text.includes("{") ? text.split(/[|>]/).map(nodesIn) : [];
   const nodes = sides.length ? sides.reduce((a, b) => (b.length < a.length ? b : a)) : nodesIn(text);
   return { kind, text, from: step, to: -1, begin, end, nodes, sides, oneWay: text.includes(">") };

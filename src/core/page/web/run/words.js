@@ -243,6 +243,12 @@ export function faultInWords({ recording }, fault) {
       return `${names(one)} crashes`;
     case "kill":
       return `${names(one)} is killed`;
+    case "terminate":
+      return `${names(one)} gets SIGTERM`;
+    case "reset":
+      return `the connections of ${names(one)} are reset`;
+    case "throttle":
+      return `links ${links} carry only ${fault.split(" ").at(-1)?.replace("B/s", " bytes per second")}`;
     case "restart":
       return `${names(one)} restarts`;
     case "pause":
@@ -265,7 +271,7 @@ export function faultInWords({ recording }, fault) {
     case "repair":
       return `the disk of ${names(one)} is repaired`;
     case "heal":
-      if (second === "slow") return `messages ${links} are no longer delayed`;
+      if (second === "slow" || second === "throttle") return `messages ${links} are no longer delayed`;
       if (!second) return "all links work again";
       return isOneWay
         ? `messages ${links} get through again`

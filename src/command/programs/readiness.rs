@@ -1,0 +1,140 @@
+//! The start-up of programs, and the check `recovers`.
+
+use netsplit::node::NodeId;
+use netsplit::property::{Property, When};
+use netsplit::simulation::Engine;
+use netsplit::time::Time;
+use netsplit::world::World;
+use netsplit_host::{Host, Probe, Ready, Stage, Startup};
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::nodes::NodeEntry;
+use netsplit_scenario::file::readiness::{Awaited, Progress, ReadyEntry};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The values of `call_time` that the default nemesis takes in turn, in microseconds. Their number shares no factor with that of its kinds.
+const CALL_TIMES: [u64; 5] = [100, 0, 30, 200, 0];
+
+/// The parts of a scenario that a run needs to order the starts of its nodes.
+pub(super) struct Starts {
+    /// The nodes of each role. They are numbered in the order of the file.
+    roles: BTreeMap<String, Vec<NodeId>>,
+    has_start_up: bool,
+    draws_call_time: bool,
+}
+
+impl Starts {
+    pub(super) fn of(scenario: &Scenario) -> Starts {
+        let (nodes, mut ids) = (scenario.nodes(), (0..).map(NodeId::new));
+        let role = |(role, node): &(&str, &NodeEntry)| {
+            (role.to_string(), ids.by_ref().take(node.count.unwrap_or(1)).collect())
+        };
+        Starts {
+            roles: nodes.iter().map(role).collect(),
+            has_start_up: nodes.iter().any(|(_, node)| node.ready.is_some() || !node.after.is_empty()),
+            draws_call_time: scenario.content.nemesis.as_ref().is_some_and(|it| it.get_ref().has_default()),
+        }
+    }
+
+    /// Makes a run wait until all nodes are ready.
+    pub(super) fn begin(&self, sim: &mut Engine) -> Startup {
+        let (startup, nodes): (Startup, Vec<NodeId>) =
+            (Startup::default(), self.roles.values().flatten().copied().collect());
+        let shared = startup.clone();
+        if self.has_start_up {
+            sim.set_ready_when(move |world| all_are_ready(world, &nodes, &shared));
+        }
+        startup
+    }
+
+    /// Returns a host of `node` for the run of a seed.
+    pub(super) fn join(&self, host: Host, node: &NodeEntry, startup: &Startup, seed: u64) -> Host {
+        let stages = node.after.iter().flat_map(|(role, awaited)| {
+            let stage = match awaited {
+                Awaited::Started => Stage::Started,
+                Awaited::Ready => Stage::Ready,
+                Awaited::Exited => Stage::Exited,
+            };
+            self.roles[role].iter().map(move |other| (*other, stage))
+        });
+        let drawn = Duration::from_micros(CALL_TIMES[(seed % CALL_TIMES.len() as u64) as usize]);
+        let call_time = node.call_time.or(self.draws_call_time.then_some(drawn)).unwrap_or_default();
+        let host = host.after(startup, stages.collect()).call_time(call_time);
+        node.ready.iter().map(sign).fold(host, Host::ready)
+    }
+}
+
+fn sign(entry: &ReadyEntry) -> Ready {
+    let Some(command) = entry.command.clone() else {
+        return entry
+            .port
+            .map_or_else(|| Ready::Prints(entry.prints.clone().unwrap_or_default()), Ready::Port);
+    };
+    let mut probe = Probe::new(command);
+    probe.interval = entry.interval.unwrap_or(probe.interval);
+    probe.timeout = entry.timeout.unwrap_or(probe.timeout);
+    probe.retries = entry.retries.unwrap_or(probe.retries);
+    probe.start_period = entry.start_period.unwrap_or(probe.start_period);
+    probe.start_interval = entry.start_interval.unwrap_or(probe.start_interval);
+    Ready::Probe(probe)
+}
+
+/// Names a node that is not ready and waits for no other, or else one that waits.
+fn all_are_ready(world: &World, nodes: &[NodeId], startup: &Startup) -> Result<(), String> {
+    let is_late = |node: &&NodeId| {
+        ![Stage::Ready, Stage::Exited].iter().any(|stage| startup.has_reached(**node, *stage))
+    };
+    let late = nodes.iter().filter(is_late).map(|node| (world.name(*node), world.get::<Host>(*node)));
+    let Some((name, host)) = late.min_by_key(|(_, host)| host.and_then(Host::awaited).is_some()) else {
+        return Ok(());
+    };
+    let host = host.ok_or_else(|| format!("{name} is down"))?;
+    match host.awaited() {
+        Some((other, _)) => Err(format!("{name} waits for {} to exit with status 0", world.name(other))),
+        None => Err(format!("{name} {}", host.last_ready().err().unwrap_or_default())),
+    }
+}
+
+/// Returns the check `recovers` of a role, if it has one, for a run that lasts for `duration` after its start-up.
+///
+/// Work that was under way may finish soon after the last repair although the node is stuck, so only the second half of the quiet phase
+/// counts.
+pub(super) fn recovers(role: &str, node: &NodeEntry, duration: Duration) -> Option<Property<'static>> {
+    let progress = node.recovers.clone().filter(|progress| !matches!(progress, Progress::Any(false)))?;
+    let (name, role, ready) =
+        (format!("{role} recovers"), role.to_string(), node.ready.clone().filter(|_| !node.client));
+    Some(Property::remembering(
+        When::EventuallyAfterHeal,
+        &name,
+        None,
+        move |quiet: &mut Option<Time>, world| {
+            let quiet = *quiet.get_or_insert(world.now());
+            let end = world.ready_at().unwrap_or(quiet) + duration;
+            let late = quiet + end.since(quiet) / 2;
+            world.role(&role).try_for_each(|node| {
+                let name = world.name(node);
+                let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
+                let (last, from, what) = match (&progress, &ready) {
+                    (Progress::Line(text), _) => {
+                        let line = host.lines().iter().rfind(|line| line.text.contains(text));
+                        (line.map(|line| line.true_time), late, format!("printed {text:?}"))
+                    }
+                    (_, None) => (host.last_success(), late, "completed an operation".to_string()),
+                    (_, Some(ready)) => {
+                        let last = host.last_ready().map_err(|missing| format!("{name} {missing}"))?;
+                        (
+                            Some(last),
+                            ready.command.as_ref().map_or(Time::ZERO, |_| quiet),
+                            "passed its health check".to_string(),
+                        )
+                    }
+                };
+                match last {
+                    Some(last) if last >= from => Ok(()),
+                    Some(last) => Err(format!("{name} last {what} at {last}")),
+                    None => Err(format!("{name} never {what}")),
+                }
+            })
+        },
+    ))
+}

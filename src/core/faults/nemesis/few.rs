@@ -1,0 +1,88 @@
+//! The nemesis for real programs, whose runs are expensive: few faults in each, and every kind within a few seeds.
+
+use super::kind::{AnyKind, Kind, magnitude, one_of};
+use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
+use crate::base::node::NodeId;
+use crate::base::random::{Domain, Random, Stream};
+use crate::base::time::{Time, nanoseconds_of};
+use crate::faults::fault::FaultKind;
+
+const MILLISECOND: u64 = 1_000_000;
+const SECOND: u64 = 1_000 * MILLISECOND;
+/// Longer than the common timeouts of 30 and 60 seconds.
+const LONGEST: u64 = 90 * SECOND;
+
+/// The kinds, each with its weight, and whether it hits clients.
+const KINDS: [(AnyKind, u64, bool); 10] = [
+    (AnyKind::Listed(Kind::Kills), 3, false),
+    (AnyKind::Listed(Kind::Crashes), 3, false),
+    (AnyKind::Listed(Kind::Pauses), 3, true),
+    (AnyKind::Listed(Kind::Isolations), 2, true),
+    (AnyKind::Listed(Kind::Partitions), 1, true),
+    (AnyKind::Terminations, 1, false),
+    (AnyKind::Resets, 1, true),
+    (AnyKind::Listed(Kind::SlowLinks), 1, true),
+    (AnyKind::Throttles, 1, true),
+    (AnyKind::SlowDisks, 1, false),
+];
+
+/// Generates one to six faults for each seed, from a millisecond to 90 seconds long. Start with this nemesis for real programs.
+///
+/// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
+/// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
+pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
+    let mut all = [servers, clients].concat();
+    all.sort();
+    let of = |(kind, weight, hits_clients): (AnyKind, u64, bool)| {
+        let mut nemesis = Nemesis::of_any(kind).among("", if hits_clients { &all } else { servers }, &all);
+        nemesis.actions[0].weight = Some(weight);
+        nemesis
+    };
+    KINDS.into_iter().map(of).reduce(Nemesis::and).expect("there are kinds")
+}
+
+/// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
+pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
+    let weight = |action: &Action| action.weight.filter(|_| !victims(action).is_empty()).unwrap_or(0);
+    let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);
+    let turns: Vec<&Action> =
+        rounds.flat_map(|round| actions.iter().filter(move |it| weight(it) > round)).collect();
+    if turns.is_empty() || whole < SHORTEST {
+        return;
+    }
+    let stream = &mut Stream::new(random, Domain::Nemesis, CHOICE - 2);
+    let favourite = turns[(random.seed() % turns.len() as u64) as usize];
+    let count = match favourite.every {
+        Some(every) => (whole / nanoseconds_of(every)).clamp(1, 1_000),
+        None => stream.between(1, 6),
+    };
+    for number in 0..count {
+        let action = if number == 0 || stream.below(3) > 0 { favourite } else { one_of(&turns, stream) };
+        let (shortest, longest) = spans(action, whole, stream);
+        let lasting = magnitude(stream, shortest, longest).min(whole - 1);
+        let at = stream.between(1, whole - lasting);
+        let mut faults = action.faults(stream, &[]);
+        if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(3) == 0 {
+            let (fault, node) = (faults[0].clone(), faults[0].nodes()[0]);
+            faults = victims(action).iter().map(|other| fault.swapped(node, *other)).collect();
+        }
+        let (at, until) = (Time::from_nanoseconds(at), Time::from_nanoseconds(at + lasting));
+        faults.iter().for_each(|fault| drawn.add(at, until, fault, action));
+    }
+}
+
+fn victims(action: &Action) -> &[NodeId] {
+    action.victims.as_ref().map_or(&[], |victims| &victims.nodes)
+}
+
+/// Draws the range of a fault's duration. One third of the faults are short, and the others outlast some timeout.
+fn spans(action: &Action, whole: u64, stream: &mut Stream<'_>) -> (u64, u64) {
+    let middle = SECOND.min(whole / 8);
+    match action.lasting {
+        Some(_) => action.spans(whole),
+        None if action.kind != AnyKind::Terminations && stream.below(3) == 0 => {
+            (MILLISECOND.min(middle), middle)
+        }
+        None => (middle, LONGEST.min(whole / 4 * 3)),
+    }
+}

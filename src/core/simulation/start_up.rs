@@ -1,0 +1,58 @@
+//! The start-up of a system: the time until it is ready, for which faults wait.
+
+use super::Engine;
+use crate::base::time::Time;
+use crate::faults::fault::FaultPlan;
+use crate::judging::property::{Answer, Property};
+use crate::world::World;
+use std::sync::Arc;
+
+#[derive(Clone, Default)]
+pub(super) struct StartUp {
+    conditions: Vec<Arc<Property<'static>>>,
+    /// Faults whose times count from the end of the start-up.
+    postponed: FaultPlan,
+}
+
+impl Engine {
+    /// Makes a [sweep](crate::check()) or a scenario wait until `condition` holds, and those of earlier calls, too. Its duration, and
+    /// its faults other than aimed ones, count from that moment. In one of eight seeds, the nemesis strikes during the start-up.
+    ///
+    /// A run that is not ready five minutes after its last fault violates "all nodes become ready".
+    pub fn set_ready_when<A: Answer>(&mut self, condition: impl Fn(&World) -> A + Send + Sync + 'static) {
+        self.start_up.conditions.push(Arc::new(Property::always("ready", condition)));
+        self.world.ready = None;
+    }
+
+    /// Returns why the system is not ready, or `None` if it is.
+    pub(crate) fn why_not_ready(&self) -> Option<String> {
+        self.start_up.conditions.iter().find_map(|it| it.ask(&mut it.start(), &self.world).err())
+    }
+
+    /// Ends the start-up if the system is ready. Returns whether it has ended.
+    pub(crate) fn become_ready(&mut self) -> bool {
+        if self.world.ready.is_none() && self.why_not_ready().is_none() {
+            // Not at this instant: replayed from a plan, a fault would come before the event that made the system ready.
+            self.world.ready = Some(self.now.after(1));
+            self.schedule_plan(&self.postponed());
+        }
+        self.world.ready.is_some()
+    }
+
+    /// Schedules faults whose times count from the end of the start-up, which must still last.
+    pub(crate) fn postpone(&mut self, plan: &FaultPlan) {
+        self.start_up.postponed.extend(plan);
+    }
+
+    /// Returns the postponed faults at their times in the run. There are none during the start-up.
+    pub(super) fn postponed(&self) -> FaultPlan {
+        let moved = |ready: Time| self.start_up.postponed.moved(|at| ready + (at - Time::ZERO));
+        self.world.ready.map(moved).unwrap_or_default()
+    }
+
+    /// Returns when the start-up and all faults are over, if those that do not wait are repaired at `healed`.
+    pub(crate) fn quiet_from(&self, healed: Time) -> Time {
+        let last = self.postponed().iter().last().map(|planned| planned.at);
+        self.world.ready.map_or(Time::MAX, |ready| healed.max(last.unwrap_or(ready)))
+    }
+}
