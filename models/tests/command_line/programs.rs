@@ -1,5 +1,7 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
+mod debug;
+
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
