@@ -6,7 +6,7 @@ use netsplit::fingerprint::fingerprint;
 use netsplit_host::inspection::Machine;
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub(super) const DIRECTORY: &str = "files";
 /// The file in it that has a fingerprint of the others. A directory that was changed since belongs to the user.
@@ -33,7 +33,7 @@ pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Resul
     }
     if directory.symlink_metadata().is_ok() {
         let (path, why) = (directory.display(), "is not from netsplit, or has changed since");
-        let other = directory.with_added_extension("new");
+        let other = PathBuf::from(format!("{path}.new"));
         say_aside(&format!("note: {path} {why}; the files of the nodes are in {}", other.display()));
         return replace(&other, machines).map(|_| false);
     }

@@ -102,7 +102,7 @@ impl RealThread {
         self.get(libc::PTRACE_GETREGS, 0)
     }
 
-    pub(crate) fn register_bytes(self) -> [u8; size_of::<Registers>()] {
+    pub(crate) fn register_words(self) -> [u64; size_of::<Registers>() / 8] {
         self.get(libc::PTRACE_GETREGS, 0)
     }
 

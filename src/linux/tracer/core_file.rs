@@ -80,13 +80,36 @@ fn notes(pid: Pid, threads: &[(Tid, RealThread)], signal: i32) -> io::Result<Vec
     process[56..135].iter_mut().zip(command).for_each(|(to, from)| *to = from.max(b' '));
     add(libc::NT_PRPSINFO, &process);
     add(libc::NT_AUXV, &fs::read(threads[0].1.proc("auxv"))?);
-    for (tid, real) in threads {
+    for (index, (tid, real)) in threads.iter().enumerate() {
+        let mut registers = real.register_words();
+        if let Some(place) = (index == 0).then(|| goroutine(*real, registers[libc::R14 as usize])).flatten() {
+            [registers[libc::RSP as usize], registers[libc::RIP as usize]] = place;
+        }
         let mut status = [0; 336];
         status[12..14].copy_from_slice(&(signal as i16).to_le_bytes());
         status[32..36].copy_from_slice(&tid.to_le_bytes());
-        status[112..328].copy_from_slice(&real.register_bytes());
+        status[112..328].copy_from_slice(&registers.map(u64::to_le_bytes).concat());
         add(libc::NT_PRSTATUS, &status);
         add(libc::NT_PRFPREG, &real.float_registers());
     }
     Ok(notes)
+}
+
+/// Returns the stack pointer and the instruction at which a goroutine has switched to the system stack, if `g0` describes that stack.
+/// Go reports a panic from there, and gdb cannot unwind across the switch.
+fn goroutine(real: RealThread, g0: u64) -> Option<[u64; 2]> {
+    // The first words of `runtime.g`, which all versions share: the bounds of its stack, and later its thread and its saved place.
+    let read = |address: u64| {
+        let mut words = [0_u64; 9];
+        real.read(address, &mut words).ok().map(|()| words)
+    };
+    let [.., m, _, _] = read(g0)?;
+    // `runtime.m` begins with `g0`. The offset of its current goroutine varies.
+    let mut fields = [0_u64; 40];
+    real.read(m, &mut fields).ok().filter(|()| fields[0] == g0)?;
+    fields.into_iter().filter(|g| *g != g0).filter_map(read).find_map(
+        |[low, high, .., thread, stack, instruction]| {
+            (thread == m && (low..high).contains(&stack)).then_some([stack, instruction])
+        },
+    )
 }
