@@ -1,5 +1,6 @@
 //! Shows the command what records omit: whole lines of output, and the machines behind the nodes. It has no effect on a run.
 
+use crate::startup::PROBES;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
 use netsplit_linux::{Input, Running};
@@ -54,6 +55,9 @@ pub(crate) fn turn(
         running.snapshot_dying_processes();
     }
     let turn = running.turn(input)?;
-    inspector.read(node, time, &turn, machine, running.take_snapshot());
+    let mut shown = turn.clone();
+    // As in Docker, the output of health checks is not in the logs.
+    shown.lines.retain(|line| line.process < Some(PROBES));
+    inspector.read(node, time, &shown, machine, running.take_snapshot());
     Ok(turn)
 }

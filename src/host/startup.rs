@@ -12,7 +12,7 @@ use std::time::Duration;
 /// The interval at which a waiting node looks at the others.
 pub(crate) const POLL: Duration = Duration::from_millis(10);
 /// Probes are further processes with ids from here on.
-const PROBES: u64 = 1 << 63;
+pub(crate) const PROBES: u64 = 1 << 63;
 const SIGKILL: i32 = 9;
 
 /// A step in the life of a program, for which others can wait.

@@ -1,6 +1,7 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
 mod debug;
+mod recovery;
 
 use serde_json::{Value, json};
 use std::fs;

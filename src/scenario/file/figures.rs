@@ -151,8 +151,13 @@ impl Scenario {
             if entry.operations.is_empty() { metrics.clone() } else { metrics.of_types(&entry.operations) };
         let shown = limits.into_iter().flatten().fold(shown, Metrics::with_limit);
         let draw = |(place, plot): &(String, Plot)| {
-            plot.draw(&shown, self.title(), content.duration, content.availability_window)
-                .context(place.clone())
+            plot.draw(
+                &shown,
+                self.title(),
+                content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
+                content.availability_window,
+            )
+            .context(place.clone())
         };
         self.plots.listed.iter().filter(|(_, plot)| plot.shows_a_run()).map(draw).collect()
     }

@@ -198,6 +198,11 @@ impl Metrics {
         self.outcomes_of(&self.operations)
     }
 
+    /// Returns the time of the last record, or the end that was [set](Self::ended).
+    pub fn end(&self) -> Time {
+        self.last
+    }
+
     /// Extends the run to `end`, which may be long after the last record, so that open operations can miss
     /// their deadline.
     pub fn ended(&mut self, end: Time) {
@@ -326,9 +331,7 @@ impl Metrics {
 
     fn fault(&mut self, time: Time, fault: &Fault) {
         let begins = fault.kind().and_then(|_| self.label(fault));
-        for band in self.in_force.happen(fault, self.bands.len()) {
-            self.bands[band].to = Some(time);
-        }
+        let ended = self.in_force.happen(fault, self.bands.len());
         if let Fault::Partition(links) = fault
             && !links.one_way
             && begins.is_some()
@@ -336,6 +339,7 @@ impl Metrics {
             self.partitions.push((self.bands.len(), links.clone()));
         }
         self.bands.extend(begins.map(|label| Band { label, from: time, to: None }));
+        ended.into_iter().for_each(|band| self.bands[band].to = Some(time));
     }
 }
 

@@ -31,7 +31,8 @@ pub(super) fn chart(sweep: &SweepData, measures: &[Measure]) -> Result<Chart, Pl
     };
     let mut csv =
         sweep.csv_header(&format!("{first}window_start_s,{column},{column}_low,{column}_high,seeds"));
-    let end = Time::ZERO + sweep.settings.iter().map(|runs| runs.duration).max().unwrap_or_default();
+    let end = Time::ZERO
+        + sweep.settings.iter().map(|runs| runs.longest.unwrap_or(runs.duration)).max().unwrap_or_default();
     let (mut series, mut panels, mut has_gap, mut hides_values) = (Vec::new(), Vec::new(), false, false);
     for (index, runs) in sweep.settings.iter().enumerate() {
         let mut name = sweep.label(runs, None);

@@ -22,6 +22,9 @@ const BY_WINDOW: [Measure; 9] = {
 pub struct Runs {
     pub(super) values: Vec<String>,
     pub(super) duration: Duration,
+    /// The length of the longest run, if its start-up has made it longer than `duration`.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub(super) longest: Option<Duration>,
     window: Option<Duration>,
     count: u64,
     /// For the first measures of [`BY_WINDOW`], and for each window of time by its index: one value for each run that has operations in it.
@@ -108,7 +111,9 @@ impl Runs {
         for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
             percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(nanoseconds_of(latency)));
         }
-        let seconds = self.duration.as_secs_f64();
+        let longer = Some(metrics.end() - Time::ZERO).filter(|length| *length > self.duration);
+        self.longest = self.longest.max(longer);
+        let seconds = longer.unwrap_or(self.duration).as_secs_f64();
         if seconds > 0.0 {
             self.load.add(billionths(metrics.operations().len() as f64 / seconds));
             self.throughput.add(billionths(latencies.len() as f64 / seconds));
@@ -142,6 +147,7 @@ impl Runs {
     /// Adds the runs of another summary of the same setting.
     pub fn merge(&mut self, others: &Runs) {
         self.count += others.count;
+        self.longest = self.longest.max(others.longest);
         self.deadline = self.deadline.or(others.deadline);
         self.operations += others.operations;
         self.latencies.merge(&others.latencies);
@@ -294,7 +300,7 @@ impl Runs {
         let width = nanoseconds_of(window);
         let step = |(index, counts): (&u64, &Counts)| {
             let from = Time::from_nanoseconds(index * width);
-            let to = (from + window).min(Time::ZERO + self.duration).max(from);
+            let to = (from + window).min(Time::ZERO + self.longest.unwrap_or(self.duration)).max(from);
             Some(Step { from, to, value: counts.over_seeds()?, seeds: counts.total() })
         };
         counts.iter().filter_map(step).collect()
@@ -311,7 +317,9 @@ impl Runs {
         {
             for (from, value) in measure.by_window(metrics, window) {
                 // The last window may be shorter than the others.
-                if measure.quantity() != "rate" || from + window <= Time::ZERO + self.duration {
+                if measure.quantity() != "rate"
+                    || from + window <= metrics.end().max(Time::ZERO + self.duration)
+                {
                     let value = if measure.quantity() == "latency" {
                         rounded(billionths(value))
                     } else {
