@@ -19,8 +19,10 @@
 //! | `wire` | follows connections, and decodes their protocols |
 //! | `operations.rs` | records the operations of a client, printed or derived from its traffic |
 //! | `inspection.rs` | whole lines and machines, for logs, files and debuggers |
+//! | `harness` | assertions and test commands |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
+pub mod harness;
 mod history;
 #[doc(hidden)]
 pub mod inspection;

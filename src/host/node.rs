@@ -1,5 +1,6 @@
 //! A host as a node of the simulation.
 
+use crate::harness::{Harness, Member};
 use crate::history;
 use crate::inspection::{self, Snapshot};
 use crate::message::{readable, receiver};
@@ -43,6 +44,8 @@ pub struct Host {
     running: Option<Running>,
     /// Its standard streams, if they carry messages.
     streams: Option<Streams>,
+    /// Its part in a harness of assertions and test commands.
+    member: Option<Member>,
     aborts_loops: bool,
     book: Arc<AddressBook>,
     supervisor: Supervisor,
@@ -115,6 +118,7 @@ impl Host {
             machine: None,
             running: None,
             streams: None,
+            member: None,
             aborts_loops: false,
             book: Arc::default(),
             supervisor: Supervisor::default(),
@@ -287,6 +291,20 @@ impl Host {
         self.operations.last_success
     }
 
+    /// Reports the program's assertions to `harness`. `templates` is the directory of its test templates in the node, if it has any.
+    #[must_use]
+    pub fn in_harness(self, harness: &Harness, templates: Option<String>) -> Host {
+        let (directory, _) = netsplit_linux::RECORDS.rsplit_once('/').expect("it is absolute");
+        let host = Host { member: Some(Member::new(harness.clone(), templates)), ..self };
+        host.env("ANTITHESIS_OUTPUT_DIR", directory)
+            .env("ANTITHESIS_SDK_LOCAL_OUTPUT", netsplit_linux::RECORDS)
+    }
+
+    /// Returns the harness to which it reports.
+    pub fn harness(&self) -> Option<&Harness> {
+        self.member.as_ref().map(|member| &member.harness)
+    }
+
     /// Sets the addresses and names of all nodes. Each host of the run needs the same book.
     #[must_use]
     pub fn address_book(self, book: Arc<AddressBook>) -> Host {
@@ -343,6 +361,7 @@ impl Host {
     fn start(&mut self, ctx: &mut Context<Self>) {
         // Fails under exhaustive search before anything is started.
         let _ = ctx.monotonic();
+        self.member.iter_mut().for_each(|member| member.start(ctx.id()));
         if self.readiness.awaited().is_some() {
             return ctx.set_timer(Runs, POLL);
         }
@@ -383,9 +402,12 @@ impl Host {
         ctx.abort(format_args!("cannot run {} on {}: {error}", self.program.name, ctx.name(ctx.id())))
     }
 
-    /// Tells a program that listens to its standard input what it can be told.
+    /// Starts the probes and test commands that are due, and tells a program that listens to its standard input what it can be told.
     fn speak(&mut self, ctx: &mut Context<Self>) {
         while let Some(event) = self.readiness.next(ctx.monotonic()) {
+            self.turn(event, ctx);
+        }
+        while let Some(event) = self.member.as_mut().and_then(|member| member.next(ctx.id())) {
             self.turn(event, ctx);
         }
         while let Some(packet) = self.streams.as_mut().and_then(Streams::next) {
@@ -417,6 +439,7 @@ impl Host {
             // A response comes before the lines that it causes.
             self.record_derived(ctx);
         }
+        let is_killed = matches!(event, Event::Kill);
         let input = Input {
             now: now.as_nanoseconds(),
             wall_offset: wall_offset.clamp(0, u64::MAX.into()) as u64,
@@ -429,6 +452,7 @@ impl Host {
         let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
         let mut turn = turn.unwrap_or_else(|error| self.fail(error, ctx));
         self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
+        self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
         let Turn {
             lines,
             unfinished,
@@ -492,7 +516,9 @@ impl Host {
             SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
         }
         self.transmit(packets, closed, wake, ctx);
-        let due = self.supervisor.due.into_iter().chain(self.shaper.due()).map(Time::as_nanoseconds);
+        let look = self.member.as_ref().and_then(|member| member.patience(ctx.id())).map(|span| now + span);
+        let due =
+            self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
         let wake = wake.into_iter().chain(due).min();
         match wake {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
@@ -653,6 +679,7 @@ impl Clone for Host {
             machine: self.machine.clone(),
             running: None,
             streams: self.streams.clone(),
+            member: self.member.clone(),
             aborts_loops: self.aborts_loops,
             book: self.book.clone(),
             supervisor: self.supervisor.clone(),

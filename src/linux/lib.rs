@@ -47,7 +47,7 @@ pub use packet::{Packet, Payload, Segment};
 pub use program::{Hosts, Program};
 pub use random::Random;
 pub use snapshot::Snapshot;
-pub use turn::{Closed, DiskState, DiskUse, Event, Input, Line, Note, Turn};
+pub use turn::{Closed, DiskState, DiskUse, Event, Input, Line, Note, RECORDS, Turn};
 
 /// The wall clock at the start of a run, 1 January 2026, in nanoseconds since 1970.
 pub const EPOCH: u64 = 1_767_225_600 * SECOND;

@@ -3,6 +3,9 @@
 use crate::packet::Packet;
 use std::net::SocketAddr;
 
+/// A path that programs can open for writing. Its lines become [`Turn::records`], so neither truncation nor a crash loses any.
+pub const RECORDS: &str = "/dev/sdk.jsonl";
+
 /// The state of the world at the start of a turn.
 #[derive(Debug)]
 pub struct Input {
@@ -41,6 +44,8 @@ pub enum Event {
         /// More variables.
         environment: Vec<(String, String)>,
     },
+    /// Fills [`Turn::listed`] with the entries of the directories in this directory.
+    List(String),
     /// A signal comes from outside.
     Signal {
         /// A further process, which gets it with all its descendants, or `None` for the first process alone.
@@ -129,6 +134,10 @@ pub struct Turn {
     pub exit_status: Option<i32>,
     /// The further processes that have ended, each with its status. All are killed when the first process ends.
     pub exits: Vec<(u64, i32)>,
+    /// The lines that were written to [`RECORDS`], each with the further process that opened it.
+    pub records: Vec<(Option<u64>, String)>,
+    /// The answer to [`Event::List`]: paths such as `directory/entry`, in order.
+    pub listed: Option<Vec<String>>,
     /// How often real CPU time decided which thread ran next.
     pub guesses: u64,
     /// New departures from Linux.

@@ -77,6 +77,10 @@ pub trait AnyModel: Send + Sync {
     fn counts(&self) -> Vec<Count> {
         Vec::new()
     }
+    /// Returns the assertions that programs have reported in a finished run.
+    fn assertions(&self, _: &netsplit::world::World) -> crate::assertions::Assertions {
+        crate::assertions::Assertions::default()
+    }
     fn prices(&self) -> Vec<&'static str> {
         Vec::new()
     }

@@ -1,5 +1,6 @@
 //! Runs a scenario under any seed, for all commands.
 
+use crate::assertions::Assertions;
 use crate::did_you_mean::unknown;
 use crate::file::faults::{FileFault, ends};
 use crate::file::{Scenario, roles_of};
@@ -68,6 +69,7 @@ pub struct Finished {
     pub staleness: Staleness,
     pub impact: Impact,
     pub caveats: Caveats,
+    pub assertions: Assertions,
     /// For each kind of fault, whether one occurred, and whether one had an effect.
     pub kinds: BTreeMap<String, (bool, bool)>,
     /// What the model counts at the end.
@@ -238,6 +240,7 @@ impl Runner {
             unsynced,
             inert: Self::inert(&entries, &plan, &impact),
             impact,
+            assertions: self.model.assertions(sim.world()),
             caveats: sim.caveats().clone(),
             plan,
             checks,

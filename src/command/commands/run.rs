@@ -244,6 +244,9 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished) -> serde_js
             "gauges": gauges,
         },
     });
+    if !finished.assertions.is_empty() {
+        json["assertions"] = finished.assertions.json();
+    }
     if !finished.caveats.is_empty() {
         json["caveats"] = json!(finished.caveats);
     }
@@ -358,6 +361,7 @@ fn print_verdicts(finished: &Finished) {
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
         say_fitted(&format!("  {:<9} {}: {}{reason}", verdict(check), check.when, check.name));
     }
+    crate::results::assertions::print(&finished.assertions, 1, "");
 }
 
 /// Describes how available a system was on both sides of a partition.

@@ -1,5 +1,6 @@
 //! The model `programs`: the unchanged programs that the sections `nodes` and `files` of a scenario describe.
 
+mod harness;
 mod names;
 mod printed;
 mod readiness;
@@ -12,7 +13,9 @@ use netsplit::property::Property;
 use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::maelstrom::Maelstrom;
+use netsplit_host::harness::{Harness, TestCommands};
 use netsplit_host::{Host, KERNEL, Packet, Restart};
+use netsplit_scenario::assertions::Assertions;
 use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
@@ -67,6 +70,9 @@ impl AnyModel for Programs {
             nodes.filter_map(|(_, node)| Some(node.history.as_ref()?.get_ref().as_str())).collect();
         types.into_iter().map(netsplit_host::consistent).collect()
     }
+    fn assertions(&self, world: &World) -> Assertions {
+        harness::assertions(world)
+    }
     fn runs_programs(&self) -> bool {
         true
     }
@@ -117,6 +123,7 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host
     }
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
+    host = harness::with_templates(host, node);
     if node.client && node.history.is_none() {
         host = host.derive_operations();
     }
@@ -151,15 +158,16 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
             .collect();
         groups.push((role.to_string(), node.clone(), hosts));
     }
-    let setup = scenario.setup.clone();
+    let (setup, quiet) = (scenario.setup.clone(), harness::quiet(scenario)?);
     let starts = readiness::Starts::of(scenario);
     Ok(Box::new(move |seed| {
         let mut sim: Simulation<Packet> = setup.simulation(seed);
-        let startup = starts.begin(&mut sim);
+        let (startup, shared) = (starts.begin(&mut sim), Harness::default());
         for (role, node, hosts) in &groups {
-            let hosts: Vec<Host> =
-                hosts.iter().map(|host| starts.join(host.clone(), node, &startup, seed)).collect();
-            let (is_client, is_single) = (node.client, node.count.is_none());
+            let join =
+                |host: &Host| harness::join(starts.join(host.clone(), node, &startup, seed), node, &shared);
+            let hosts: Vec<Host> = hosts.iter().map(join).collect();
+            let (is_client, is_single) = (node.client || node.test_commands.is_some(), node.count.is_none());
             let mut each = hosts.iter().cloned();
             let next = |_, _: &[NodeId]| each.next().expect("there is one for each node");
             match (is_client, is_single) {
@@ -168,6 +176,10 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
                 (false, false) => drop(sim.add_group(role, hosts.len(), next)),
                 (true, false) => drop(sim.add_clients(role, hosts.len(), next)),
             }
+        }
+        if let Some(quiet) = quiet {
+            sim.add_client_running(harness::COMMANDS, TestCommands::new(shared.clone(), quiet));
+            sim.set_ready_when(move |_| shared.end_start_up());
         }
         Ok(Engine::from(sim))
     }))
@@ -194,6 +206,7 @@ fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
         });
         failed.map_or(Ok(()), Err)
     })];
+    properties.extend(harness::properties(&nodes));
     for (role, node) in nodes {
         let role = role.to_string();
         properties.extend(node.never_prints.clone().map(|text| never_prints(role.clone(), text)));

@@ -1,5 +1,6 @@
 //! Results that several commands print or write: failures, traces, counts, and the pages of the lab.
 
+pub(crate) mod assertions;
 pub(crate) mod change;
 pub(crate) mod document;
 pub(crate) mod failure;

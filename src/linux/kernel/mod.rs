@@ -99,6 +99,7 @@ impl Signal {
 
 /// An [`Event`] that only the tracer can apply.
 pub(crate) enum Request {
+    List(String),
     Spawn { id: u64, command: Vec<String>, environment: Vec<(String, String)> },
     Signal { process: Option<u64>, signal: i32 },
 }
@@ -246,6 +247,7 @@ impl Kernel {
             Event::Spawn { id, command, environment } => {
                 self.request = Some(Request::Spawn { id, command, environment })
             }
+            Event::List(directory) => self.request = Some(Request::List(directory)),
             Event::Signal { process, signal } => self.request = Some(Request::Signal { process, signal }),
         }
         self.expire();

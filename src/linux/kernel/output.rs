@@ -7,11 +7,19 @@ use std::collections::BTreeMap;
 /// Checks see this many of the last bytes of a line that has no newline yet.
 const UNFINISHED: usize = 4_096;
 
-/// The stdout or the stderr of the first process, or of a further one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Channel {
+    Stdout,
+    Stderr,
+    /// The file [`RECORDS`](crate::RECORDS).
+    Records,
+}
+
+/// An output of the first process, or of a further one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Stream {
     pub(crate) process: Option<u64>,
-    pub(crate) is_error: bool,
+    pub(crate) channel: Channel,
 }
 
 #[derive(Default)]
@@ -20,15 +28,19 @@ pub(super) struct Output {
     unfinished: BTreeMap<Stream, Vec<u8>>,
     has_changed: bool,
     lines: Vec<Line>,
+    records: Vec<(Option<u64>, String)>,
     total_bytes: usize,
     total_lines: usize,
 }
 
 impl Output {
-    fn finish_line(&mut self, stream @ Stream { process, is_error }: Stream) {
+    fn finish_line(&mut self, stream @ Stream { process, channel }: Stream) {
         let bytes = self.unfinished.remove(&stream).unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes).trim_end().to_string();
-        self.lines.push(Line { process, is_error, text });
+        match channel {
+            Channel::Records => self.records.push((process, text)),
+            _ => self.lines.push(Line { process, is_error: channel == Channel::Stderr, text }),
+        }
         self.total_lines += 1;
     }
 
@@ -45,12 +57,14 @@ impl Output {
             self.finish_if(|_| true);
         }
         turn.lines = std::mem::take(&mut self.lines);
-        let tail = |is_error| {
+        turn.records = std::mem::take(&mut self.records);
+        let tail = |channel| {
             let bytes =
-                self.unfinished.get(&Stream { process: None, is_error }).map_or(&[][..], Vec::as_slice);
+                self.unfinished.get(&Stream { process: None, channel }).map_or(&[][..], Vec::as_slice);
             String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(UNFINISHED)..]).into()
         };
-        turn.unfinished = std::mem::take(&mut self.has_changed).then(|| [false, true].map(tail));
+        turn.unfinished =
+            std::mem::take(&mut self.has_changed).then(|| [Channel::Stdout, Channel::Stderr].map(tail));
     }
 }
 
@@ -78,7 +92,7 @@ impl Kernel {
 
     /// Reports a further process that could not start.
     pub(crate) fn fail_to_spawn(&mut self, id: u64, reason: &str, status: i32) {
-        self.print(Stream { process: Some(id), is_error: true }, reason.as_bytes());
+        self.print(Stream { process: Some(id), channel: Channel::Stderr }, reason.as_bytes());
         self.report_exit(id, status);
     }
 

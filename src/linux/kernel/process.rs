@@ -1,6 +1,6 @@
 //! Processes and threads, and what blocked threads wait for.
 
-use super::output::Stream;
+use super::output::{Channel, Stream};
 use super::timer::{ProcessTimer, Timer, TimerId};
 use super::{Descriptor, Fd, FileId, Kernel, Object, Pid, Signal, Tid};
 use crate::disk::Ino;
@@ -150,9 +150,8 @@ impl Kernel {
         self.processes.insert(pid, Process { origin, ..Process::new() });
         self.add_thread(pid, pid);
         let stdin = if origin.is_none() { self.create_stdin() } else { self.create_empty_pipe() };
-        let [stdout, stderr] = [false, true].map(|is_error| {
-            self.create(Object::Output(Stream { process: origin, is_error }), libc::O_WRONLY)
-        });
+        let [stdout, stderr] = [Channel::Stdout, Channel::Stderr]
+            .map(|channel| self.create(Object::Output(Stream { process: origin, channel }), libc::O_WRONLY));
         for (fd, file) in [stdin, stdout, stderr].into_iter().enumerate() {
             self.install(pid, fd as i32, file, false);
         }

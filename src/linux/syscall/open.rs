@@ -6,6 +6,7 @@ use super::{Call, Reply, names, procfs};
 use crate::disk::{Entry, Times, reader_of};
 use crate::errno::{EACCES, ENOENT, ENOTDIR, ENXIO, ERESTARTSYS, Result, ensure};
 use crate::kernel::file::DiskFile;
+use crate::kernel::output::{Channel, Stream};
 use crate::kernel::pipe::PipeId;
 use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
@@ -33,6 +34,12 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         return await_other_end(call, end, flags);
     }
     let path = pointer.read(call)?;
+    if is_for_records(&path) && flags & O_ACCMODE != O_RDONLY {
+        let stream = Stream { process: call.kernel.process(call.pid).origin, channel: Channel::Records };
+        let file = call.kernel.create(Object::Output(stream), O_WRONLY);
+        call.hold(file);
+        return call.install(file, flags & O_CLOEXEC).map(Reply::from);
+    }
     // The simulated disk has no alignment, and older kernels refuse the flag on a tmpfs.
     let real_flags = flags & !libc::O_DIRECT;
     let open = move |call: &mut Call<'_>| {
@@ -89,6 +96,12 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         _ if real_flags != flags => open(call).map(Reply::from),
         _ => Ok(Reply::Native),
     }
+}
+
+/// Harnesses also write to other JSON files beside [`RECORDS`](crate::RECORDS).
+fn is_for_records(path: &Path) -> bool {
+    path.parent() == Path::new(crate::RECORDS).parent()
+        && path.extension().is_some_and(|end| end == "jsonl" || end == "json")
 }
 
 fn create(

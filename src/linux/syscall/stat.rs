@@ -27,7 +27,7 @@ pub(super) fn identify(call: &Call<'_>, id: FileId) -> (u32, u64, String) {
     let pipe = |number: u64| (libc::S_IFIFO | 0o600, ino(number), format!("pipe:[{}]", ino(number)));
     match call.kernel.object(id) {
         Object::Pipe(end) => pipe(end.pipe.0),
-        Object::Output(stream) => pipe((1 << 29) + u64::from(stream.is_error)),
+        Object::Output(stream) => pipe((1 << 29) + stream.channel as u64),
         Object::Epoll(_) => anonymous("[eventpoll]"),
         Object::EventFd { .. } => anonymous("[eventfd]"),
         Object::TimerFd(_) => anonymous("[timerfd]"),

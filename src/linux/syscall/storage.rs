@@ -7,6 +7,7 @@ use super::{Call, Reply};
 use crate::DiskUse;
 use crate::disk::{Ino, reader_of};
 use crate::errno::{EBADF, EFBIG, EINVAL, EIO, EOPNOTSUPP, Result, ensure};
+use crate::kernel::output::{Channel, Stream};
 use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs::{flags, stat};
@@ -227,6 +228,12 @@ fn own_file(call: &Call<'_>, found: Found) -> Option<Real> {
 }
 
 fn truncate_to(call: &mut Call<'_>, found: Found, size: i64) -> Result<Reply> {
+    // Go's SDK stops reporting if it cannot truncate its file.
+    if let Found::Simulated(id) = found
+        && let Object::Output(Stream { channel: Channel::Records, .. }) = call.kernel.object(id)
+    {
+        return Ok(0.into());
+    }
     let (Some(file), Ok(size)) = (own_file(call, found), u64::try_from(size)) else {
         return Ok(Reply::Native);
     };

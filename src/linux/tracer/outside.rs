@@ -1,9 +1,9 @@
-//! Requests from outside of the node: further processes, and signals.
+//! Requests from outside of the node: further processes, signals, and listings.
 
 use super::Tracer;
 use crate::kernel::{INIT, Kernel, Pid, Request};
 use crate::sys::field;
-use crate::sys::fs::{open_path, stat};
+use crate::sys::fs::{open_path, path_of, stat};
 use crate::sys::start::Start;
 use crate::syscall;
 use std::ffi::{CString, OsStr};
@@ -16,6 +16,13 @@ impl Tracer {
     pub(super) fn serve(&mut self, kernel: &mut Kernel, first: &Start) {
         match kernel.request.take() {
             None => {}
+            Some(Request::List(path)) => {
+                let path = Path::new(OsStr::from_bytes(first.directory.as_bytes())).join(path);
+                let below = |name: String| {
+                    self.entries(&path.join(&name)).into_iter().map(move |entry| format!("{name}/{entry}"))
+                };
+                kernel.turn.listed = Some(self.entries(&path).into_iter().flat_map(below).collect());
+            }
             Some(Request::Spawn { id, .. }) if kernel.processes.is_empty() => {
                 kernel.fail_to_spawn(id, "netsplit: the node's program has ended", 126)
             }
@@ -68,6 +75,18 @@ impl Tracer {
             environment,
             ..Start::default()
         })
+    }
+
+    /// Returns the sorted names in a directory of the node, or none if there is no such directory.
+    fn entries(&self, path: &Path) -> Vec<String> {
+        let Ok(directory) = open_path(&self.tracees.root, path, 0, libc::RESOLVE_IN_ROOT) else {
+            return Vec::new();
+        };
+        let entries = std::fs::read_dir(path_of(&directory)).into_iter().flatten().flatten();
+        let mut names: Vec<String> =
+            entries.map(|entry| entry.file_name().to_string_lossy().into()).collect();
+        names.sort();
+        names
     }
 
     fn is_executable(&self, path: &Path) -> bool {

@@ -71,6 +71,11 @@ section! {
         pub after: BTreeMap<String, Awaited>,
         /// A check: each node still makes progress after the faults. `true`, or the text of a line that shows progress.
         pub recovers: Option<Progress>,
+        /// A check: `true` reads the assertions of Antithesis' SDKs; see `netsplit guide assertions`.
+        #[serde(default)]
+        pub assertions: bool,
+        /// A directory of test templates to run: one beside the scenario, or an absolute path in the node. Implies `assertions` and `client`.
+        pub test_commands: Option<String>,
         /// A check: each node prints a line with this text after the last fault has begun.
         pub prints: Option<String>,
         /// A check: no node prints a line with this text.

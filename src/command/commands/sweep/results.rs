@@ -108,6 +108,7 @@ pub(crate) fn conclude(
         _ if results.failed_fast => Exit::Violated,
         _ if !results.missing.is_empty() && !is_violated => Exit::Undecided,
         _ if results.missing.is_empty() && !results.is_complete() => Exit::Interrupted,
+        true if results.rows.iter().any(|row| row.tally.assertions.has_missed()) => Exit::Undecided,
         true => Exit::Success,
         false => Exit::Violated,
     })

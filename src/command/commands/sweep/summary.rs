@@ -97,6 +97,9 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
             "messages": { "sent": tally.sent, "dropped": tally.dropped, "received": tally.received },
         },
     });
+    if !tally.assertions.is_empty() {
+        json["assertions"] = tally.assertions.json();
+    }
     if !tally.caveats.is_empty() {
         json["caveats"] = json!(tally.caveats);
     }
@@ -247,6 +250,8 @@ pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
     say("");
     for row in rows {
         print_checks(sweep, row);
+        let values: Vec<String> = row.values.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        crate::results::assertions::print(&row.tally.assertions, row.tally.seeds, &values.join(" "));
     }
     let is_complete = sweep.is_complete();
     let has_checks = rows.iter().any(|row| !row.tally.checks.is_empty());

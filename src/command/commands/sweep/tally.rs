@@ -14,6 +14,7 @@ use netsplit::page;
 use netsplit::plot::sweep::{Key, Runs};
 use netsplit::property::When;
 use netsplit::simulation::Caveats;
+use netsplit_scenario::assertions::Assertions;
 use netsplit_scenario::file::Content;
 use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
@@ -189,6 +190,8 @@ pub(crate) struct Tally {
     optional: BTreeSet<String>,
     #[serde(default, skip_serializing_if = "Caveats::is_empty")]
     pub(crate) caveats: Caveats,
+    #[serde(default, skip_serializing_if = "Assertions::is_empty")]
+    pub(crate) assertions: Assertions,
 }
 
 /// One check over all seeds.
@@ -235,6 +238,7 @@ impl Tally {
             faults: kinds.into_iter().map(|kind| (kind, (0, 0))).collect(),
             optional: BTreeSet::new(),
             caveats: Caveats::default(),
+            assertions: Assertions::default(),
         }
     }
 
@@ -249,6 +253,7 @@ impl Tally {
             *self.counts.entry(name.to_string()).or_default() += count;
         }
         self.caveats.merge(&finished.caveats);
+        self.assertions.merge(&finished.assertions);
         self.sent += finished.metrics.sent();
         self.dropped += finished.metrics.dropped();
         if let Some(received) = &mut self.received {
@@ -279,6 +284,7 @@ impl Tally {
             *self.counts.entry(name.clone()).or_default() += count;
         }
         self.caveats.merge(&others.caveats);
+        self.assertions.merge(&others.assertions);
         self.sent += others.sent;
         self.dropped += others.dropped;
         self.received = self.received.take().zip(others.received.as_ref()).map(|(mut received, others)| {

@@ -1,0 +1,100 @@
+//! Assertions and test commands of programs.
+
+use crate::programs::Place;
+use serde_json::{Value, json};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+/// Returns a line of a script that reports an assertion. Like Go's SDK, it truncates the file.
+fn report(kind: &str, message: &str, hit: bool, condition: bool) -> String {
+    let location = json!({"file": "main.go", "begin_line": 7});
+    let record = json!({"antithesis_assert": {"assert_type": kind, "must_hit": true, "message": message, "hit": hit,
+        "condition": condition, "location": location, "details": {"n": 1}}});
+    format!("echo '{record}' > $ANTITHESIS_OUTPUT_DIR/sdk.jsonl\n")
+}
+
+fn scenario(place: &Place, script: &str, key: &str) {
+    place.write(
+        "s.toml",
+        &format!("duration = \"2s\"\n[nodes.node]\ncommand = {}\n{key}\n", json!(["sh", "-c", script])),
+    );
+}
+
+fn templates(place: &Place, commands: &[(&str, &str)]) {
+    let set_up = r#"echo '{"antithesis_setup": {"status": "complete"}}' > $ANTITHESIS_OUTPUT_DIR/sdk.json; exec sleep 9"#;
+    scenario(place, set_up, "test_commands = \"v1\"");
+    fs::create_dir_all(place.0.join("v1/main")).expect("a directory");
+    for (name, script) in commands {
+        let path = format!("v1/main/{name}");
+        place.write(&path, &format!("#!/bin/sh\n{script}\n"));
+        fs::set_permissions(place.0.join(path), fs::Permissions::from_mode(0o755)).expect("a file");
+    }
+}
+
+#[test]
+fn a_violated_assertion_is_saved_with_its_location_and_details() {
+    let Some(place) = Place::new("violated-assertion") else { return };
+    let script = report("always", "fits", true, false)
+        + &report("always", "fits", true, true)
+        + "echo no > $ANTITHESIS_SDK_LOCAL_OUTPUT";
+    scenario(&place, &script, "assertions = true");
+    let (status, said) = place.netsplit(&format!("replay {}", place.failure("s.toml")));
+    let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(status == 0 && said.contains(r#"fails on node at main.go:7, with {"n":1}"#), "{said}");
+    assert!(place.netsplit("run s.toml --no-shrink").1.contains("the SDK's record `no`"));
+}
+
+#[test]
+fn merged_parts_list_the_assertions_that_are_missed() {
+    let Some(place) = Place::new("missed-assertion") else { return };
+    let script = report("always", "declared", false, false)
+        + &report("sometimes", "false", true, false)
+        + &report("sometimes", "true", true, true);
+    scenario(&place, &script, "assertions = true");
+    for part in 1..=2 {
+        assert_eq!(place.netsplit(&format!("sweep s.toml --seeds 0..2 --part {part}/2 --out parts")).0, 0);
+    }
+    let (status, said) = place.netsplit("merge parts --json");
+    let summary: Value = serde_json::from_str(said.lines().next().expect("a line")).expect(&said);
+    let listed = summary["rows"][0]["assertions"].as_array().expect(&said).iter();
+    let listed: Value =
+        listed.map(|one| json!([one["message"], one["verdict"], one["passed_seeds"]])).collect();
+    assert_eq!(
+        (status, listed),
+        (3, json!([["declared", "missed", 0], ["false", "missed", 0], ["true", "holds", 2]]))
+    );
+}
+
+#[test]
+fn test_commands_run_only_beside_those_that_their_prefix_allows() {
+    let Some(place) = Place::new("test-commands") else { return };
+    templates(
+        &place,
+        &[
+            ("first_prepare", "set -e; test ! -e prepared; sleep 0.1; : > prepared"),
+            (
+                "parallel_driver_a",
+                "set -e; test -e prepared; test ! -e serial; sleep 0.2; test ! -e serial; test ! -e last",
+            ),
+            ("serial_driver_b", "set -e; mkdir serial; sleep 0.2; rmdir serial; test ! -e last"),
+            ("eventually_c", "mkdir last"),
+            ("finally_d", "test ! -e serial && mkdir last"),
+            ("helper_e", "exit 1"),
+        ],
+    );
+    let (status, said) = place.netsplit("sweep s.toml --seeds 0..8");
+    assert!(status == 0 && said.contains("command: main/finally_d") && !said.contains("helper_e"), "{said}");
+}
+
+#[test]
+fn a_failure_shrinks_to_the_commands_that_it_needs() {
+    let Some(place) = Place::new("shrunk-commands") else { return };
+    templates(
+        &place,
+        &[("parallel_driver_a", ": > a"), ("finally_b", "test ! -e a || { echo found; exit 4; }")],
+    );
+    let (status, said) = place.netsplit("run s.toml");
+    let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(status == 1 && said.contains("main/finally_b on node ended with status 4: found"), "{said}");
+    assert!(said.contains(" 1 operation"), "{said}");
+}

@@ -1,0 +1,27 @@
+//! The list of the assertions that programs have reported.
+
+use crate::system::terminal::{say, say_fitted};
+use netsplit_scenario::assertions::Assertions;
+
+/// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep.
+pub(crate) fn print(assertions: &Assertions, runs: u64, setting: &str) {
+    if assertions.is_empty() {
+        return;
+    }
+    say(format!("\n  assertions {setting}").trim_end());
+    for (kind, message, seeds) in assertions.iter() {
+        let count = match (seeds.failed, seeds.passed) {
+            _ if runs == 1 => String::new(),
+            (0, 0) => " (passes in no seed)".to_string(),
+            (0, passed) => format!(" (passes in {passed} of {runs} seeds)"),
+            (failed, _) => format!(" (fails in {failed} of {runs} seeds)"),
+        };
+        let count = if seeds.verdict() == "holds" && seeds.passed == 0 { " (never reached)" } else { &count };
+        say_fitted(&format!(
+            "  {:<9} {kind}: {}{count}",
+            seeds.verdict(),
+            message.replace(char::is_control, " ")
+        ));
+    }
+    say_fitted("  An assertion that no run reaches is listed only if the SDK has a catalog of them.");
+}

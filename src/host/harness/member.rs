@@ -1,0 +1,123 @@
+//! The part of a host that reads its assertions, and runs its test commands.
+
+use super::assertion::{Assertion, Kind, Record};
+use super::state::{Harness, Order, State, TICK};
+use crate::message::shortened;
+use netsplit::prelude::*;
+use netsplit::process::Caveat;
+use netsplit_linux::{Event, Turn};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+#[derive(Clone)]
+pub(crate) struct Member {
+    pub(crate) harness: Harness,
+    /// The directory of its test templates.
+    templates: Option<String>,
+    /// The commands that run, each with its path and its last line.
+    running: BTreeMap<u64, (String, String)>,
+    has_ended: bool,
+}
+
+impl Member {
+    pub(crate) fn new(harness: Harness, templates: Option<String>) -> Member {
+        Member { harness, templates, running: BTreeMap::new(), has_ended: false }
+    }
+
+    /// Begins a boot. The commands of the last one have died with it.
+    pub(crate) fn start(&mut self, node: NodeId) {
+        let mut state = self.harness.lock();
+        state.ended.extend(std::mem::take(&mut self.running).into_keys().map(|id| (id, None)));
+        self.has_ended = false;
+        if self.templates.is_some() {
+            state.found.entry(node).or_default();
+        }
+    }
+
+    /// Returns the next thing that the node has to do for the harness.
+    pub(crate) fn next(&mut self, node: NodeId) -> Option<Event> {
+        let (templates, mut state) =
+            (self.templates.as_ref().filter(|_| !self.has_ended)?, self.harness.lock());
+        if state.is_set_up && state.found[&node].is_none() {
+            return Some(Event::List(templates.clone()));
+        }
+        let order = state.orders.get_mut(&node)?.pop_front()?;
+        if let Order::Start(id, path) = &order {
+            self.running.insert(*id, (path.clone(), String::new()));
+        }
+        Some(order.into_event(templates))
+    }
+
+    /// Returns when it has to look for orders again.
+    pub(crate) fn patience(&self, node: NodeId) -> Option<Duration> {
+        let may_have_commands =
+            self.harness.lock().found.get(&node)?.as_ref().is_none_or(|found| !found.is_empty());
+        (may_have_commands && !self.has_ended).then_some(TICK)
+    }
+
+    /// Takes the records of a turn and the ends of commands. Their lines become lines of the node.
+    pub(crate) fn read<P: Process>(&mut self, turn: &mut Turn, is_killed: bool, ctx: &mut Context<P>) {
+        let mut state = self.harness.lock();
+        self.has_ended |= is_killed || turn.exit_status.is_some();
+        for (process, line) in turn.records.drain(..) {
+            read_record(&mut state, process, &line, ctx);
+        }
+        if let Some(found) = turn.listed.take() {
+            state.found.insert(ctx.id(), Some(found));
+        }
+        for line in &mut turn.lines {
+            if let Some((_, last)) = line.process.and_then(|id| self.running.get_mut(&id)) {
+                (*last, line.process) = (format!(": {}", line.text), None);
+            }
+        }
+        turn.exits.retain(|&(id, status)| {
+            let Some((path, last)) = self.running.remove(&id) else { return true };
+            let is_judged = !(status == KILLED && (self.has_ended || state.killed.contains(&id)));
+            state.ended.push((id, is_judged.then_some(status)));
+            if is_judged {
+                let failure = || format!("{path} on {} ended with status {status}{last}", ctx.name(ctx.id()));
+                state.record(
+                    Kind::Command,
+                    &path,
+                    Some(if status == 0 { Ok(()) } else { Err(failure()) }),
+                    Some(id),
+                );
+            }
+            false
+        });
+        if turn.exit_status.is_some() && self.templates.is_some() {
+            if state.found[&ctx.id()].as_ref().is_some_and(|found| !found.is_empty()) {
+                ctx.caveat(Caveat::NotSimulated, "test commands after the node's program has ended");
+            }
+            state.found.entry(ctx.id()).or_default().get_or_insert_default();
+        }
+    }
+}
+
+/// The status of a process that has got `SIGKILL`.
+const KILLED: i32 = 137;
+
+fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, ctx: &mut Context<P>) {
+    match Record::parse(line) {
+        Ok(Record::Ignored) => {}
+        Ok(Record::Event(event)) => ctx.note(format_args!("event {event}")),
+        Ok(Record::SetupComplete) => {
+            ctx.note("the set-up is complete");
+            state.is_set_up = true;
+        }
+        Ok(Record::Assertion(Assertion { kind, message, result })) => {
+            let result = result.map(|result| {
+                result.map_err(|circumstances| {
+                    let (word, node) = (kind.word(), ctx.name(ctx.id()));
+                    ctx.note(format_args!("{word} \"{message}\" fails{circumstances}"));
+                    format!("{word} \"{message}\" fails on {node}{circumstances}")
+                })
+            });
+            state.record(kind, &message, result, process);
+        }
+        Err(_) if line.is_empty() => {}
+        Err(error) => {
+            ctx.caveat(Caveat::NotSimulated, format_args!("the SDK's record `{}`: {error}", shortened(line)));
+        }
+    }
+}
