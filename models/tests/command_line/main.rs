@@ -1,7 +1,5 @@
 //! Tests of the command, run like users run it.
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod assertions;
 mod command;
 mod course;
 mod explore;

@@ -1,5 +1,6 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
+mod assertions;
 mod debug;
 mod recovery;
 
@@ -9,18 +10,18 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// A directory in which the command runs.
-pub(crate) struct Place(pub(crate) PathBuf);
+struct Place(PathBuf);
 
 impl Place {
     /// Creates an empty directory. Returns `None` if the system does not let users create namespaces, except in CI.
-    pub(crate) fn new(name: &str) -> Option<Place> {
+    fn new(name: &str) -> Option<Place> {
         let place = Place(Path::new(env!("CARGO_TARGET_TMPDIR")).join("scenarios-of-programs").join(name));
         let _ = fs::remove_dir_all(&place.0);
         fs::create_dir_all(place.0.join("below")).expect("a directory for the test");
         (!crate::skip::lacks_namespaces()).then_some(place)
     }
 
-    pub(crate) fn write(&self, name: &str, text: &str) {
+    fn write(&self, name: &str, text: &str) {
         fs::write(self.0.join(name), text).expect("a file");
     }
 
@@ -31,7 +32,7 @@ impl Place {
     }
 
     /// Returns the exit status, and stdout with stderr.
-    pub(crate) fn netsplit(&self, arguments: &str) -> (i32, String) {
+    fn netsplit(&self, arguments: &str) -> (i32, String) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
         let output =
             command.current_dir(&self.0).args(arguments.split(' ')).output().expect("the command starts");
@@ -45,7 +46,7 @@ impl Place {
     }
 
     /// Runs a scenario that fails, and returns the path of its failure file.
-    pub(crate) fn failure(&self, scenario: &str) -> String {
+    fn failure(&self, scenario: &str) -> String {
         let (_, said) = self.netsplit(&format!("run {scenario} --json --no-shrink"));
         let summary: Value = serde_json::from_str(&said).expect(&said);
         summary["failure_file"].as_str().expect(&said).to_string()

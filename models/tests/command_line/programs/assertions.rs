@@ -1,6 +1,6 @@
 //! Assertions and test commands of programs.
 
-use crate::programs::Place;
+use super::Place;
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
