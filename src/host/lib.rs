@@ -15,6 +15,7 @@
 //! | `shaper.rs` | the queues of throttled links |
 //! | `packet.rs` | the packets that hosts send each other |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |
+//! | `ending.rs` | the reason why a program has ended |
 //! | `history.rs` | the events that client programs print |
 //! | `wire` | follows connections, and decodes their protocols |
 //! | `operations.rs` | records the operations of a client, printed or derived from its traffic |
@@ -22,6 +23,7 @@
 //! | `harness` | assertions and test commands |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
+mod ending;
 pub mod harness;
 mod history;
 #[doc(hidden)]
@@ -40,7 +42,7 @@ mod wire;
 
 pub use history::{ClientEvent, consistent};
 pub use names::{AddressBook, Identity, address};
-pub use node::{Host, Line, Runs};
+pub use node::{DISCARDED, Host, Line, Runs};
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
 pub use startup::{Probe, Ready, Stage, Startup};

@@ -28,6 +28,8 @@ use std::process::Termination;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+/// The beginning of the notes with which a host lists, at its restart, the changes of files that a crash has discarded.
+pub const DISCARDED: &str = "the crash has discarded ";
 /// The characters of a line that pages show.
 const NOTE: usize = 500;
 const SIGTERM: i32 = 15;
@@ -344,6 +346,18 @@ impl Host {
         self.seen.ended
     }
 
+    /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
+    pub fn ending(&self) -> Option<String> {
+        let status = self.seen.ended?;
+        let lines: Vec<&str> = self.seen.lines.iter().map(|line| line.text.as_str()).collect();
+        Some(crate::ending::describe(status, &lines))
+    }
+
+    /// Describes the waits of its threads, with a sentence for each group of equal ones.
+    pub fn waits(&self) -> Vec<String> {
+        self.running.as_ref().map(Running::waits).unwrap_or_default()
+    }
+
     /// Returns how often the real time decided which thread ran next, because one computed for seconds without a system call. Only runs
     /// without guesses repeat exactly.
     pub fn guesses(&self) -> u64 {
@@ -378,6 +392,9 @@ impl Host {
             Err(error) => self.fail(error, ctx),
         }
         self.seen = Seen { restarted, ..Seen::default() };
+        for loss in self.running.iter().flat_map(Running::losses) {
+            ctx.note(format_args!("{DISCARDED}{loss}"));
+        }
         self.operations.restart();
         self.readiness.start(ctx);
         self.streams.iter_mut().for_each(Streams::restart);

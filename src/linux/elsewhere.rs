@@ -42,6 +42,14 @@ impl Running {
         None
     }
 
+    pub fn losses(&self) -> &[String] {
+        match *self {}
+    }
+
+    pub fn waits(&self) -> Vec<String> {
+        match *self {}
+    }
+
     pub fn turn(&mut self, _: Input) -> io::Result<Turn> {
         match *self {}
     }

@@ -22,6 +22,7 @@ pub struct Machine {
 pub struct Running {
     kernel: SharedKernel,
     tracer: TracerThread,
+    losses: Vec<String>,
 }
 
 impl Machine {
@@ -61,14 +62,15 @@ impl Machine {
     /// Says which step failed, and why.
     pub fn boot(&mut self, seed: u64) -> io::Result<Running> {
         let mut random = Random::new(seed);
-        let remains = match &self.kernel {
+        let mut remains = match &self.kernel {
             Some(kernel) => kernel.lock().remains(&mut random)?,
             None => self.container.image()?.into(),
         };
+        let losses = std::mem::take(&mut remains.disk.losses);
         let (tracer, kernel) =
             TracerThread::start(self.container.clone(), remains, random, self.aborts_loops)?;
         self.kernel = Some(kernel.clone());
-        Ok(Running { kernel, tracer })
+        Ok(Running { kernel, tracer, losses })
     }
 }
 
@@ -94,6 +96,16 @@ impl Running {
     /// Returns the latest of these snapshots, once.
     pub fn take_snapshot(&mut self) -> Option<io::Result<Snapshot>> {
         self.kernel.lock().snapshots.last.take()
+    }
+
+    /// Returns the changes that the power failure before this boot has discarded: `412 unsynced bytes of data/log`.
+    pub fn losses(&self) -> &[String] {
+        &self.losses
+    }
+
+    /// Returns a sentence for each group of threads with the same wait, and one for the connections that no thread waits for.
+    pub fn waits(&self) -> Vec<String> {
+        self.kernel.lock().describe_waits()
     }
 
     /// Applies an event, and runs the programs until they are blocked or ahead of the simulation.

@@ -20,6 +20,8 @@ pub mod file;
 #[doc(hidden)]
 pub mod models;
 #[doc(hidden)]
+pub mod names;
+#[doc(hidden)]
 pub mod page;
 #[doc(hidden)]
 pub mod runner;

@@ -7,11 +7,13 @@ use crate::file::overrides::Setting;
 use crate::model::{Count, Model};
 use crate::parameters::{Field, Parameters};
 use anyhow::{Result, anyhow};
+use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::explorer::Exploration;
-use netsplit::page::Parameter;
+use netsplit::page::{Entry, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Target};
+use netsplit::world::World;
 use std::sync::Arc;
 
 /// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
@@ -90,6 +92,18 @@ pub trait AnyModel: Send + Sync {
     /// Returns whether the nodes are real programs, which cannot be copied.
     fn runs_programs(&self) -> bool {
         false
+    }
+    /// Returns whether reports call its nodes only by their names, and never `n0`.
+    fn hides_ids(&self) -> bool {
+        false
+    }
+    /// Returns the account of a run that violates a check. If it is empty, reports draw the last messages instead.
+    fn account(&self, _: &Experiment<'_>, _: &Trial<'_>, _check: &str) -> Vec<Entry> {
+        Vec::new()
+    }
+    /// Returns a line about the output of each node, which shows that a run has tested something.
+    fn printed(&self, _: &World) -> Vec<String> {
+        Vec::new()
     }
     /// Describes the executables that the nodes run, for failure files.
     fn executables(&self, _: &Scenario) -> Option<Executables> {

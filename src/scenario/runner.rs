@@ -6,6 +6,7 @@ use crate::file::faults::{FileFault, ends};
 use crate::file::{Scenario, roles_of};
 use crate::model::Count;
 use crate::models::{AnyModel, Models};
+use crate::names::Names;
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
@@ -17,7 +18,7 @@ use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::{Band, Metrics};
 use netsplit::nemesis::Origin;
 use netsplit::node::NodeId;
-use netsplit::page::Recording;
+use netsplit::page::{Entry, Recording};
 use netsplit::promise::Promise;
 use netsplit::property::{Property, When};
 use netsplit::simulation::{Caveats, Engine, Observed};
@@ -32,6 +33,8 @@ pub struct Runner {
     pub model: Arc<dyn AnyModel>,
     pub scenario: Arc<Scenario>,
     pub experiment: Experiment<'static>,
+    /// Empty unless the model [hides ids](AnyModel::hides_ids).
+    pub names: Names,
     /// The checks of the model that the scenario does not ask for. Pages say which of them a run violates.
     others: Option<Box<Runner>>,
     counts: Vec<Count>,
@@ -74,6 +77,8 @@ pub struct Finished {
     pub kinds: BTreeMap<String, (bool, bool)>,
     /// What the model counts at the end.
     pub counts: Vec<(&'static str, u64)>,
+    /// See [`AnyModel::printed`].
+    pub printed: Vec<String>,
     /// The number of unsynced writes at the end.
     pub unsynced: usize,
     /// All faults: those of the file and those of the nemesis.
@@ -150,6 +155,7 @@ impl Runner {
             model: model.clone(),
             scenario: scenario.clone(),
             experiment,
+            names: if model.hides_ids() { Names::of(sim.world()) } else { Names::default() },
             others: None,
             counts: model.counts(),
             file_faults,
@@ -210,7 +216,12 @@ impl Runner {
         };
         let run = self.experiment.run(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
         let (stale, unjudged) = (run.stale(), run.unjudged());
-        let Run { sim, plan, drawn, checks, story } = run;
+        let Run { sim, plan, drawn, mut checks, story } = run;
+        for breach in checks.iter_mut().filter_map(|check| check.breach.as_mut()) {
+            if !breach.moments.is_empty() {
+                breach.how = self.names.clients(&breach.how);
+            }
+        }
         let (listener, metrics, staleness, impact, digest, recording) =
             observers.expect("observers were attached");
         let impact = sim.observer(impact).clone();
@@ -237,6 +248,7 @@ impl Runner {
                 .iter()
                 .filter_map(|count| Some((count.name, (count.of)(sim.world())?)))
                 .collect(),
+            printed: self.model.printed(sim.world()),
             unsynced,
             inert: Self::inert(&entries, &plan, &impact),
             impact,
@@ -257,6 +269,11 @@ impl Runner {
     /// Describes the moment in which a case violates a check, and what led to it.
     pub fn scene(&self, case: &Case, violated: &Checked) -> Scene {
         self.experiment.scene(&Trial::case(case), violated)
+    }
+
+    /// Returns the [account](AnyModel::account) of a trial that violates `check`.
+    pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+        self.model.account(&self.experiment, trial, check)
     }
 
     /// Returns whether a check is violated in a trial.

@@ -83,7 +83,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     for check in finished.checks.iter().filter(|check| !check.is_judged()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
-    say_fitted(&explanation.to_string());
+    say_fitted(&runner.names.nodes(&explanation.to_string()));
     if !options.against.is_empty() {
         let small = match &explanation {
             Explanation::Fails(explained) => explained.shrunk.as_ref().map(|shrunk| &shrunk.case),

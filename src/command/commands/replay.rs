@@ -2,6 +2,7 @@
 
 use crate::Exit;
 use crate::inspection::{gdb, keep, say_logs};
+use crate::results::failure::account;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
@@ -47,6 +48,10 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         say_logs(runner, &saved.trial())?;
     }
     say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
+    let account = saved.violated(&finished).and_then(|check| {
+        Some(format!("`{}` is violated:\n{}\n", check.name, account(runner, &saved.trial(), &check.name)?))
+    });
+    account.iter().for_each(|account| say_fitted(account));
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
     say_fitted(&match same_digest {
@@ -54,7 +59,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         false => format!("  differs  digest {}, was {digest}", finished.digest),
     });
     if let Some(case) = &saved.case {
-        case.to_string().lines().for_each(|line| say_fitted(&format!("    {line}")));
+        runner.names.nodes(&case.to_string()).lines().for_each(|line| say_fitted(&format!("    {line}")));
         for (old, new) in edits.iter().zip(&case.edits).filter(|(old, new)| old != new) {
             say_fitted(&format!("  moved    {old}: the message is now {}", new.address));
         }
@@ -63,6 +68,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     let reproduced = saved.compare(&finished, &say) && (same_digest || saved.case.is_some());
     say_caveats([&finished.caveats]);
     let story = match (&saved.case, saved.violated(&finished)) {
+        _ if account.is_some() => String::new(),
         (Some(case), Some(violated)) => saved.runner.scene(case, violated).to_string(),
         _ => finished.story.clone(),
     };

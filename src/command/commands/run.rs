@@ -3,7 +3,7 @@
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
-use crate::results::failure::{reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{account, reduce, replay_line, save, say_shrunk};
 use crate::results::operations::{Operations, three_digits};
 use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
@@ -20,7 +20,7 @@ use netsplit::plot;
 use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
 use netsplit::time::{Time, format_span};
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::{Counterexample, Violation};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::page::{warn_if_cut, whole};
@@ -97,20 +97,17 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             print_summary(&runner, &finished, options.verbose);
             say("");
         }
-        print_verdicts(&finished);
+        match finished.violated().filter(|_| !runner.names.is_empty()) {
+            // The reason can change in shrinking, so it comes with the run that it belongs to.
+            Some(check) => say_fitted(&format!("  violated  {}: {}", check.when, check.name)),
+            None => print_verdicts(&finished),
+        }
     }
     let violation = Violation::Seed { seed, finished: &finished, command: command.clone() };
     let search = options.shrink.search(&options.jobs);
     let found = is_violated.then(|| reduce(&runner, &violation, search)).transpose()?;
-    if !options.json
-        && found.as_ref().is_none_or(|found| found.shrunk.is_none())
-        && !finished.story.is_empty()
-    {
-        say_fitted(&format!("\n{}", finished.story));
-    }
     if let Some(found) = found.as_ref().filter(|_| !options.json) {
-        say_shrunk(&runner, found);
-        say("\nThe whole run:");
+        print_failure(&runner, found, &finished, seed);
         print_summary(&runner, &finished, options.verbose);
         say_fitted(&format!("\n  replay  {command}"));
     }
@@ -152,6 +149,22 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say(&format!("\ndigest {}", finished.digest));
     }
     Ok(if is_violated { Exit::Violated } else { Exit::Success })
+}
+
+/// Prints the cause of a violation, and the heading of the summary.
+fn print_failure(runner: &Runner, found: &Counterexample<'_>, finished: &Finished, seed: u64) {
+    if found.shrunk.is_none() {
+        let account = finished.violated().and_then(|check| account(runner, &Trial::of(seed), &check.name));
+        let story = account.as_ref().unwrap_or(&finished.story);
+        if !story.is_empty() {
+            say_fitted(&format!("\n{story}"));
+        }
+    }
+    say_shrunk(runner, found);
+    say("\nThe whole run:");
+    if finished.violated().is_some() && !runner.names.is_empty() {
+        print_verdicts(finished);
+    }
 }
 
 fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
@@ -348,6 +361,7 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     });
     say_under("gauges", gauges);
     say_under("counted", finished.counts.iter().map(|(name, count)| format!("{name}: {count}")));
+    say_under("printed", finished.printed.iter().cloned());
     say_under("faults", runner.spans_of_faults(finished));
     let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
     let inert = inert.map(|applied| format!("{} at {}", metrics.named(&applied.fault), applied.at));

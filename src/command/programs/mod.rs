@@ -1,13 +1,15 @@
 //! The model `programs`: the unchanged programs that the sections `nodes` and `files` of a scenario describe.
 
+mod account;
 mod harness;
 mod names;
 mod printed;
 mod readiness;
 
 use anyhow::{Context, Result};
+use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::node::NodeId;
-use netsplit::page::Parameter;
+use netsplit::page::{Entry, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Simulation};
@@ -75,6 +77,15 @@ impl AnyModel for Programs {
     }
     fn runs_programs(&self) -> bool {
         true
+    }
+    fn hides_ids(&self) -> bool {
+        true
+    }
+    fn account(&self, experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+        account::account(experiment, trial, check)
+    }
+    fn printed(&self, world: &World) -> Vec<String> {
+        account::last_lines(world)
     }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {
         let commands = scenario.content.nodes.values().map(|node| &node.command[..]);
@@ -200,9 +211,8 @@ fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
         };
         let failed = world.ids().find_map(|node| {
             let host = world.get::<Host>(node)?;
-            let status = host.exit_status().filter(|status| !is_expected(node, *status))?;
-            let last = host.lines().last().map(|line| format!(": {}", line.text)).unwrap_or_default();
-            Some(format!("{} ended with status {status}{last}", world.name(node)))
+            host.exit_status().filter(|status| !is_expected(node, *status))?;
+            Some(format!("{} {}", world.name(node), host.ending()?))
         });
         failed.map_or(Ok(()), Err)
     })];

@@ -77,8 +77,26 @@ pub(crate) fn scene(runner: &Runner, Shrunk { case, failure, .. }: &Shrunk) -> O
     Some(runner.scene(case, finished.violation_of(&failure.property)?))
 }
 
+/// Returns the account of a trial that violates `check`, as a table, if the model gives one.
+pub(crate) fn account(runner: &Runner, trial: &Trial<'_>, check: &str) -> Option<String> {
+    let entries = runner.account(trial, check);
+    let width = entries.iter().map(|entry| entry.node.chars().count()).max()?;
+    let lines = entries.iter().flat_map(|entry| {
+        let row = format!("{:>9.3}s  {:<width$}  {}", entry.at.as_seconds(), entry.node, entry.text);
+        let details = entry.details.iter().map(move |detail| format!("{:12}{:width$}    {detail}", "", ""));
+        [row].into_iter().chain(details)
+    });
+    Some(lines.collect::<Vec<_>>().join("\n"))
+}
+
 /// Returns the violation of a shrunk failure, and the drawing of what led to it.
 pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
+    if let Some(account) = account(runner, &Trial::case(&shrunk.case), &shrunk.failure.property) {
+        return Some(format!(
+            "`{}` is violated. The smallest run that shows it:\n{account}",
+            shrunk.failure.property
+        ));
+    }
     let scene = scene(runner, shrunk)?;
     Some(format!("`{}` is violated: {}\n{scene}", shrunk.failure.property, shrunk.failure.how))
 }
@@ -99,7 +117,11 @@ pub(crate) fn say_shrunk(runner: &Runner, found: &Counterexample<'_>) {
     if !matches!(case.base, Base::Constant(_)) {
         say_fitted("           does not reproduce with a constant delay");
     }
-    case.to_string().lines().for_each(|line| say_fitted(&format!("    {}", folded(line))));
+    runner
+        .names
+        .nodes(&case.to_string())
+        .lines()
+        .for_each(|line| say_fitted(&format!("    {}", folded(line))));
 }
 
 /// The largest number of entries that are printed of a list.

@@ -22,6 +22,7 @@
 //! { name, seed, case, digest, command, test,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
+//!   account: [{ at, kind, node, text, details }],
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, hints, solution, most, reached, now }],
@@ -61,6 +62,7 @@
 //! A step begins with `started`, `delivered`, `fired`, `synced`, `fault`, `waits`, or a `dropped` that does not follow its
 //! own `sent`. The rows up to the next one are its effects.
 
+mod account;
 mod captions;
 mod export;
 mod json;
@@ -68,6 +70,7 @@ mod lesson;
 mod recording;
 
 use crate::judging::judge::{CUT, Checked};
+pub use account::{Entry, EntryKind};
 pub use export::Format;
 use json::Json;
 pub use lesson::{Caption, Moment, Point, Price, Task};
@@ -168,6 +171,7 @@ impl Run {
                 None => json.plain("null"),
             }),
             ("captions", &|json| self.recording.write_captions(json)),
+            ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
             ("tasks", &|json| json.list(&self.tasks, Task::write)),
@@ -223,7 +227,7 @@ fn write_engine(json: &mut Json, engine: &Engine) {
 }
 
 /// The modules of the page's script. Each imports only those before it.
-const MODULES: [&str; 63] = [
+const MODULES: [&str; 64] = [
     include_str!("web/view/dom.js"),
     include_str!("web/run/format.js"),
     include_str!("web/run/debug.js"),
@@ -234,6 +238,7 @@ const MODULES: [&str; 63] = [
     include_str!("web/run/words.js"),
     include_str!("web/run/story.js"),
     include_str!("web/controls/story.js"),
+    include_str!("web/controls/account.js"),
     include_str!("web/run/states.js"),
     include_str!("web/run/causes.js"),
     include_str!("web/run/hues.js"),

@@ -1,5 +1,6 @@
 //! An observer that keeps a whole run, with the state of each node after each event.
 
+use super::account::Entry;
 use super::json::Json;
 use super::lesson::Caption;
 use crate::base::node::NodeId;
@@ -26,6 +27,7 @@ pub struct Recording {
     pub(super) rows: Vec<Row>,
     pub(super) texts: Texts,
     pub(super) captions: Vec<Caption>,
+    pub(super) account: Vec<Entry>,
     /// The texts of [minor](is_minor) messages and timers.
     minor: BTreeSet<u32>,
     /// The rows of messages that were sent.
@@ -157,6 +159,11 @@ impl Recording {
         self.formatted.clear();
         let _ = write!(self.formatted, "{value:?}");
         self.texts.number(&shortened(&self.formatted, LONGEST))
+    }
+
+    /// Sets the account with which the page of a failure begins.
+    pub fn set_account(&mut self, account: Vec<Entry>) {
+        self.account = account;
     }
 
     /// Returns the names of the nodes, in the order of their numbers.

@@ -8,10 +8,8 @@
 //! | `service.rs` | `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso` |
 //! | `seen.rs`, `judge.rs`, `kafka.rs`, `lock.rs` | what must be true of the answers |
 //! | `window.rs` | when nodes must answer |
-//! | `ending.rs` | why a program has ended |
 
 mod client;
-mod ending;
 mod judge;
 mod kafka;
 mod lock;
@@ -252,10 +250,7 @@ impl Test {
         vec![
             Property::always("no node ends", |world: &World| {
                 let ended = world.ids().find_map(|node| {
-                    let host = world.get::<Host>(node)?;
-                    let status = host.exit_status()?;
-                    let stderr: Vec<&str> = host.lines().iter().map(|line| line.text.as_str()).collect();
-                    Some(format!("{} {}", world.name(node), ending::describe(status, &stderr)))
+                    Some(format!("{} {}", world.name(node), world.get::<Host>(node)?.ending()?))
                 });
                 ended.map_or(Ok(()), Err)
             }),

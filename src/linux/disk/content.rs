@@ -61,6 +61,18 @@ impl Content {
         self.size
     }
 
+    /// Counts the bytes that differ from those of `other`, up to the end of the shorter one.
+    pub(super) fn differences(&self, other: &Content) -> u64 {
+        let end = self.size.min(other.size);
+        let only_other = other.pages.keys().filter(|offset| !self.pages.contains_key(offset));
+        let count = |offset: &u64| {
+            let [own, other] = [self, other].map(|it| it.pages.get(offset).map_or(&ZEROS, |page| &**page));
+            let length = if own == other { 0 } else { end.saturating_sub(*offset).min(PAGE) as usize };
+            own.iter().zip(other).take(length).filter(|(own, other)| own != other).count() as u64
+        };
+        self.pages.keys().chain(only_other).map(count).sum()
+    }
+
     /// Returns the bytes of memory that this takes.
     pub(super) fn weight(&self) -> u64 {
         self.pages.len() as u64 * PAGE

@@ -8,6 +8,7 @@ mod content;
 mod export;
 mod image;
 mod journal;
+mod losses;
 mod names;
 
 pub(crate) use changes::Seq;
@@ -20,6 +21,7 @@ use crate::random::Random;
 use crate::sys::fs::{path_of, stat, statfs};
 use changes::{Change, Changes};
 use journal::Journal;
+use losses::Losses;
 use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -101,13 +103,15 @@ pub(crate) struct Resize {
 /// The state of a disk between two boots.
 pub(crate) struct Stored {
     pub(crate) image: Image,
+    /// After a crash, the changes that it has discarded.
+    pub(crate) losses: Vec<String>,
     /// After a kill, the changes that are still unsynced.
     unsynced: (BTreeMap<Ino, Tracked>, Journal, Seq),
 }
 
 impl From<Image> for Stored {
     fn from(image: Image) -> Stored {
-        Stored { image, unsynced: Default::default() }
+        Stored { image, losses: Vec::new(), unsynced: Default::default() }
     }
 }
 
@@ -134,7 +138,7 @@ const MEMORY: &str = "/dev/shm";
 
 impl Disk {
     /// Fills an empty volume.
-    pub(crate) fn new(volume: File, Stored { image, unsynced }: Stored) -> io::Result<Disk> {
+    pub(crate) fn new(volume: File, Stored { image, unsynced, .. }: Stored) -> io::Result<Disk> {
         let (mut inodes, journal, seq) = unsynced;
         let (mut created, mut numbers) = (BTreeMap::new(), BTreeMap::new());
         image.write(image::TOP, &path_of(&volume).join("."), &mut created)?;
@@ -185,12 +189,15 @@ impl Disk {
             }
         }
         let Some(random) = crash else {
-            return Ok(Stored { image, unsynced: (inodes, journal, self.seq + 1) });
+            return Ok(Stored { image, losses: Vec::new(), unsynced: (inodes, journal, self.seq + 1) });
         };
+        let mut losses = Losses::before(&image);
         journal.crash(&mut image, random);
         for (ino, tracked) in inodes.into_iter().filter(|(_, tracked)| !tracked.changes.is_empty()) {
             if let Some(Kind::File(content)) = image.inodes.get_mut(&ino).map(|inode| &mut inode.kind) {
+                let before = content.clone();
                 tracked.changes.crash(content, random);
+                losses.compare(ino, &before, content);
             }
         }
 
@@ -198,7 +205,7 @@ impl Disk {
         if let Some(entries) = image.find(Path::new(MEMORY)).and_then(|memory| image.entries(memory)) {
             entries.clear();
         }
-        Ok(image.into())
+        Ok(Stored { losses: losses.describe(&image), ..image.into() })
     }
 
     /// Creates the file of the clock page, where programs cannot reach it.

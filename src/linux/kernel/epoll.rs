@@ -27,6 +27,10 @@ struct Watch {
 }
 
 impl Epoll {
+    pub(super) fn files(&self) -> impl Iterator<Item = FileId> {
+        self.watched.keys().map(|(_, file)| *file)
+    }
+
     fn enqueue(&mut self, key: Key) {
         if let Some(watch) = self.watched.get_mut(&key).filter(|watch| !watch.is_queued) {
             watch.is_queued = true;

@@ -10,6 +10,7 @@ pub(crate) mod pipe;
 pub(crate) mod process;
 pub(crate) mod timer;
 pub(crate) mod unix;
+mod waits;
 
 use crate::disk::{Disk, Image, Ino, Stored};
 use crate::net::{Network, SocketId};

@@ -68,7 +68,9 @@ pub(crate) struct Thread {
     pub(crate) pid: Pid,
     /// `None` if it is ready or running.
     pub(crate) wait: Option<Wait>,
-    deadline: Option<u64>,
+    pub(super) deadline: Option<u64>,
+    /// When it last blocked.
+    pub(super) blocked_at: u64,
     /// Its position among all waiters.
     pub(crate) waiting_since: u64,
     /// A futex call has woken it.
@@ -132,8 +134,19 @@ impl Kernel {
 
     pub(crate) fn add_thread(&mut self, tid: Tid, pid: Pid) {
         let (wait, deadline, last_nap, policy) = (None, None, None, libc::SCHED_OTHER);
-        self.threads
-            .insert(tid, Thread { pid, wait, deadline, waiting_since: 0, is_woken: false, last_nap, policy });
+        self.threads.insert(
+            tid,
+            Thread {
+                pid,
+                wait,
+                deadline,
+                blocked_at: 0,
+                waiting_since: 0,
+                is_woken: false,
+                last_nap,
+                policy,
+            },
+        );
         self.ready.push(tid);
     }
 
@@ -207,6 +220,7 @@ impl Kernel {
         let since = self.next_number();
         // Longer timeouts would overflow the simulation's clock.
         let deadline = deadline.filter(|deadline| *deadline < 1 << 62);
+        self.thread(tid).blocked_at = self.now;
         let thread = self.thread(tid);
         (thread.wait, thread.deadline, thread.waiting_since) = (Some(wait), deadline, since);
         self.timers.extend(deadline.map(|deadline| (deadline, Timer::Thread(tid))));

@@ -97,6 +97,10 @@ impl Socket {
         !matches!(self.kind, Kind::Udp(_))
     }
 
+    pub(crate) fn has_peer(&self) -> bool {
+        self.remote.is_some()
+    }
+
     pub(crate) fn is_listening(&self) -> bool {
         matches!(self.kind, Kind::Listener { .. })
     }
@@ -225,6 +229,29 @@ impl Network {
 
     pub(crate) fn get(&self, id: SocketId) -> &Socket {
         &self.sockets[&id]
+    }
+
+    /// Describes a socket for a report: `connection to redis:6379 (closed by the peer)`.
+    pub(crate) fn describe(&self, id: SocketId) -> String {
+        let socket = self.get(id);
+        let (Kind::Connection { connection, .. }, Some(remote)) = (&socket.kind, socket.remote) else {
+            let kind = if socket.is_listening() { "listener" } else { "socket" };
+            return format!("{kind} on port {}", socket.local.port());
+        };
+        let host = self.hosts.all.iter().find(|(address, _)| *address == remote.ip());
+        let host = host.map_or(remote.ip().to_string(), |(_, names)| names[0].clone());
+        let state = match () {
+            () if connection.is_opening() => " (connecting)",
+            () if connection.is_closed() => " (closed)",
+            () if connection.fin_received => " (closed by the peer)",
+            () if !connection.incoming.is_empty() => " (has unread data)",
+            () if !connection.outgoing.is_empty() => " (has unacknowledged data)",
+            () => "",
+        };
+        match EPHEMERAL_PORTS.contains(&remote.port()) {
+            true => format!("connection from {host}{state}"),
+            false => format!("connection to {host}:{}{state}", remote.port()),
+        }
     }
 
     pub(crate) fn socket(&mut self, id: SocketId) -> &mut Socket {

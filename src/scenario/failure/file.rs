@@ -205,9 +205,10 @@ impl Saved {
         scenario.directory =
             directory.filter(|directory| directory.is_dir()).map(Path::to_path_buf).unwrap_or_default();
         let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
-        let case = lines.map(|lines| lines.parse::<Case>()).transpose();
-        let case = case.with_context(|| format!("{name}, in its shrunk case"))?;
         let runner = Runner::new(models, scenario).with_context(inner)?;
+        // Reports on programs print cases with the names of nodes.
+        let parse = |lines: String| lines.parse::<Case>().or_else(|_| runner.names.ids(&lines).parse());
+        let case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
         runner.model.check_saved(&runner.scenario)?;
         check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;
         Ok(Saved { name, file, runner, case })

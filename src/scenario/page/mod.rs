@@ -13,7 +13,7 @@ use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use lesson::{point, prices};
-use netsplit::check::experiment::{Stop, Trial};
+use netsplit::check::experiment::{Faults, Stop, Trial};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::page::{Page, Recording, Run};
 use netsplit::plot::Drawing;
@@ -27,7 +27,8 @@ pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {
 /// Runs a shrunk case up to its violation.
 pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
-    let finished = runner.run(&trial, &Observe::PAGE)?;
+    let mut finished = runner.run(&trial, &Observe::PAGE)?;
+    finished.recording.set_account(runner.account(&trial, &failure.property));
     let test = rust_test::test(runner, case, failure).unwrap_or_default();
     Ok(Run { test, ..run("Shrunk", case, &finished) })
 }
@@ -56,6 +57,10 @@ pub fn whole(
     });
     warn_if_cut("the page", &finished.recording, warn);
     let mut run = run("The whole run", &finished.case(seed), finished);
+    if let Some(check) = finished.violated() {
+        let trial = Trial { faults: Faults::Plan(&finished.plan), ..Trial::of(seed) };
+        run.recording.set_account(runner.account(&trial, &check.name));
+    }
     if is_own {
         controls::check(runner, finished)?;
         match captions(scenario, &finished.recording) {

@@ -1,5 +1,6 @@
 // The page of a run: puts its parts together, and draws them when something has changed.
 
+import { createAccount } from "./controls/account.js";
 import { Changes } from "./controls/changes.js";
 import { button, byId, element, fill, icon } from "./view/dom.js";
 import { Comparison } from "./controls/comparison.js";
@@ -61,6 +62,7 @@ const comparison = new Comparison(byId("other"), stage, change, menu);
 const drawLegend = createLegend(byId("legend"), change);
 const drawCaption = createSteps(byId("steps"), change);
 const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
+const drawAccount = createAccount(byId("account"), (step, time) => glideTo(step, time));
 const question = new Question(byId("question"), () => change((now) => changed(now, {})));
 const player = new Player(byId("controls"), change);
 const drawOverview = createOverview(byId("overview"), (time) =>
@@ -283,6 +285,7 @@ function draw() {
   details.setAttribute("aria-pressed", String(!byId("panel").hidden));
   drawLegend(view);
   drawCaption(view);
+  drawAccount(view);
   drawStory(view);
   question.draw(view);
   // A question can be about nodes that the point leaves out.

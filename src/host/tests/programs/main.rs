@@ -31,6 +31,7 @@ mod files;
 mod further;
 mod limits;
 mod machine;
+mod reports;
 mod runs;
 #[path = "../skip/mod.rs"]
 mod skip;

@@ -17,7 +17,7 @@ export function createStory(parent, show) {
   let place = -1;
   return (/** @type {View} */ { run, step, layout }) => {
     if (of !== run) captions = storyOf(run);
-    parent.hidden = layout !== "timeline" || !captions.length;
+    parent.hidden = layout !== "timeline" || !captions.length || Boolean(run.json.account?.length);
     const current = captions.findLastIndex((caption) => caption.step <= step);
     if (of === run && place === current) return;
     [of, place] = [run, current];

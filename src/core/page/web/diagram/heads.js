@@ -196,7 +196,7 @@ function newHead({ run }, node, choose) {
   const name = element(
     "button",
     { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": `${whole}, n${node}` },
-    element("span", { class: "whole" }, whole, element("small", {}, `n${node}`)),
+    element("span", { class: "whole" }, whole, !run.json.account?.length && element("small", {}, `n${node}`)),
     element("span", { class: "short" }, short),
   );
   name.addEventListener("click", () => choose(node, name));

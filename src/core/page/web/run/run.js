@@ -67,6 +67,7 @@ import { statesOf } from "./states.js";
  * @property {Figure[]} figures
  * @property {Point | null} [point]
  * @property {CaptionJson[]} [captions]
+ * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
  * @property {Moment[]} [moments]
  * @property {Price[]} [prices]
  * @property {Task[]} [tasks]

@@ -149,6 +149,11 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
   // A fault of so many nodes that they would fill the page says little about each.
   for (const { nodes: concerned } of run.bands)
     if (concerned.length < Math.min(nodes.length, most * 0.75)) for (const index of concerned) weight[index] += 1e6;
+  // The nodes of an account's faults and violation are never hidden.
+  for (const { kind, node: name } of run.json.account ?? []) {
+    const index = nodes.findIndex((it) => it.name === name);
+    if (index >= 0 && kind !== "event") weight[index] += kind === "fault" ? 1e15 : 1e13;
+  }
   if (trace?.isAlone !== false)
     for (const step of trace?.steps ?? run.violation?.causes ?? []) weight[node[first[step]]] += 1e9;
   const heaviest = [...lanes].sort(heavier).slice(0, Math.max(2, most));

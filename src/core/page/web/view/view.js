@@ -54,7 +54,9 @@ export function opened(run, page, earlier = null) {
   const { steps, time, first } = recording;
   const { point, moments } = run.json;
   const isLesson = Boolean(point || moments?.length || run.captions.length);
-  const causes = isLesson ? null : causesTrace(run);
+  // The last messages of programs rarely explain their failure, so the timeline shows the faults of the account.
+  const hasAccount = Boolean(run.json.account?.length);
+  const causes = isLesson || hasAccount ? null : causesTrace(run);
   const folded = new Set(kinds.all.flatMap(({ isNoise, name }, which) => (isNoise && !point?.messages.includes(name) ? [which] : [])));
   const hidden = new Set([...absentNodes(run), ...besideThePoint(run)]);
   const filter = { folded, hidden, trace: causes, order: null, earlier };
@@ -66,7 +68,7 @@ export function opened(run, page, earlier = null) {
     ...filter,
     run,
     step,
-    layout: run.captions.length || (isShort && !point) ? "closeup" : "timeline",
+    layout: run.captions.length || (isShort && !point && !hasAccount) ? "closeup" : "timeline",
     now: from ?? time[first[step]],
     window: causes ? homeOf(run) : firstWindow(run),
     shown: shownOf(run, filter, page.most),

@@ -3,7 +3,7 @@
 use netsplit_linux::limits::{BUSY_SECONDS, ENDLESS_LOOP};
 
 /// Returns the rest of a sentence that begins with the name of the node.
-pub(super) fn describe(status: i32, stderr: &[&str]) -> String {
+pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
     if let Some(start) = stderr.iter().position(|line| *line == ENDLESS_LOOP) {
         // Python prints the innermost frame first, and only here.
         let dump = &stderr[start..];
@@ -14,16 +14,42 @@ pub(super) fn describe(status: i32, stderr: &[&str]) -> String {
             "is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output"
         );
     }
+    let status = match SIGNALS.iter().find(|(number, _)| status == 128 + number) {
+        Some((_, name)) => format!("{status} ({name})"),
+        None => status.to_string(),
+    };
     match python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr)) {
         Some((place, error)) if SYNTAX.iter().any(|name| error.starts_with(name)) => {
             format!("does not compile: {place}: {error}")
         }
         Some((place, error)) => format!("ended with status {status}: {place}: {error}"),
         None => {
-            let last = stderr.last().map(|line| format!(": {line}")).unwrap_or_default();
+            let is_fatal = |line: &&&str| FATAL.iter().any(|word| line.to_lowercase().contains(word));
+            let fatal = stderr[stderr.len().saturating_sub(RECENT)..].iter().find(is_fatal);
+            let last = fatal.or(stderr.last()).map(|line| format!(": {line}")).unwrap_or_default();
             format!("ended with status {status}{last}")
         }
     }
+}
+
+const SIGNALS: [(i32, &str); 8] = [
+    (4, "SIGILL"),
+    (6, "SIGABRT"),
+    (7, "SIGBUS"),
+    (8, "SIGFPE"),
+    (9, "SIGKILL"),
+    (11, "SIGSEGV"),
+    (13, "SIGPIPE"),
+    (15, "SIGTERM"),
+];
+/// Without a stack trace, the first of the last lines that has one of these words is quoted.
+const FATAL: [&str; 4] = ["fatal", "panic", "assertion", "crashed by"];
+
+/// An exception before so many last lines is one that the program has survived.
+const RECENT: usize = 40;
+
+fn is_recent(lines: &[&str], index: usize) -> bool {
+    lines.len() - index <= RECENT
 }
 
 /// Python compiles a program when it starts.
@@ -47,7 +73,8 @@ fn python_frame(line: &str) -> Option<String> {
 
 fn python<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
-    Some((python_frame(stderr[last])?, stderr[last..].iter().find(|line| !line.starts_with(' '))?))
+    let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
+    Some((python_frame(stderr[last])?, stderr[error])).filter(|_| is_recent(stderr, error))
 }
 
 /// A frame has a line with the function, and one with the place.
@@ -58,7 +85,12 @@ fn go_frame(trace: &[&str]) -> Option<String> {
 fn go<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let start =
         stderr.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
-    Some((go_frame(&stderr[start..])?, stderr[start]))
+    let trace = &stderr[start..];
+    let is_own = |line: &&&str| line.starts_with('\t') && !line.contains("/runtime/");
+    Some((
+        go_frame(trace).or_else(|| trace.iter().filter(is_own).find_map(|line| place(line)))?,
+        stderr[start],
+    ))
 }
 
 fn rust<'a>(stderr: &[&'a str]) -> Cause<'a> {
@@ -70,7 +102,7 @@ fn rust<'a>(stderr: &[&'a str]) -> Cause<'a> {
 /// Node.js prints frames in the same way.
 fn java<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let is_frame = |line: &str| line.starts_with(char::is_whitespace) && line.trim_start().starts_with("at ");
-    let end = stderr.iter().rposition(|line| is_frame(line))?;
+    let end = stderr.iter().rposition(|line| is_frame(line)).filter(|end| is_recent(stderr, *end))?;
     let error = stderr[..end].iter().rposition(|line| !is_frame(line))?;
     let mut own =
         stderr[error + 1..=end].iter().filter(|line| !line.contains("java.base/") && !line.contains("node:"));

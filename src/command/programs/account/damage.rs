@@ -1,0 +1,152 @@
+//! The faults of an account, each with its damage.
+
+use super::events::{CLOSING, Message};
+use super::{Account, clock};
+use netsplit::fault::Fault;
+use netsplit::node::NodeId;
+use netsplit::page::{Entry, EntryKind};
+use netsplit::record::DropReason;
+use netsplit::time::Time;
+use netsplit_host::DISCARDED;
+use std::collections::BTreeSet;
+
+/// The most faults that get a row.
+const MAX_FAULTS: usize = 5;
+/// The lines of damage that all faults share.
+const DETAILS: usize = 6;
+
+impl Account<'_> {
+    /// Returns a row for each fault. Of many, those that discarded data come first, then those with other damage, then the earliest.
+    pub(super) fn faults(&self) -> Vec<Entry> {
+        let faults = self.events.faults.iter().enumerate();
+        let faults = faults.filter(|(_, (at, fault))| *at <= self.end && fault.kind().is_some());
+        let mut entries: Vec<Entry> =
+            faults.map(|(index, (at, fault))| self.fault(index, *at, fault)).collect();
+        let discards = |entry: &Entry| entry.details.iter().any(|detail| detail.starts_with("discards"));
+        entries.sort_by_key(|entry| (!discards(entry), entry.details.is_empty(), entry.at));
+        let others = entries.split_off(entries.len().min(MAX_FAULTS));
+        let room = (DETAILS / entries.len().max(1)).max(1);
+        for entry in &mut entries {
+            let more = entry.details.split_off(entry.details.len().min(room));
+            let files = more.iter().filter(|detail| detail.starts_with("discards")).count();
+            if let Some(last) = entry.details.last_mut().filter(|_| files > 0) {
+                *last += &format!(" (and changes of {files} more files)");
+            }
+        }
+        if let Some(first) = others.iter().map(|entry| entry.at).min() {
+            let text = format!("further faults from here on, which are left out: {}", others.len());
+            entries.push(Entry::new(first, EntryKind::Fault, "", text));
+        }
+        entries
+    }
+
+    fn fault(&self, index: usize, at: Time, fault: &Fault) -> Entry {
+        let is_repair = |other: &Fault| {
+            fault.repair().as_ref() == Some(other)
+                || *other == Fault::Heal && matches!(fault, Fault::Partition(_))
+        };
+        let repaired =
+            self.events.faults[index..].iter().find(|(_, other)| is_repair(other)).map(|(at, _)| *at);
+        let until = repaired.unwrap_or(self.end);
+        let lasting = |word: &str| match repaired {
+            Some(end) => format!("{word} at {}, after {}", clock(end), clock(Time::ZERO + end.since(at))),
+            None => "lasts until the violation".to_string(),
+        };
+        let dropped = |reason: DropReason, is_hit: &dyn Fn(&Message) -> bool| {
+            let all = self.events.dropped.iter().filter(|(why, message)| *why == reason && is_hit(message));
+            self.summary("drops", all.map(|(_, message)| message).filter(|it| (at..=until).contains(&it.at)))
+        };
+        let (text, details) = match fault {
+            Fault::Crash(node) => {
+                let mut details = self.discarded(*node, repaired);
+                details.extend(dropped(DropReason::Crash, &|message| message.to == *node));
+                (format!("CRASH (power failure); {}", lasting("restarts")), details)
+            }
+            Fault::Kill(node) => {
+                let text = format!("KILL (loses its memory, keeps its files); {}", lasting("restarts"));
+                (text, self.disconnected(*node, at, until))
+            }
+            Fault::Terminate { node, .. } => {
+                (format!("SIGTERM; {}", lasting("restarts")), self.disconnected(*node, at, until))
+            }
+            Fault::Reset(_) => ("RESET of all its connections".to_string(), Vec::new()),
+            Fault::Pause(node) => {
+                let held =
+                    self.events.delivered.iter().filter(|it| it.to == *node && Some(it.at) == repaired);
+                (
+                    format!("PAUSE (frozen); {}", lasting("resumes")),
+                    Vec::from_iter(self.summary("holds up", held)),
+                )
+            }
+            Fault::Partition(links) => {
+                let (from, to) = (self.list(links.from.iter().copied()), self.list(links.to.iter().copied()));
+                let between = if links.one_way {
+                    format!("from {from} to {to}")
+                } else {
+                    format!("between {from} and {to}")
+                };
+                let cuts = |from, to| links.from.contains(&from) && links.to.contains(&to);
+                let is_cut = |it: &Message| cuts(it.from, it.to) || !links.one_way && cuts(it.to, it.from);
+                let details = dropped(DropReason::Partition, &is_cut);
+                (
+                    format!("PARTITION: nothing gets through {between}; {}", lasting("heals")),
+                    Vec::from_iter(details),
+                )
+            }
+            _ => {
+                (format!("FAULT: {}; {}", self.names.nodes(&fault.to_string()), lasting("ends")), Vec::new())
+            }
+        };
+        let nodes = match fault {
+            Fault::Partition(links) if links.to.len() < links.from.len() => links.to.clone(),
+            Fault::Partition(links) => links.from.clone(),
+            _ => fault.nodes(),
+        };
+        let node = if let [node] = nodes[..] { self.world.name(node) } else { "" };
+        let mut entry = Entry::new(at, EntryKind::Fault, node, text);
+        entry.details = details;
+        entry
+    }
+
+    /// A host learns the damage of a crash when it restarts, and notes it.
+    fn discarded(&self, node: NodeId, restart: Option<Time>) -> Vec<String> {
+        let notes = self.events.lines.iter().filter(|line| line.node == node && Some(line.at) == restart);
+        notes.filter_map(|line| Some(format!("discards {}", line.text.strip_prefix(DISCARDED)?))).collect()
+    }
+
+    fn disconnected(&self, node: NodeId, at: Time, until: Time) -> Vec<String> {
+        let own = || self.events.sent.iter().filter(|it| it.from == node && (at..until).contains(&it.at));
+        let closed: Vec<_> = own().filter(|it| it.at == at && CLOSING.contains(&&*it.kind)).collect();
+        let refused: Vec<_> = own().filter(|it| it.text.ends_with("(connection refused)")).collect();
+        let unanswered = closed.iter().filter(|it| it.text == "Disconnect without a response").count();
+        let parts = [("closes", closed), ("refuses", refused)].map(|(verb, all)| {
+            let (count, peers) = (all.len(), self.list(all.iter().map(|message| message.to)));
+            (count > 0)
+                .then(|| format!("{verb} {count} connection{} of {peers}", if count == 1 { "" } else { "s" }))
+        });
+        let unanswered = (unanswered > 0).then(|| format!("requests left without a response: {unanswered}"));
+        let parts: Vec<String> = parts.into_iter().chain([unanswered]).flatten().collect();
+        Vec::from_iter((!parts.is_empty()).then(|| parts.join("; ")))
+    }
+
+    /// Returns `drops 3 messages, first client > server: GET x`.
+    fn summary<'m>(&self, verb: &str, messages: impl Iterator<Item = &'m Message>) -> Option<String> {
+        let (data, others): (Vec<_>, Vec<_>) = messages.partition(|message| message.has_data);
+        let attempts: Vec<_> = others.into_iter().filter(|message| message.kind == "Connect").collect();
+        let (all, noun) = if data.is_empty() { (attempts, "connection attempt") } else { (data, "message") };
+        let Message { from, to, text, .. } = all.first()?;
+        let (from, to, count) = (self.world.name(*from), self.world.name(*to), all.len());
+        Some(format!(
+            "{verb} {count} {noun}{} {from} > {to}: {text}",
+            if count == 1 { "," } else { "s, first" }
+        ))
+    }
+
+    fn list(&self, nodes: impl Iterator<Item = NodeId>) -> String {
+        BTreeSet::from_iter(nodes)
+            .into_iter()
+            .map(|node| self.world.name(node))
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+}

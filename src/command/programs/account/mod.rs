@@ -1,0 +1,169 @@
+//! The account of a failure of programs: the faults and their damage, the events that followed, and the violation. It fits on a screen.
+
+mod damage;
+mod events;
+mod output;
+
+use events::{Events, Message};
+use netsplit::check::experiment::{Experiment, Stop, Trial};
+use netsplit::node::NodeId;
+use netsplit::page::{Entry, EntryKind};
+use netsplit::property::When;
+use netsplit::time::Time;
+use netsplit::world::World;
+use netsplit_host::Host;
+use netsplit_scenario::names::Names;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The lines of an account. With the heading of a report, they fill a screen of 25.
+const LINES: usize = 20;
+/// The most rows of each sort.
+const MAX_OPERATIONS: usize = 10;
+const MAX_REQUESTS: usize = 4;
+const MAX_WAITS: usize = 4;
+
+struct Account<'a> {
+    events: &'a Events,
+    world: &'a World,
+    names: Names,
+    /// The reason of the violation, and its time.
+    how: String,
+    end: Time,
+    /// Zero without faults.
+    first_fault: Time,
+    /// The nodes that the violation names.
+    subjects: Vec<NodeId>,
+}
+
+/// Repeats a run that violates `check`, and returns its account in the order of time. It is empty if the check holds this time.
+pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+    let mut events = None;
+    let run = experiment.run(&Trial { stop: Stop::At(check), ..*trial }, &mut |sim| {
+        sim.detach_all();
+        events = Some(sim.observe(Events::default()));
+    });
+    let (Ok(run), Some(events)) = (run, events) else { return Vec::new() };
+    let violated =
+        run.checks.iter().filter(|it| it.name == check).find_map(|it| Some((it, it.breach.as_ref()?)));
+    let Some((violated, breach)) = violated else { return Vec::new() };
+    let (events, world) = (run.sim.observer(events), run.sim.world());
+    let names = Names::of(world);
+    let how = if breach.moments.is_empty() { breach.how.clone() } else { names.clients(&breach.how) };
+    // A reason begins with its node, after the checker's own words. A quoted line may name others.
+    let words = how.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
+    let subjects =
+        Vec::from_iter(words.filter_map(|word| world.ids().find(|node| world.name(*node) == word)).take(1));
+    let first_fault = events.faults.first().map_or(Time::ZERO, |(at, _)| *at);
+    let account = Account { events, world, names, how, end: breach.at, first_fault, subjects };
+
+    let mut entries = account.faults();
+    let mut last = Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATED: {}", account.how));
+    entries.extend(account.operations(&breach.moments));
+    entries.extend(account.requests());
+    if violated.must_hold(When::EventuallyAfterHeal) {
+        entries.extend(account.silence());
+    }
+    let used: usize = entries.iter().map(|entry| 1 + entry.details.len()).sum();
+    let lines = account.new_lines((LINES - 1).saturating_sub(used).max(2));
+    let is_shown =
+        |line: &Entry| entries.iter().any(|it| it.at == line.at && it.text.starts_with("prints its last"));
+    let lines: Vec<Entry> = lines.into_iter().filter(|line| !is_shown(line)).collect();
+    entries.extend(lines);
+    entries.sort_by_key(|entry| entry.at);
+    last.node = account.subjects.first().map(|node| world.name(*node).to_string()).unwrap_or_default();
+    entries.push(last);
+    entries
+}
+
+/// Returns the number of lines that each node has printed since its last start, and the last of them.
+pub(super) fn last_lines(world: &World) -> Vec<String> {
+    let describe = |node: NodeId| {
+        let (name, lines) = (world.name(node), world.get::<Host>(node)?.lines());
+        let last = shortened(&output::quote(&lines.last()?.text), 70);
+        Some(format!("{name}: {last} (line {})", lines.len()))
+    };
+    world.ids().filter_map(describe).collect()
+}
+
+impl Account<'_> {
+    fn event(&self, at: Time, node: NodeId, text: String) -> Entry {
+        Entry::new(at, EntryKind::Event, self.world.name(node), text)
+    }
+
+    /// Returns the events of the history that violate the check, and the latest ones before the violation.
+    fn operations(&self, moments: &[(NodeId, Time)]) -> Vec<Entry> {
+        let all = self.events.operations.iter().filter(|it| it.at <= self.end && !moments.is_empty());
+        let mut all: Vec<_> = all.enumerate().collect();
+        all.sort_by_key(|(index, it)| Reverse((moments.contains(&(it.node, it.at)), *index)));
+        all.truncate(MAX_OPERATIONS);
+        all.sort_by_key(|(index, _)| *index);
+        all.into_iter().map(|(_, it)| self.event(it.at, it.node, it.text.clone())).collect()
+    }
+
+    /// Returns the last message of each kind that the subject has sent to each peer: its very last one, those that the faults stopped,
+    /// and the most frequent ones.
+    /// They show when it stopped doing something, or turned to another node.
+    fn requests(&self) -> Vec<Entry> {
+        let mut kinds = BTreeMap::<_, Vec<&Message>>::new();
+        let own = self
+            .events
+            .sent
+            .iter()
+            .filter(|it| it.has_data && it.at <= self.end && self.subjects.contains(&it.from));
+        own.for_each(|message| kinds.entry((message.to, &message.kind)).or_default().push(message));
+        let mut kinds: Vec<_> = kinds.into_values().filter_map(|all| Some((*all.last()?, all))).collect();
+        let latest = kinds.iter().map(|(last, _)| last.at).max();
+        kinds.sort_by_key(|(last, all)| {
+            let has_stopped =
+                last.at < self.first_fault && last.at.since(all[0].at) > self.first_fault.since(last.at);
+            Reverse((Some(last.at) == latest, has_stopped, all.len(), last.at))
+        });
+        let entry = |(last, all): (&Message, Vec<&Message>)| {
+            let (to, count) = (self.world.name(last.to), all.len());
+            let before = all.iter().filter(|message| message.at < self.first_fault).count();
+            let which = match (count, self.first_fault > Time::ZERO) {
+                (1, _) => "once".to_string(),
+                (_, false) => format!("the last of {count}"),
+                _ if before == count => format!("the last of {count}, and NONE after the first fault"),
+                (_, true) => {
+                    format!("the last of {count} ({before} before the first fault, {} after)", count - before)
+                }
+            };
+            self.event(last.at, last.from, format!("sends {to} {which}: {}", last.text))
+        };
+        kinds.into_iter().take(MAX_REQUESTS).map(entry).collect()
+    }
+
+    /// Returns the last line of a subject that hangs, and the waits of its threads.
+    fn silence(&self) -> Vec<Entry> {
+        let mut entries = Vec::new();
+        for &node in &self.subjects {
+            let line = self.events.lines.iter().rfind(|line| line.node == node && output::is_output(line));
+            entries.extend(line.map(|it| {
+                self.event(it.at, node, format!("prints its last line: {}", output::quote(&it.text)))
+            }));
+            let Some(host) = self.world.get::<Host>(node) else { continue };
+            let mut entry = self.event(self.end, node, "is still running:".to_string());
+            entry.details = host.waits();
+            if let Some(status) = host.exit_status() {
+                (entry.text, entry.details) = (format!("has ended with status {status}"), Vec::new());
+            }
+            if entry.details.len() > MAX_WAITS {
+                let others = entry.details.drain(MAX_WAITS - 1..entry.details.len() - 1).count();
+                entry.text = format!("is still running (waits left out: {others}):");
+            }
+            entries.push(entry);
+        }
+        entries
+    }
+}
+
+/// Formats a time to the millisecond.
+fn clock(time: Time) -> String {
+    format!("{:.3}s", time.as_seconds())
+}
+
+fn shortened(text: &str, longest: usize) -> String {
+    text.char_indices().nth(longest).map_or(text.to_string(), |(end, _)| format!("{}...", &text[..end]))
+}

@@ -1,0 +1,109 @@
+//! Chooses lines of output for an account: those that a node had never printed before the first fault, alarming ones first.
+
+use super::Account;
+use super::events::Line;
+use netsplit::page::Entry;
+use netsplit_host::DISCARDED;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Parts of the words with which programs report trouble, and changes of their role.
+#[rustfmt::skip]
+const SIGNS: [&str; 26] = [
+    "err", "warn", "wrn", "fail", "fatal", "panic", "exception", "lost", "corrupt",
+    "truncat", "missing", "invalid", "expire", "timeout", "timed out", "refused", "cannot", "could not",
+    "down", "leader", "elect", "promot", "switch", "master", "primary", "recover",
+];
+/// The beginnings of the notes of hosts.
+const NOTES: [&str; 4] = [DISCARDED, "exits with status", "not simulated: ", "is no longer ready"];
+/// The most lines without any of them.
+const MAX_PLAIN: usize = 4;
+/// The most characters of a line.
+const LONGEST: usize = 130;
+
+impl Account<'_> {
+    /// Returns at most `room` rows. Lines that differ only in their numbers share a row.
+    pub(super) fn new_lines(&self, room: usize) -> Vec<Entry> {
+        let lines = self.events.lines.iter().filter(|line| line.at <= self.end && is_output(line));
+        let (old, new): (Vec<_>, Vec<_>) = lines.partition(|line| line.at < self.first_fault);
+        let known: BTreeSet<_> = old.into_iter().map(|line| (line.node, shape(&line.text))).collect();
+        let (mut places, mut groups) = (BTreeMap::new(), Vec::<Group<'_>>::new());
+        for line in new.into_iter().filter(|line| !self.how.contains(&line.text)) {
+            let shape = shape(&line.text);
+            if !known.contains(&(line.node, shape.clone())) {
+                let place = *places.entry(shape).or_insert_with_key(|shape| {
+                    let signs = SIGNS.iter().filter(|sign| shape.contains(**sign)).count().min(2);
+                    groups.push(Group { place: groups.len(), first: line, count: 0, signs });
+                    groups.len() - 1
+                });
+                groups[place].count += 1;
+            }
+        }
+        let mut chosen: Vec<Group<'_>> = Vec::new();
+        while chosen.len() < room {
+            let has_plain_room = chosen.iter().filter(|it| it.signs == 0).count() < MAX_PLAIN;
+            // Each row of a node counts against its next one, so that neither one node nor one moment fills the account.
+            let weight = |group: &Group<'_>| {
+                let own = chosen.iter().filter(|it| it.first.node == group.first.node);
+                let taken: usize = own.map(|it| if it.first.at == group.first.at { 3 } else { 1 }).sum();
+                let weight = 3 * group.signs + 2 * usize::from(self.subjects.contains(&group.first.node));
+                (weight as isize - taken as isize, Reverse(group.place))
+            };
+            let allowed = (0..groups.len()).filter(|index| has_plain_room || groups[*index].signs > 0);
+            let Some(best) = allowed.max_by_key(|index| weight(&groups[*index])) else { break };
+            chosen.push(groups.remove(best));
+        }
+        chosen.sort_by_key(|group| group.place);
+        let entry = |Group { first, count, .. }| {
+            let times = if count > 1 { format!(" (first of {count})") } else { String::new() };
+            self.event(first.at, first.node, format!("prints{times}: {}", quote(&first.text)))
+        };
+        chosen.into_iter().map(entry).collect()
+    }
+}
+
+/// Lines of one shape.
+struct Group<'l> {
+    /// Its position among all groups, by their first lines.
+    place: usize,
+    first: &'l Line,
+    count: usize,
+    signs: usize,
+}
+
+/// Returns whether a line is a program's own, and not a part of a stack trace.
+pub(super) fn is_output(Line { text, .. }: &Line) -> bool {
+    let is_note =
+        NOTES.iter().any(|note| text.starts_with(note)) || ["restarts", "is ready"].contains(&&**text);
+    !is_note
+        && !text.starts_with(char::is_whitespace)
+        && text.contains(char::is_alphabetic)
+        && !text.starts_with("Traceback")
+}
+
+/// Returns a line without the date, time and pid before it.
+pub(super) fn quote(line: &str) -> String {
+    let words: Vec<&str> = line.split(' ').collect();
+    let is_time = |word: &&str| {
+        word.matches(':').count() >= 2 && word.chars().filter(char::is_ascii_digit).count() >= 6
+    };
+    let time = words
+        .iter()
+        .take(5)
+        .position(is_time)
+        .filter(|time| time + 1 < words.len() && !line.starts_with('{'));
+    let letters: Vec<char> = words[time.map_or(0, |time| time + 1)..].join(" ").trim().chars().collect();
+    if letters.len() <= LONGEST {
+        return String::from_iter(letters);
+    }
+    // The reason of an error is usually at the end.
+    let (head, tail) = (&letters[..LONGEST * 3 / 5], &letters[letters.len() - LONGEST * 2 / 5..]);
+    format!("{} ... {}", String::from_iter(head), String::from_iter(tail))
+}
+
+/// Returns the words of a line that have no digits, in lower case.
+fn shape(line: &str) -> String {
+    let words = line.split(|c: char| !c.is_alphanumeric());
+    let words = words.filter(|word| word.len() > 1 && !word.contains(|c: char| c.is_ascii_digit()));
+    words.collect::<Vec<_>>().join(" ").to_lowercase()
+}
