@@ -56,7 +56,30 @@ pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenari
 /// Returns the command that runs a seed of a scenario with these settings.
 pub(crate) fn run_line(scenario: &Path, seed: u64, settings: &[String]) -> String {
     let settings: String = settings.iter().map(|setting| format!(" --set {}", quoted(setting))).collect();
+    #[cfg(not(target_family = "wasm"))]
+    let settings = netsplit_compose::image::places()
+        .iter()
+        .fold(settings, |line, place| format!("{line} --images {}", quoted(&place.display().to_string())));
     format!("{} run {} --seed {seed}{settings}", program(), quoted(&scenario.display().to_string()))
+}
+
+/// The arguments of a command that may run container images.
+#[derive(clap::Args)]
+pub(crate) struct WithImages<T: clap::Args> {
+    #[command(flatten)]
+    options: T,
+    /// Take container images from the archives and OCI layouts in this directory, instead of Docker or Podman
+    #[arg(long, value_name = "DIR")]
+    images: Vec<PathBuf>,
+}
+
+impl<T: clap::Args> WithImages<T> {
+    /// Applies `--images` to this process, and returns the other arguments.
+    pub(crate) fn apply(self) -> T {
+        #[cfg(not(target_family = "wasm"))]
+        netsplit_compose::image::search_in(self.images);
+        self.options
+    }
 }
 
 /// The figures that a command draws.

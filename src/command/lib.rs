@@ -24,6 +24,7 @@ pub use results::document::document;
 pub use results::text::{Course, manual_pages};
 
 use anyhow::Result;
+use arguments::WithImages;
 use clap::{Parser, Subcommand};
 use commands::{
     course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep, zoo,
@@ -87,22 +88,22 @@ enum Command {
     #[command(after_help = "\
 A fault without `for` lasts to the end of the run. Checks that must hold after all repairs are then inconclusive.
 Example: netsplit run paxos_aws --seed 7 --out out")]
-    Run(run::Options),
+    Run(WithImages<run::Options>),
     /// Run a scenario under many seeds
     #[command(after_help = "\
 Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
-    Sweep(sweep::Options),
+    Sweep(WithImages<sweep::Options>),
     /// Add up the parts of a sweep, or draw the figures of a finished sweep again
     #[command(after_help = "\
 The result has the same bytes as that of a sweep on one machine. It names the parts that are missing.
 Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.
 Example: netsplit merge part-* --out out")]
-    Merge(merge::Options),
+    Merge(WithImages<merge::Options>),
     /// Run correct models under random harsh settings until one breaks
     #[command(after_help = "\
 Only checks that must always hold are evaluated: under such conditions a system may stop.
 Example: netsplit soak store_nemesis --set model=dynamo --seeds 0..1000")]
-    Soak(soak::Options),
+    Soak(WithImages<soak::Options>),
     /// Search every order of events of a scenario, within bounds
     #[command(after_help = "\
 The delays, the faults and the duration of the scenario are ignored.
@@ -112,15 +113,15 @@ Example: netsplit explore zoo/commit_presumed --timers 3 --crashes 1")]
     /// Open the lessons and the manual in the browser, or watch a scenario and change its run
     #[command(after_help = "Example: netsplit lab paxos")]
     #[cfg(not(target_family = "wasm"))]
-    Lab(lab::Options),
+    Lab(WithImages<lab::Options>),
     /// Explain what caused a failure, or which single faults a run that passes would not survive
     #[command(after_help = "Example: netsplit explain paxos_aws --seed 7")]
-    Explain(explain::Options),
+    Explain(WithImages<explain::Options>),
     /// Run a saved failure again and compare
     #[command(after_help = "\
 Exit status: 0 if the failure is reproduced, 1 if not.
 Example: netsplit replay netsplit-failures/paxos_duel-seed-4-0a1b2c3d.json")]
-    Replay(replay::Options),
+    Replay(WithImages<replay::Options>),
     /// Check whether a recorded history is consistent, and show the violation if not
     #[command(after_help = "\
 Exit status: 0 if the history is consistent, 1 if not, 3 if the time limit was exceeded.
@@ -142,7 +143,7 @@ Examples:
     Grade(grade::Options),
     /// Shrink a saved failure and print it as a Rust test
     #[command(after_help = "Example: netsplit shrink netsplit-failures/paxos_duel-seed-4-0a1b2c3d.json")]
-    Shrink(shrink::Options),
+    Shrink(WithImages<shrink::Options>),
     /// Find and shrink the known bugs of the models
     #[command(after_help = "\
 Exit status: 0 if every search finds its bug and the median failure is small: at most five faults and messages, and at
@@ -197,20 +198,20 @@ pub fn main(models: Models) -> ExitCode {
         Command::Guide(options) => guide::guide(&options, <Arguments as clap::CommandFactory>::command()),
         Command::List(options) => list::list(&models, &options),
         Command::Template { scenario } => template(scenario.as_deref()),
-        Command::Run(options) => run::run(&models, &options),
-        Command::Sweep(options) => sweep::sweep(&models, &options),
-        Command::Merge(options) => merge::merge(&models, &options),
-        Command::Soak(options) => soak::soak(&models, &options),
+        Command::Run(options) => run::run(&models, &options.apply()),
+        Command::Sweep(options) => sweep::sweep(&models, &options.apply()),
+        Command::Merge(options) => merge::merge(&models, &options.apply()),
+        Command::Soak(options) => soak::soak(&models, &options.apply()),
         Command::Explore(options) => explore::run(&models, &options),
         #[cfg(not(target_family = "wasm"))]
-        Command::Lab(options) => lab::lab(&models, &options),
-        Command::Explain(options) => explain::explain(&models, &options),
-        Command::Replay(options) => replay::replay(&models, &options),
+        Command::Lab(options) => lab::lab(&models, &options.apply()),
+        Command::Explain(options) => explain::explain(&models, &options.apply()),
+        Command::Replay(options) => replay::replay(&models, &options.apply()),
         Command::History(options) => history::history(&options),
         Command::Maelstrom(options) => maelstrom::maelstrom(&models, &options),
         Command::Course(options) => course::course(&options),
         Command::Grade(options) => grade::grade(&models, options),
-        Command::Shrink(options) => shrink::shrink(&models, &options),
+        Command::Shrink(options) => shrink::shrink(&models, &options.apply()),
         Command::Zoo(options) => zoo::zoo(&models, &options),
     });
     ExitCode::from(match exit {

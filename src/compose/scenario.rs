@@ -45,8 +45,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let project = resolve(&files, &variables, warnings)?;
     let real = std::path::absolute(directory.join("."))?;
     let shown = files[0].display().to_string();
-    let nodes =
-        nodes(&project, &real, &|_| serde_json::Value::Null, warnings).with_context(|| shown.clone())?;
+    let nodes = nodes(&project, &real, &health_check, warnings).with_context(|| shown.clone())?;
     rewrite(&mut text, &file, &own, nodes, &shown)?;
     let stem = found.file_stem().unwrap_or_default().display().to_string();
     let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
@@ -166,4 +165,9 @@ pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
     Some(format!(
         "a failure file contains all commands and variables, also those from .env files. It does not contain what a replay also needs: the images{needed}"
     ))
+}
+
+/// Returns the `HEALTHCHECK` of an image. A missing image is reported when its node is created.
+fn health_check(image: &str) -> serde_json::Value {
+    crate::image::find(image, None).map(|image| image.config["Healthcheck"].clone()).unwrap_or_default()
 }

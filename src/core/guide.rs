@@ -31,6 +31,7 @@ pages! {
     #[cfg(feature = "plot")]
     figures "figures",
     glossary "glossary",
+    images "images",
     install "install",
     limits "limits",
     maelstrom "maelstrom",

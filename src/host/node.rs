@@ -176,11 +176,23 @@ impl Host {
         self.with(|program| program.copied.push(path.into()))
     }
 
+    /// Runs the program in a container image, which the command `netsplit` has unpacked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_image(self, image: netsplit_linux::InImage) -> Host {
+        self.with(|program| program.image = Some(image))
+    }
+
     /// Checks that the program and the files that it needs exist, which otherwise shows when it starts.
     ///
     /// # Errors
     /// Names what does not exist.
     pub fn check(&self) -> io::Result<()> {
+        if self.program.image.is_some() {
+            let all = vec![(std::net::Ipv4Addr::LOCALHOST, vec![String::new()])];
+            let hosts = netsplit_linux::Hosts { all, ..Default::default() };
+            return Machine::new(&self.program, hosts).map(drop);
+        }
         self.executable()?;
         let brought = self.program.copied.iter().map(|path| self.program.directory.join(path));
         match brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists()) {

@@ -6,6 +6,7 @@ pub mod limits;
 mod packet;
 mod program;
 mod random;
+mod rootfs;
 mod snapshot;
 mod turn;
 
@@ -46,6 +47,7 @@ pub use elsewhere::{Machine, Running, find_executable, find_program, variable_fo
 pub use packet::{Packet, Payload, Segment};
 pub use program::{Hosts, Program};
 pub use random::Random;
+pub use rootfs::{InImage, RootFile, RootFs, RootKind, Source, User, Volume};
 pub use snapshot::Snapshot;
 pub use turn::{Closed, DiskState, DiskUse, Event, Input, Line, Note, RECORDS, Turn};
 

@@ -24,6 +24,8 @@ pub struct Program {
     pub libraries: Vec<PathBuf>,
     /// The duration of each simulated syscall, in nanoseconds.
     pub call_time: u64,
+    /// With an image, `name` is one of its files, and the node sees nothing of the real system.
+    pub image: Option<crate::InImage>,
 }
 
 /// The hosts of a network.

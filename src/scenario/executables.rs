@@ -16,11 +16,19 @@ pub struct Executables {
     pub(crate) directory: String,
     /// The hash of each executable, by its name in the scenario.
     executables: BTreeMap<String, String>,
+    /// The id of each image, by its name in the scenario.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub images: BTreeMap<String, String>,
 }
 
 impl Default for Executables {
     fn default() -> Executables {
-        Executables { kernel: 1, directory: String::new(), executables: BTreeMap::new() }
+        Executables {
+            kernel: 1,
+            directory: String::new(),
+            executables: BTreeMap::new(),
+            images: BTreeMap::new(),
+        }
     }
 }
 
@@ -47,6 +55,7 @@ impl Executables {
             kernel,
             directory: scenario.directory.display().to_string(),
             executables: files.into_iter().filter_map(hash).collect(),
+            images: BTreeMap::new(),
         }
     }
 
@@ -63,6 +72,10 @@ impl Executables {
                 Some(hash) => lines.push(format!("{name} is another executable: hash {hash}, was {was}")),
                 None => lines.push(format!("{name} cannot be read, and had the hash {was}")),
             }
+        }
+        for (name, was) in &self.images {
+            let id = now.images.get(name).filter(|id| *id != was);
+            lines.extend(id.map(|id| format!("{name} is another image: {id}, was {was}")));
         }
         lines
     }

@@ -2,6 +2,7 @@
 
 mod account;
 mod harness;
+mod images;
 mod names;
 mod printed;
 mod readiness;
@@ -88,13 +89,19 @@ impl AnyModel for Programs {
         account::last_lines(world)
     }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {
-        let commands = scenario.content.nodes.values().map(|node| &node.command[..]);
-        Some(Executables::of(scenario, commands, KERNEL, |path| {
+        let commands =
+            scenario.content.nodes.values().filter(|node| node.image.is_none()).map(|node| &node.command[..]);
+        let mut executables = Executables::of(scenario, commands, KERNEL, |path| {
             let mut nodes = scenario.content.nodes.values();
             let node =
                 nodes.find(|node| node.command.first().is_some_and(|name| scenario.program(name) == path));
-            node.map_or_else(|| Host::program(&path), |node| host(scenario, node, "", 0)).executable()
-        }))
+            let host =
+                node.filter(|node| node.image.is_none()).and_then(|node| host(scenario, node, "", 0).ok());
+            host.unwrap_or_else(|| Host::program(&path)).executable()
+        });
+        let names = scenario.content.nodes.values().filter_map(|node| node.image.as_ref());
+        executables.images.extend(names.filter_map(|name| Some((name.clone(), images::id(scenario, name)?))));
+        Some(executables)
     }
 }
 
@@ -117,19 +124,31 @@ fn check(scenario: &Scenario) -> Result<()> {
     )
 }
 
-fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host {
+fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Result<Host> {
     let filled = |text: &String| match node.verbatim {
         true => text.clone(),
         false => text.replace("{name}", name).replace("{index}", &index.to_string()),
     };
     let directory = &scenario.directory;
-    let (program, arguments) = node.command.split_first().expect("a node has a command");
-    let mut host =
-        Host::program(scenario.program(program)).in_directory(directory).args(arguments.iter().map(filled));
+    let mut host = match &node.image {
+        Some(image) => images::host(scenario, node, image, &filled)?,
+        None => {
+            let (program, arguments) = node.command.split_first().expect("a node has a command");
+            Host::program(scenario.program(program))
+                .in_directory(directory)
+                .args(arguments.iter().map(filled))
+        }
+    };
     for (variable, value) in &node.environment {
         host = host.env(variable, filled(value));
     }
-    for file in &scenario.content.files {
+    // In an image, the key `files` is a kind of volume, and other relative names must not replace the image's files.
+    let is_meant = |name: &String| {
+        node.image.is_none()
+            || name.starts_with('/')
+            || node.command.contains(name) && !node.files.contains(name)
+    };
+    for file in scenario.content.files.iter().filter(|file| is_meant(&file.name)) {
         host = host.file(&file.name, file.text.as_bytes());
     }
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
@@ -138,13 +157,14 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Host
     if node.client && node.history.is_none() {
         host = host.derive_operations();
     }
-    node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path)))
+    Ok(node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path))))
 }
 
 fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
     for (name, node) in &scenario.content.nodes {
         let host = host(scenario, node, name.get_ref(), 0);
-        host.check().map_err(|error| scenario.error(name.span(), error))?;
+        host.and_then(|host| Ok(host.check()?))
+            .map_err(|error| scenario.error(name.span(), format!("{error:#}")))?;
     }
     let (mut groups, book) = (Vec::new(), Arc::new(names::address_book(scenario)?));
     for (role, node) in scenario.nodes() {
@@ -165,8 +185,8 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
         };
         let hosts: Vec<Host> = (0..node.count.unwrap_or(1))
             .map(|index| host(scenario, node, &name(index), index))
-            .map(placed)
-            .collect();
+            .map(|host| host.map(placed))
+            .collect::<Result<_>>()?;
         groups.push((role.to_string(), node.clone(), hosts));
     }
     let (setup, quiet) = (scenario.setup.clone(), harness::quiet(scenario)?);

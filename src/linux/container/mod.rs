@@ -1,5 +1,6 @@
 //! The initial state of a node: its own files, the real files that are mounted into it, and its command line.
 
+mod in_image;
 pub(crate) mod installation;
 mod libraries;
 mod shims;
@@ -7,7 +8,7 @@ pub(crate) mod system;
 
 use crate::disk::{Content, Image, Kind, normalized};
 use crate::sys::start::{Mount, Start};
-use crate::{Hosts, Program};
+use crate::{Hosts, InImage, Program};
 use installation::{OWN, PATH, find_executable, installation, named_interpreters};
 use libraries::Libraries;
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ pub(crate) struct Container {
     pub(crate) start: Start,
     pub(crate) hosts: Hosts,
     pub(crate) call_time: u64,
+    pub(crate) in_image: Option<InImage>,
     /// The real files that the node sees, by path.
     shown: BTreeMap<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.
@@ -45,14 +47,19 @@ impl Container {
             files: system::own_files(&hosts),
             hosts,
             call_time: program.call_time,
+            in_image: program.image.clone(),
             shown: BTreeMap::new(),
             copied: Vec::new(),
         };
-        for (name, content) in &program.files {
-            container.files.push((path_in_node(name)?, content.clone()));
+        if let Some(settings) = &program.image {
+            container.set_image(program, settings)?;
+        } else {
+            for (name, content) in &program.files {
+                container.files.push((path_in_node(name)?, content.clone()));
+            }
+            system::REAL_FILES.iter().try_for_each(|path| container.show(path))?;
+            container.set_program(program)?;
         }
-        system::REAL_FILES.iter().try_for_each(|path| container.show(path))?;
-        container.set_program(program)?;
         container.start.mounts.push(Mount { source: None, target: c"proc".into(), is_optional: false });
         for (path, _) in container.shown.iter().filter(|(_, shown)| !matches!(shown, Shown::Link(_))) {
             let target = c_string(path.strip_prefix("/").expect("it is absolute"))?;
@@ -65,6 +72,9 @@ impl Container {
 
     /// Returns the files of the first boot.
     pub(crate) fn image(&self) -> io::Result<Image> {
+        if let Some(settings) = &self.in_image {
+            return self.first_image(settings);
+        }
         let mut image = Image::new();
         for directory in
             OWN.iter().map(Path::new).chain(system::STATE_DIRECTORIES.iter().map(PathBuf::as_path))
@@ -91,8 +101,9 @@ impl Container {
 
     /// Adds the mount points and the working directory, which a program may have moved in an earlier boot.
     pub(crate) fn prepare(&self, image: &mut Image) {
-        for directory in ["/proc", "/dev", HOME] {
-            image.insert(Path::new(directory), Kind::directory(), 0o755);
+        let home = self.in_image.as_ref().map_or(HOME.into(), |settings| in_image::prepare(settings, image));
+        for directory in [Path::new("/proc"), Path::new("/dev"), &home] {
+            image.insert(directory, Kind::directory(), 0o755);
         }
         for (path, shown) in &self.shown {
             match shown {

@@ -27,6 +27,10 @@ impl Content {
         content
     }
 
+    pub(super) fn hole(size: u64) -> Content {
+        Content { size, ..Content::default() }
+    }
+
     /// Reads the pages of a file that overlap `range`. Moves the file's offset.
     pub(crate) fn read(file: &File, range: Range<u64>) -> io::Result<Content> {
         let mut content = Content { size: file.metadata()?.len(), ..Content::default() };

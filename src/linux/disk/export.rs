@@ -22,6 +22,7 @@ impl Image {
                     pending.extend(entries.iter().rev().map(|(name, ino)| (path.join(name), *ino)));
                     continue;
                 }
+                _ if self.overlay.originals.contains_key(&ino) => continue,
                 (Kind::File(content), Some(Kind::File(old))) if content == old => continue,
                 (Kind::Link(target), Some(Kind::Link(old))) if target == old => continue,
                 (Kind::Link(target), _) => format!("a symbolic link to {}", target.display()),

@@ -1,6 +1,7 @@
 //! A file system as plain data: the files of a node between two boots.
 
 use super::content::Content;
+use super::overlay::Overlay;
 use super::{Ino, Times};
 use crate::sys::fs::make_node;
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ pub(crate) struct Image {
     pub(super) inodes: BTreeMap<Ino, Inode>,
     /// The lowest number that was never used.
     pub(super) next: Ino,
+    pub(super) overlay: Overlay,
 }
 
 #[derive(Clone)]
@@ -40,6 +42,16 @@ impl Kind {
     pub(crate) fn directory() -> Kind {
         Kind::Directory(BTreeMap::new())
     }
+
+    /// Creates the real file, without its permissions. A directory stays empty.
+    pub(super) fn create(&self, path: &Path) -> io::Result<()> {
+        match self {
+            Kind::Directory(_) => fs::create_dir(path),
+            Kind::File(content) => content.write_to(&File::create_new(path)?),
+            Kind::Link(target) => symlink(target, path),
+            Kind::Special(kind) => Ok(make_node(path, *kind)?),
+        }
+    }
 }
 
 pub(super) fn root() -> &'static OsStr {
@@ -48,7 +60,7 @@ pub(super) fn root() -> &'static OsStr {
 
 impl Image {
     pub(crate) fn new() -> Image {
-        let mut image = Image { inodes: BTreeMap::new(), next: TOP };
+        let mut image = Image { inodes: BTreeMap::new(), next: TOP, overlay: Overlay::default() };
         image.create(Kind::directory(), 0o755);
         image.insert(Path::new("/"), Kind::directory(), 0o755);
         image
@@ -79,7 +91,19 @@ impl Image {
         self.insert_entry(parent, last, kind, permissions);
     }
 
+    /// Puts an empty directory at an absolute path, even if there is one.
+    pub(crate) fn replace_with_directory(&mut self, path: &Path, permissions: u32) {
+        self.insert(path, Kind::File(Content::default()), permissions);
+        self.insert(path, Kind::directory(), permissions);
+    }
+
+    /// Gives `first` and all newer inodes to `owner`.
+    pub(crate) fn own_from(&mut self, first: Ino, owner: [u32; 2]) {
+        self.overlay.owners.extend(self.inodes.range(first..).map(|(ino, _)| (*ino, owner)));
+    }
+
     fn insert_entry(&mut self, parent: Ino, name: &OsStr, kind: Kind, permissions: u32) -> Ino {
+        self.expand(parent);
         let existing = self.entries(parent).and_then(|entries| entries.get(name).copied());
         if let (Some(ino), Kind::Directory(_)) = (existing, &kind)
             && self.entries(ino).is_some()
@@ -113,18 +137,11 @@ impl Image {
         }
         let inode = &self.inodes[&ino];
         created.insert(ino, path.into());
-        match &inode.kind {
-            Kind::Directory(entries) => {
-                if ino != TOP {
-                    fs::create_dir(path)?;
-                }
-                entries.iter().try_for_each(|(name, ino)| self.write(*ino, &path.join(name), created))?;
-            }
-            Kind::File(content) => content.write_to(&File::create_new(path)?)?,
-            Kind::Link(target) => symlink(target, path)?,
-            Kind::Special(kind) => make_node(path, *kind)?,
+        if ino != TOP {
+            inode.kind.create(path)?;
         }
-        Ok(())
+        let Kind::Directory(entries) = &inode.kind else { return Ok(()) };
+        entries.iter().try_for_each(|(name, ino)| self.write(*ino, &path.join(name), created))
     }
 
     /// Adds the files at `path` of a volume that no program uses any longer. `identify` returns the number and times of a real inode.
@@ -155,7 +172,9 @@ impl Image {
                 }
                 Kind::Directory(entries)
             }
-            libc::S_IFREG if metadata.len() == 0 => Kind::File(Content::default()),
+            libc::S_IFREG if metadata.len() == 0 || self.overlay.originals.contains_key(&ino) => {
+                Kind::File(Content::hole(metadata.len()))
+            }
             libc::S_IFREG => Kind::File(Content::read(&File::open(path)?, 0..u64::MAX)?),
             libc::S_IFLNK => Kind::Link(fs::read_link(path)?),
             kind => Kind::Special(kind),

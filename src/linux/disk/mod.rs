@@ -10,6 +10,7 @@ mod image;
 mod journal;
 mod losses;
 mod names;
+mod overlay;
 
 pub(crate) use changes::Seq;
 pub(crate) use content::Content;
@@ -128,6 +129,7 @@ pub(crate) struct Disk {
     seq: Seq,
     /// The bytes that were written since the usage was last checked.
     unchecked: u64,
+    pub(crate) overlay: overlay::Overlay,
 }
 
 /// The directory of the volume for deleted files that a crash can bring back.
@@ -167,12 +169,14 @@ impl Disk {
             journal,
             seq,
             unchecked: 0,
+            overlay: image.overlay,
         })
     }
 
     /// Reads the volume after its programs have ended. With `crash`, the power has failed.
     pub(crate) fn store(&mut self, crash: Option<&mut Random>) -> io::Result<Stored> {
-        let mut image = Image { inodes: BTreeMap::new(), next: self.next };
+        let mut image = Image { inodes: BTreeMap::new(), next: self.next, overlay: self.overlay.clone() };
+        image.overlay.filled.clear();
         let top = path_of(&self.volume).join(".");
         image.read(&top, &top.metadata()?, &mut |metadata| {
             let ino = self.number(metadata.dev(), metadata.ino());
@@ -310,7 +314,9 @@ impl Disk {
 
     /// Saves what a file loses if it gets the size `to`.
     pub(crate) fn before_resize(&mut self, ino: Ino, file: &File, to: u64) -> Result<Resize> {
-        let from = stat(file)?.st_size as u64;
+        let before = stat(file)?;
+        self.load(file, &before, true)?;
+        let from = before.st_size as u64;
         self.find_stores(ino, to.min(from)..from)?;
         if to >= from {
             return Ok(Resize {

@@ -15,6 +15,7 @@ mod waits;
 use crate::disk::{Disk, Image, Ino, Stored};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
+use crate::sys::start::USER;
 use crate::{DiskState, Event, Input, Note, Turn};
 use file::File;
 use process::{Process, Thread};
@@ -112,6 +113,10 @@ pub(crate) struct Kernel {
     pub(crate) random: Random,
     pub(crate) boot_id: [u8; 16],
     pub(crate) snapshots: crate::snapshot::Dying,
+    /// The user of processes that are started from outside.
+    pub(crate) user: crate::User,
+    /// As in Linux, [`INIT`] ignores the signals of `kill` that it does not handle.
+    pub(crate) protects_init: bool,
 
     pub(crate) processes: BTreeMap<Pid, Process>,
     pub(crate) threads: BTreeMap<Tid, Thread>,
@@ -175,6 +180,8 @@ impl Kernel {
         let mut kernel = Kernel {
             now: 0,
             wall_offset: 0,
+            user: crate::User::new(USER, USER),
+            protects_init: false,
             boot_id: random.bytes(16).try_into().expect("16 bytes"),
             snapshots: Default::default(),
             random,

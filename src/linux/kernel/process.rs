@@ -23,6 +23,9 @@ pub(crate) struct Process {
     pub(crate) next_timer: i32,
     pub(crate) limits: [Limit; 16],
     pub(crate) nice: i32,
+    pub(crate) user: crate::User,
+    /// Root has set `PR_SET_KEEPCAPS`, so it can change its groups after its uid.
+    pub(crate) keeps_privileges: bool,
     pub(crate) is_dumpable: bool,
     /// The simulated time that has passed while its threads ran.
     pub(crate) cpu_time: u64,
@@ -53,6 +56,8 @@ impl Process {
             next_timer: 0,
             limits,
             nice: 0,
+            user: crate::User::default(),
+            keeps_privileges: false,
             is_dumpable: true,
             cpu_time: 0,
             stopped_by: None,
@@ -123,6 +128,11 @@ impl Kernel {
         self.processes.get_mut(&pid).expect("the process exists")
     }
 
+    /// Returns the effective uid and gid of a process. One that has ended had those of the node.
+    pub(crate) fn ids_of(&self, pid: Pid) -> [u32; 2] {
+        self.processes.get(&pid).map_or(&self.user, |process| &process.user).effective()
+    }
+
     pub(crate) fn thread(&mut self, tid: Tid) -> &mut Thread {
         self.threads.get_mut(&tid).expect("the thread exists")
     }
@@ -160,7 +170,7 @@ impl Kernel {
 
     /// Adds a process that has no parent in the node, with its stdin, stdout and stderr.
     pub(crate) fn add_first_process(&mut self, pid: Pid, origin: Option<u64>) {
-        self.processes.insert(pid, Process { origin, ..Process::new() });
+        self.processes.insert(pid, Process { origin, user: self.user.clone(), ..Process::new() });
         self.add_thread(pid, pid);
         let stdin = if origin.is_none() { self.create_stdin() } else { self.create_empty_pipe() };
         let [stdout, stderr] = [Channel::Stdout, Channel::Stderr]
@@ -171,12 +181,13 @@ impl Kernel {
     }
 
     pub(crate) fn fork(&mut self, parent: Pid, child: Pid) {
-        let Process { fds, limits, nice, origin, .. } = self.process(parent);
+        let Process { fds, limits, nice, origin, user, .. } = self.process(parent);
         let process = Process {
             parent,
             fds: fds.clone(),
             limits: *limits,
             nice: *nice,
+            user: user.clone(),
             origin: *origin,
             ..Process::new()
         };
@@ -185,6 +196,7 @@ impl Kernel {
     }
 
     pub(crate) fn exec(&mut self, pid: Pid) {
+        self.process(pid).keeps_privileges = false;
         let closing = self.process(pid).fds.iter().filter(|(_, descriptor)| descriptor.is_cloexec);
         closing.map(|(fd, _)| *fd).collect::<Vec<_>>().into_iter().for_each(|fd| self.close(pid, fd));
         let timers = self.process(pid).timers.keys().copied().filter(|id| *id != TimerId::Alarm);

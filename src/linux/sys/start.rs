@@ -5,10 +5,12 @@ use crate::arch::layout::Pod;
 
 use crate::limits;
 use libc::{c_char, c_int, c_ulong};
-use std::ffi::{CStr, CString};
+use std::ffi::{CStr, CString, OsStr};
 use std::fs::File;
 use std::io;
 use std::os::fd::FromRawFd;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 use std::ptr::null;
 
 /// The directory of the tmpfs that becomes `/`. The simulator keeps files of its own beside it.
@@ -47,6 +49,8 @@ pub(crate) struct Mount {
 pub(crate) struct Start {
     pub(crate) mounts: Vec<Mount>,
     pub(crate) hostname: String,
+    /// The program is root in its namespaces, and not [`USER`].
+    pub(crate) is_root: bool,
     pub(crate) directory: CString,
     pub(crate) program: CString,
     pub(crate) arguments: Vec<CString>,
@@ -102,6 +106,11 @@ macro_rules! step {
         }
 
 impl Start {
+    /// Returns the working directory and the program.
+    pub(crate) fn paths(&self) -> [&Path; 2] {
+        [&self.directory, &self.program].map(|path| Path::new(OsStr::from_bytes(path.as_bytes())))
+    }
+
     /// Starts the program, which stops before its first instruction. `populate` gets the empty tmpfs, and creates [`ROOT`] in it.
     pub(crate) fn run<T>(
         &self,
@@ -137,7 +146,7 @@ impl Start {
         // SAFETY: the calls take no arguments.
         let ids = unsafe { [libc::geteuid(), libc::getegid()] };
         Ok(Prepared {
-            id_maps: ids.map(|id| format!("{USER} {id} 1")),
+            id_maps: ids.map(|id| format!("{} {id} 1", if self.is_root { 0 } else { USER })),
             // The simulator ends a node at the limit, before its writes fail.
             size: CString::new((2 * limits::DISK).to_string())?,
             arguments: pointers(&self.arguments),
@@ -238,6 +247,11 @@ pub(super) unsafe fn be_child(report: *mut Report, steps: impl FnOnce() -> Step)
 pub(super) fn next_stop(child: RealThread, report: *mut Report, expected: Status) -> io::Result<c_int> {
     let status = match wait(Some(child)) {
         Some((_, Status::Event(libc::PTRACE_EVENT_EXEC))) => return Ok(-1),
+        // In an image, `execve` stops.
+        Some((_, Status::Event(libc::PTRACE_EVENT_SECCOMP))) => {
+            child.resume(0);
+            return next_stop(child, report, expected);
+        }
         Some((_, Status::Ended { status, by_signal: false })) => {
             let error = io::Error::from_raw_os_error(status);
             return Err(io::Error::new(error.kind(), format!("cannot trace the program: {error}")));

@@ -1,12 +1,12 @@
 //! The seccomp filter, which is generated from the table. A syscall stops its thread unless the table says otherwise.
 
-use super::table::{Action, FAMILIES, SHORTCUTS, Shortcut};
+use super::table::{Action, FAMILIES, IN_IMAGES, SHORTCUTS, Shortcut};
 use crate::arch::AUDIT_ARCH;
 use libc::{BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JMP, BPF_LD, BPF_RET, BPF_W, sock_filter};
 use libc::{SECCOMP_RET_ALLOW, SECCOMP_RET_ERRNO, SECCOMP_RET_KILL_PROCESS, SECCOMP_RET_TRACE};
 use std::mem::offset_of;
 
-pub(crate) fn filter() -> Vec<sock_filter> {
+pub(crate) fn filter(has_image: bool) -> Vec<sock_filter> {
     let load = |offset: usize| statement(BPF_LD | BPF_W | BPF_ABS, offset as u32);
     let load_number = load(offset_of!(libc::seccomp_data, nr));
     let mut filter = vec![load(offset_of!(libc::seccomp_data, arch))];
@@ -27,6 +27,7 @@ pub(crate) fn filter() -> Vec<sock_filter> {
     }
     for syscall in FAMILIES.iter().flat_map(|(_, syscalls)| *syscalls) {
         let verdict = match syscall.action {
+            _ if has_image && IN_IMAGES.iter().any(|row| row.number == syscall.number) => continue,
             Action::Native => SECCOMP_RET_ALLOW,
             // The error 0 is success.
             Action::NoEffect => SECCOMP_RET_ERRNO,

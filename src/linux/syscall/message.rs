@@ -9,7 +9,6 @@ use crate::errno::{EAGAIN, EBADF, EINVAL, EISCONN, EMSGSIZE, EOPNOTSUPP, Result,
 use crate::kernel::io::{Address, Incoming, Outgoing, Passed};
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs::send_file;
-use crate::sys::start::USER;
 use libc::{IPPROTO_IP, IPPROTO_IPV6, MSG_CMSG_CLOEXEC, MSG_DONTWAIT, SOL_SOCKET};
 use std::fs::File;
 use std::net::IpAddr;
@@ -206,7 +205,8 @@ impl Control {
 /// Adds the control messages that the socket's options ask for.
 fn describe(call: &mut Call<'_>, id: FileId, incoming: &Incoming, control: &mut Control) {
     if let Some(pid) = incoming.sender {
-        control.push(SOL_SOCKET, libc::SCM_CREDENTIALS, &bytes![pid, USER, USER]);
+        let [uid, gid] = call.kernel.ids_of(pid);
+        control.push(SOL_SOCKET, libc::SCM_CREDENTIALS, &bytes![pid, uid, gid]);
     }
     let own = call.kernel.net.hosts.address();
     let (Some(to), Some(options)) = (incoming.to, call.kernel.options(id)) else { return };

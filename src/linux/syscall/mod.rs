@@ -14,6 +14,7 @@ mod filter;
 mod futex;
 mod io;
 mod ioctl;
+mod load;
 mod locks;
 #[cfg(test)]
 mod manual;
@@ -33,6 +34,7 @@ mod system;
 mod table;
 mod time;
 mod timer;
+mod users;
 
 pub(crate) use call::{Call, Progress, Reply};
 pub(crate) use filter::filter;
@@ -45,7 +47,9 @@ pub(crate) fn dispatch(call: &mut Call<'_>) -> Result<Reply> {
     let number = call.site.registers.number();
     let last_nap = call.kernel.thread(call.tid).last_nap.take();
     call.progress.last_nap = last_nap;
-    match table::find(number) {
+    let in_image =
+        call.kernel.disk.has_image().then(|| table::IN_IMAGES.iter().find(|row| row.number == number));
+    match in_image.flatten().map(|row| (row.name(), &row.action)).or_else(|| table::find(number)) {
         Some((_, Action::Handle { handler, .. })) => handler(call),
 
         Some((_, Action::Native)) => Ok(Reply::Native),

@@ -1,7 +1,7 @@
 //! Calls that create, remove and rename directory entries. The real kernel executes them, and the disk logs what has changed.
 
 use super::args::PathPtr;
-use super::{Call, Reply};
+use super::{Call, Reply, load};
 use crate::DiskUse;
 use crate::disk::Entry;
 use crate::errno::{ENOSPC, Result};
@@ -23,6 +23,14 @@ pub(super) fn check_space(call: &mut Call<'_>, file: &File) -> Result<()> {
     Err(ENOSPC)
 }
 
+/// Gives a file to the caller, if it is new and the node has users.
+pub(super) fn own(call: &mut Call<'_>, ino: crate::disk::Ino) {
+    if call.kernel.disk.has_image() {
+        let owner = call.kernel.ids_of(call.pid);
+        call.kernel.disk.overlay.owners.entry(ino).or_insert(owner);
+    }
+}
+
 /// Runs `work`, which may create, remove or replace the last of `entries`, and move the others.
 pub(super) fn change<T>(
     call: &mut Call<'_>,
@@ -33,6 +41,7 @@ pub(super) fn change<T>(
     let result = work(call);
     let changes = call.kernel.disk.after_name_change(entries, before, call.kernel.wall_clock())?;
     call.progress.changes_disk = !changes.is_empty();
+    changes.iter().filter_map(|change| change.new).for_each(|(ino, _)| own(call, ino));
     call.kernel.report_names(&changes);
     result
 }
@@ -40,6 +49,8 @@ pub(super) fn change<T>(
 fn change_paths(call: &mut Call<'_>, paths: &[(Fd, PathPtr)], creates: bool) -> Result<Reply> {
     let mut entries = Vec::new();
     for (from, path) in paths {
+        // A directory of an image must not pass for empty.
+        load::path_at(call, *from, *path)?;
         let Some(entry) = call.entry(*from, &path.read(call)?) else { return Ok(Reply::Native) };
         entries.push(entry);
     }
@@ -60,17 +71,19 @@ pub(super) fn mkdirat(call: &mut Call<'_>, from: Fd, path: PathPtr) -> Result<Re
 }
 
 /// Also `symlink`.
-pub(super) fn link(call: &mut Call<'_>, _old: PathPtr, new: PathPtr) -> Result<Reply> {
+pub(super) fn link(call: &mut Call<'_>, old: PathPtr, new: PathPtr) -> Result<Reply> {
+    load::path(call, old)?;
     mkdirat(call, AT_FDCWD, new)
 }
 
 pub(super) fn linkat(
     call: &mut Call<'_>,
-    _old_from: Fd,
-    _old: PathPtr,
+    old_from: Fd,
+    old: PathPtr,
     from: Fd,
     new: PathPtr,
 ) -> Result<Reply> {
+    load::path_at(call, old_from, old)?;
     mkdirat(call, from, new)
 }
 
@@ -102,7 +115,8 @@ pub(super) fn renameat(
     change_paths(call, &[(old_from, old), (new_from, new)], false)
 }
 
-pub(super) fn chdir(call: &mut Call<'_>, _path: PathPtr) -> Result<Reply> {
+pub(super) fn chdir(call: &mut Call<'_>, path: PathPtr) -> Result<Reply> {
+    load::path(call, path)?;
     fchdir(call, 0)
 }
 

@@ -58,6 +58,9 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
     };
     let (is_own, writes) =
         (call.kernel.disk.holds(&real.stat), flags & O_ACCMODE != O_RDONLY || flags & O_TRUNC != 0);
+    if real.kind() == libc::S_IFREG {
+        call.kernel.disk.load(&real.file, &real.stat, writes)?;
+    }
     // If root runs the simulator, programs own the real system's secrets.
     ensure(is_own || !path.starts_with("/etc") || real.stat.st_mode & 0o004 != 0, EACCES)?;
     match (real.kind(), &real.in_proc) {
@@ -81,6 +84,7 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
             names::check_space(call, &real.file)?;
             let fd = open(call)?;
             let ino = track(call, fd, None, flags)?;
+            names::own(call, ino);
             *call.kernel.disk.times(ino) = Times::at(call.kernel.wall_clock());
             Ok(fd.into())
         }

@@ -60,6 +60,12 @@ impl Call<'_> {
     /// Resolves a path from the directory `from`. `flags` may have `AT_SYMLINK_NOFOLLOW` and `AT_EMPTY_PATH`.
     pub(super) fn find(&mut self, from: Fd, path: &Path, flags: i32) -> Result<Found> {
         let found = self.resolve(from, path, flags);
+        if self.kernel.disk.has_image() {
+            if let Ok(Found::Real(real)) = &found {
+                return self.enter(real).and(found);
+            }
+            return found;
+        }
         if let (Err(ENOENT), true) = (&found, path.as_os_str().as_bytes().starts_with(b"/etc/"))
             && let Some(hidden) =
                 HIDDEN_SETTINGS.iter().find(|hidden| path.starts_with(hidden) && path.exists())
@@ -67,6 +73,14 @@ impl Call<'_> {
             self.unsupported(format_args!("{hidden}, which is hidden unless the node `sees` it"), ENOENT);
         }
         found
+    }
+
+    /// Gives a directory of an image its entries.
+    fn enter(&mut self, real: &Real) -> Result<()> {
+        if real.kind() == libc::S_IFDIR {
+            self.kernel.disk.load(&real.file, &real.stat, false)?;
+        }
+        Ok(())
     }
 
     fn resolve(&mut self, from: Fd, path: &Path, flags: i32) -> Result<Found> {
@@ -89,35 +103,41 @@ impl Call<'_> {
         let file = match open(RESOLVE_NO_SYMLINKS) {
             Err(ELOOP) => open(RESOLVE_NO_MAGICLINKS).ok(),
             Err(EXDEV) => None,
+            // A directory on the way may still lack its entries.
+            Err(ENOENT) if self.kernel.disk.has_image() => None,
             result => Some(result?),
         };
         match file.map(Real::new).transpose()? {
             Some(real) if real.stat.st_dev != self.tracees.proc_device => Ok(Found::Real(real)),
             _ if path.is_absolute() => self.walk(path, follows),
-            _ => self.walk(&read_link(path_of(start))?.join(path), follows),
+            _ => {
+                let path = read_link(path_of(start))?.join(path);
+                self.walk(&path, follows)
+            }
         }
     }
 
     /// Resolves an absolute path name by name, and knows the links of `/proc`.
-    fn walk(&self, path: &Path, follows: bool) -> Result<Found> {
+    fn walk(&mut self, path: &Path, follows: bool) -> Result<Found> {
         let names = |path: &Path| {
             let names = path.as_os_str().as_bytes().rsplit(|byte| *byte == b'/');
             names.map(|name| OsStr::from_bytes(name).to_owned()).collect::<Vec<OsString>>()
         };
-        let open = |path: &Path| {
-            Real::new(open_path(&self.tracees.root, path, O_NOFOLLOW, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS)?)
+        let open = |call: &Self, path: &Path| {
+            Real::new(open_path(&call.tracees.root, path, O_NOFOLLOW, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS)?)
         };
         let (mut done, mut rest, mut links) = (PathBuf::from("/"), names(path), 0);
         while let Some(name) = rest.pop() {
             if matches!(name.as_bytes(), b"" | b"." | b"..") {
-                ensure(open(&done)?.kind() == libc::S_IFDIR, ENOTDIR)?;
+                ensure(open(self, &done)?.kind() == libc::S_IFDIR, ENOTDIR)?;
                 if name == ".." {
                     done.pop();
                 }
                 continue;
             }
             done.push(&name);
-            let real = open(&done)?;
+            let real = open(self, &done)?;
+            self.enter(&real)?;
             if real.kind() != libc::S_IFLNK || rest.is_empty() && !follows {
                 continue;
             }
@@ -144,7 +164,7 @@ impl Call<'_> {
             rest.extend(names(&target));
         }
         let in_proc = done.strip_prefix("/proc").ok().map(|below| below.to_string_lossy().into_owned());
-        Ok(Found::Real(Real { in_proc, ..open(&done)? }))
+        Ok(Found::Real(Real { in_proc, ..open(self, &done)? }))
     }
 
     /// Returns the directory and the last name of a path, or `None` if no call can create or remove that name.

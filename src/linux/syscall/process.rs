@@ -145,6 +145,10 @@ pub(super) fn prctl(call: &mut Call<'_>, option: i32) -> Result<Reply> {
         libc::PR_SET_DUMPABLE => {
             ensure(value <= 1, EINVAL).map(|()| process.is_dumpable = value == 1).map(Reply::from)
         }
+        libc::PR_SET_KEEPCAPS => {
+            process.keeps_privileges |= value == 1 && process.user.effective()[0] == 0;
+            Ok(Reply::Native)
+        }
         libc::PR_GET_DUMPABLE => Ok(i32::from(process.is_dumpable).into()),
         libc::PR_SET_TSC | libc::PR_SET_SECCOMP => {
             Err(call.unsupported(format_args!("prctl {option}"), EINVAL))

@@ -224,12 +224,14 @@ fn process_status(call: &Call<'_>, tid: Tid, real: &str) -> String {
     let copy = |names: &[&str]| {
         names.iter().filter_map(|name| Some(format!("{name}:\t{}\n", field(real, name)?))).collect::<String>()
     };
-    let (ids, size, resident) = (format!("{USER}\t{USER}\t{USER}\t{USER}"), VIRTUAL >> 10, RESIDENT >> 10);
+    let ids = call.kernel.ids_of(call.kernel.threads.get(&tid).map_or(tid, |thread| thread.pid));
+    let ([uids, gids], size, resident) =
+        (ids.map(|id| format!("{id}\t{id}\t{id}\t{id}")), VIRTUAL >> 10, RESIDENT >> 10);
     [
         copy(&["Name", "Umask"]),
         format!("State:\t{}\n", state(call, tid)),
         copy(&["Tgid", "Pid", "PPid"]),
-        format!("TracerPid:\t0\nUid:\t{ids}\nGid:\t{ids}\nGroups:\t\n"),
+        format!("TracerPid:\t0\nUid:\t{uids}\nGid:\t{gids}\nGroups:\t\n"),
         format!("VmPeak:\t{size} kB\nVmSize:\t{size} kB\nVmHWM:\t{resident} kB\nVmRSS:\t{resident} kB\nVmSwap:\t0 kB\n"),
         copy(&["Threads", "SigPnd", "ShdPnd", "SigBlk", "SigIgn", "SigCgt", "CapInh", "CapPrm", "CapEff"]),
         "Cpus_allowed:\t1\nCpus_allowed_list:\t0\nMems_allowed:\t1\nMems_allowed_list:\t0\n".into(),

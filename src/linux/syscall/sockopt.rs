@@ -7,7 +7,6 @@ use crate::arch::layout::{Pod, Time, bytes};
 use crate::errno::{EDOM, EINVAL, ENOENT, ENOPROTOOPT, EOPNOTSUPP, Errno, Result, ensure};
 use crate::kernel::{Fd, FileId, Object};
 use crate::net::options::{self, Key, Options, Values};
-use crate::sys::start::USER;
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use std::net::IpAddr;
 
@@ -168,7 +167,9 @@ pub(super) fn getsockopt(
         ((SOL_SOCKET, libc::SO_PEERCRED), Object::Unix(socket))
             if socket.peer.as_ref().is_some_and(|peer| peer.pid != 0) =>
         {
-            bytes![socket.peer.as_ref().map_or(0, |peer| peer.pid), USER, USER]
+            let pid = socket.peer.as_ref().map_or(0, |peer| peer.pid);
+            let [uid, gid] = call.kernel.ids_of(pid);
+            bytes![pid, uid, gid]
         }
         ((SOL_SOCKET, libc::SO_PEERCRED), _) => bytes![0_i32, -1_i32, -1_i32],
         // Source routes, which servers check for.

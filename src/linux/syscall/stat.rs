@@ -8,7 +8,6 @@ use crate::disk::Times;
 use crate::errno::{EINVAL, Result, ensure};
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs;
-use crate::sys::start::USER;
 use crate::{EPOCH, SECOND, limits};
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW};
 use std::path::Path;
@@ -39,7 +38,8 @@ pub(super) fn identify(call: &Call<'_>, id: FileId) -> (u32, u64, String) {
 }
 
 fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
-    let (mut stat, mut times, mut owner) = (libc::stat::zeroed(), Times::at(EPOCH), USER);
+    let (mut stat, mut times, mut owner) =
+        (libc::stat::zeroed(), Times::at(EPOCH), call.kernel.ids_of(call.pid));
     (stat.st_dev, stat.st_nlink, stat.st_blksize) = (VIRTUAL, 1, BLOCK);
     match found {
         Found::Simulated(id) => (stat.st_mode, stat.st_ino, _) = identify(call, *id),
@@ -59,7 +59,13 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
                 let modified =
                     i128::from(real.stat.st_mtime) * i128::from(SECOND) + i128::from(real.stat.st_mtime_nsec);
                 times = Times { accessed: modified, modified, changed: modified };
-                (stat.st_dev, stat.st_nlink, owner) = (SYSTEM, real.stat.st_nlink, 0);
+                (stat.st_dev, stat.st_nlink, owner) = (SYSTEM, real.stat.st_nlink, [0; 2]);
+            }
+            if call.kernel.disk.has_image() && stat.st_dev == DISK {
+                owner = call.kernel.disk.overlay.owners.get(&ino).copied().unwrap_or_default();
+                if real.kind() == libc::S_IFREG && call.kernel.disk.is_missing(&real.stat) {
+                    stat.st_blocks = (stat.st_size + BLOCK - 1) / BLOCK * (BLOCK / 512);
+                }
             }
             if real.kind() == libc::S_IFDIR {
                 (stat.st_size, stat.st_blocks) = (BLOCK, BLOCK / 512);
@@ -67,7 +73,7 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
         }
     }
     let split = |time: i128| (time.div_euclid(SECOND.into()) as i64, time.rem_euclid(SECOND.into()) as i64);
-    (stat.st_uid, stat.st_gid) = (owner, owner);
+    [stat.st_uid, stat.st_gid] = owner;
     (stat.st_atime, stat.st_atime_nsec) = split(times.accessed);
     (stat.st_mtime, stat.st_mtime_nsec) = split(times.modified);
     (stat.st_ctime, stat.st_ctime_nsec) = split(times.changed);
@@ -185,6 +191,7 @@ pub(super) fn readlinkat(
     buffer: Ptr<u8>,
     size: i32,
 ) -> Result<Reply> {
+    super::load::path_at(call, from, path)?;
     let path = path.read(call)?;
     let is_number =
         path.file_name().is_some_and(|name| name.as_encoded_bytes().iter().all(u8::is_ascii_digit));

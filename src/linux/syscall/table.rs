@@ -5,6 +5,10 @@ use super::{
     Call, Reply, attributes, copy, fd, futex, io, ioctl, locks, message, names, open, poll, process, signal,
     socket, sockopt, stat, storage, system, time, timer,
 };
+use super::{
+    load,
+    users::{self, GID, UID},
+};
 use crate::errno::{ENOSYS, ENOTTY, EOPNOTSUPP, EPERM, Errno, Result};
 use std::sync::OnceLock;
 
@@ -323,6 +327,39 @@ pub(super) static FAMILIES: [(&str, &[Syscall]); 11] = [
         },
     ),
 ];
+
+/// The rows that replace those of [`FAMILIES`] for a node in an image.
+pub(super) static IN_IMAGES: &[Syscall] = family! {
+    SYS_access => load::path,
+    SYS_getxattr => load::path,
+    SYS_lgetxattr => load::path,
+    SYS_listxattr => load::path,
+    SYS_llistxattr => load::path,
+    SYS_faccessat => load::path_at,
+    SYS_faccessat2 => load::path_at,
+    SYS_execve => load::execve,
+    SYS_execveat => load::execveat,
+    SYS_getuid => users::real::<UID>,
+    SYS_geteuid => users::effective::<UID>,
+    SYS_setfsuid => users::effective::<UID>,
+    SYS_getresuid => users::all::<UID>,
+    SYS_setuid => users::set::<UID>,
+    SYS_setreuid => users::set_both::<UID>,
+    SYS_setresuid => users::set_all::<UID>,
+    SYS_getgid => users::real::<GID>,
+    SYS_getegid => users::effective::<GID>,
+    SYS_setfsgid => users::effective::<GID>,
+    SYS_getresgid => users::all::<GID>,
+    SYS_setgid => users::set::<GID>,
+    SYS_setregid => users::set_both::<GID>,
+    SYS_setresgid => users::set_all::<GID>,
+    SYS_getgroups => users::getgroups,
+    SYS_setgroups => users::setgroups,
+    SYS_chown => users::chown,
+    SYS_lchown => users::lchown,
+    SYS_fchown => users::fchown,
+    SYS_fchownat => users::fchownat,
+};
 
 impl Syscall {
     pub(super) fn name(&self) -> &'static str {

@@ -152,11 +152,15 @@ impl Tracer {
             .map(|directory| create_log(Path::new(&directory), container.hosts.name()));
         let log = log.transpose()?;
         container.prepare(&mut remains.disk.image);
-        let (first, (disk, page)) = container.start.run(&syscall::filter(), |volume| {
-            let disk = Disk::new(volume, remains.disk)?;
-            let page = ClockPage::new(&disk.create_clock()?)?;
-            Ok((disk, page))
-        })?;
+        let (first, (disk, page)) =
+            container.start.run(&syscall::filter(container.in_image.is_some()), |volume| {
+                let mut disk = Disk::new(volume, remains.disk)?;
+                let [directory, program] = container.start.paths();
+                disk.load_path(directory);
+                disk.load_program(directory, program);
+                let page = ClockPage::new(&disk.create_clock()?)?;
+                Ok((disk, page))
+            })?;
         let mut tracer = Tracer {
             tracees: Tracees::new(first)?,
             stops: BTreeMap::new(),
@@ -176,6 +180,10 @@ impl Tracer {
             .net
             .unwrap_or_else(|| Network::new(container.hosts.clone(), Random::new(random.number())));
         let mut kernel = Kernel::new(disk, net, random);
+        if let Some(settings) = &container.in_image {
+            (kernel.user, kernel.protects_init) = (settings.user.clone(), !settings.has_init);
+            kernel.process(INIT).user = settings.user.clone();
+        }
         tracer.prepare_program(&mut kernel, INIT)?;
         Ok((tracer, SharedKernel::new(kernel)))
     }

@@ -18,16 +18,19 @@ impl Tracer {
             None => {}
             Some(Request::List(path)) => {
                 let path = Path::new(OsStr::from_bytes(first.directory.as_bytes())).join(path);
+                kernel.disk.load_path(&path);
                 let below = |name: String| {
+                    kernel.disk.load_path(&path.join(&name));
                     self.entries(&path.join(&name)).into_iter().map(move |entry| format!("{name}/{entry}"))
                 };
-                kernel.turn.listed = Some(self.entries(&path).into_iter().flat_map(below).collect());
+                let listed = self.entries(&path).into_iter().flat_map(below).collect();
+                kernel.turn.listed = Some(listed);
             }
             Some(Request::Spawn { id, .. }) if kernel.processes.is_empty() => {
                 kernel.fail_to_spawn(id, "netsplit: the node's program has ended", 126)
             }
             Some(Request::Spawn { id, command, environment }) => {
-                let start = self.describe(first, &command, &environment);
+                let start = self.describe(kernel, first, &command, &environment);
                 if let Err(error) = start.and_then(|start| self.spawn(kernel, id, &start)) {
                     let name = command.first().map_or("", String::as_str);
                     let status = if error.kind() == ErrorKind::NotFound { 127 } else { 126 };
@@ -50,7 +53,13 @@ impl Tracer {
     }
 
     /// Returns the start of `command`, with the directory and the variables of the first process.
-    fn describe(&self, first: &Start, command: &[String], added: &[(String, String)]) -> io::Result<Start> {
+    fn describe(
+        &self,
+        kernel: &mut Kernel,
+        first: &Start,
+        command: &[String],
+        added: &[(String, String)],
+    ) -> io::Result<Start> {
         let is_replaced = |old: &CString| added.iter().any(|(name, _)| value_of(old, name).is_some());
         let kept = first.environment.iter().filter(|old| !is_replaced(old)).cloned().map(Ok);
         let added = added.iter().map(|(name, value)| CString::new(format!("{name}={value}")));
@@ -63,9 +72,17 @@ impl Tracer {
                 let path = environment.iter().find_map(|variable| value_of(variable, "PATH"));
                 let mut files =
                     std::env::split_paths(path.unwrap_or_default()).map(|at| directory.join(at).join(name));
-                files.find(|file| self.is_executable(file)).ok_or_else(|| {
-                    io::Error::new(ErrorKind::NotFound, "there is no such program in the directories of PATH")
-                })?
+                files
+                    .find(|file| {
+                        kernel.disk.load_path(file);
+                        self.is_executable(file)
+                    })
+                    .ok_or_else(|| {
+                        io::Error::new(
+                            ErrorKind::NotFound,
+                            "there is no such program in the directories of PATH",
+                        )
+                    })?
             }
         };
         Ok(Start {
@@ -97,7 +114,9 @@ impl Tracer {
 
     fn spawn(&mut self, kernel: &mut Kernel, id: u64, start: &Start) -> io::Result<()> {
         let first = self.tracees.real(INIT)?;
-        let real = start.join(&first.pidfd(true)?, &syscall::filter())?;
+        let [directory, program] = start.paths();
+        kernel.disk.load_program(directory, program);
+        let real = start.join(&first.pidfd(true)?, &syscall::filter(kernel.disk.has_image()))?;
         let status = std::fs::read_to_string(real.proc("status"))?;
         let pid = field(&status, "NSpid").and_then(|ids| ids.split_whitespace().last()?.parse().ok());
         let pid = pid.expect("a stopped process has an id");

@@ -77,7 +77,11 @@ impl Tracer {
         if all == 0 || kernel.process(pid).stopped_by.is_some() {
             return;
         }
-        let ignored = LazyCell::new(|| first.dispositions().0);
+        let is_protected = pid == INIT && kernel.protects_init;
+        let ignored = LazyCell::new(|| {
+            let (ignored, handled) = first.dispositions();
+            if is_protected { !handled } else { ignored }
+        });
         for ((tid, real), private) in threads.into_iter().zip(private) {
             let (pending, Some(thread)) = (private | shared, kernel.threads.get(&tid)) else { continue };
             if let Some(Wait::Signals(wanted)) =
@@ -121,6 +125,9 @@ impl Tracer {
             let (ignored, handled) = real.dispositions();
             match bit & !(ignored | handled) {
                 0 => {}
+                _ if pid == INIT && kernel.protects_init && real.siginfo().code == libc::SI_USER => {
+                    return Next::Continue;
+                }
                 default if default & STOPPING != 0 => {
                     kernel.set_stopped(pid, Some(signal));
                     return Next::Continue;

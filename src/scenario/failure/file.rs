@@ -204,6 +204,8 @@ impl Saved {
         let directory = file.programs.as_ref().map(|programs| Path::new(&programs.directory));
         scenario.directory =
             directory.filter(|directory| directory.is_dir()).map(Path::to_path_buf).unwrap_or_default();
+        scenario.saved_images =
+            file.programs.as_ref().map(|programs| programs.images.clone()).unwrap_or_default();
         let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
         let runner = Runner::new(models, scenario).with_context(inner)?;
         // Reports on programs print cases with the names of nodes.

@@ -17,6 +17,7 @@ pub mod secrets;
 pub mod shipped;
 pub mod steps;
 pub mod tasks;
+pub mod volumes;
 
 pub use content::{Content, SECTIONS};
 pub use figures::Plots;
@@ -64,6 +65,8 @@ pub struct Scenario {
     pub late_requests: usize,
     /// The files that it was read from. Empty if it was given as text, as in a failure file.
     pub inputs: Vec<PathBuf>,
+    /// The ids that its images had when a failure was saved, by their names.
+    pub saved_images: std::collections::BTreeMap<String, String>,
     /// For the line numbers of errors.
     pub text: Text,
 }
@@ -189,10 +192,12 @@ impl Scenario {
             requests,
             late_requests,
             inputs: Vec::new(),
+            saved_images: Default::default(),
             text,
         };
         scenario.check_nodes()?;
         scenario.check_readiness()?;
+        scenario.check_images()?;
         if let Some(entry) = &scenario.content.topology {
             let at = entry.round_trip_times.span().start;
             let read = matrix(entry.round_trip_times.get_ref());

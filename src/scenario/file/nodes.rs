@@ -21,8 +21,26 @@ section! {
     /// A node that runs a program, or several such nodes.
     #[derive(Clone, Debug)]
     pub struct NodeEntry {
-        /// The program and its arguments. `{name}` and `{index}` are those of the node. Required.
+        /// The program and its arguments. `{name}` and `{index}` are those of the node. Required without `image`.
+        #[serde(default)]
         pub command: Vec<String>,
+        /// The container image in which the program runs, such as `"redis:7"`. `command` then replaces the image's `CMD`.
+        pub image: Option<String>,
+        /// Replaces the image's `ENTRYPOINT`, and discards its `CMD`.
+        pub entrypoint: Option<Vec<String>>,
+        /// Replaces the image's `USER`: `"redis"` or `"1000:1000"`.
+        pub user: Option<String>,
+        /// Replaces the image's `WORKDIR`.
+        pub working_dir: Option<String>,
+        /// `true` lets the signals that the image's program does not handle end it, as under an init process.
+        #[serde(default)]
+        pub init: bool,
+        /// Volumes of an image: `["data:/data", "./conf:/etc/conf:ro", "/anonymous"]`. Real files are copied.
+        #[serde(default)]
+        pub volumes: Vec<String>,
+        /// Directories of an image that are empty at each start.
+        #[serde(default)]
+        pub tmpfs: Vec<String>,
         /// The number of such nodes, named `NAME-0`, `NAME-1` and so on. Default: one, named `NAME`.
         pub count: Option<usize>,
         /// `true` spares the node from the nemesis. The default nemesis cuts it off and pauses it, but never kills it.
@@ -95,6 +113,8 @@ section! {
         pub name: String,
         /// Its content. Required.
         pub text: String,
+        /// Its permissions in a volume of an image. Default: `0o644`.
+        pub permissions: Option<u32>,
     }
 }
 
@@ -110,8 +130,11 @@ pub(super) fn attached(
     files: &[FileEntry],
     directory: &Path,
 ) -> String {
+    let copied: Vec<String> =
+        nodes.values().flat_map(|node| super::volumes::copied(node, directory)).collect();
+    let commands = nodes.values().filter(|node| node.image.is_none()).flat_map(|node| &node.command);
     let mut names: Vec<&String> =
-        nodes.values().flat_map(|node| node.command.iter().chain(&node.files)).collect();
+        commands.chain(nodes.values().flat_map(|node| &node.files)).chain(&copied).collect();
     names.sort();
     names.dedup();
     names.retain(|name| !Path::new(name).is_absolute() && !files.iter().any(|file| file.name == **name));
@@ -123,9 +146,26 @@ pub(super) fn attached(
     // The escapes of JSON are valid in TOML, which also needs one for DEL.
     let section = |name: &String| {
         let text = serde_json::Value::from(text(name)?).to_string().replace('\x7f', "\\u007f");
-        Some(format!("\n[[files]]\nname = {}\ntext = {text}\n", serde_json::Value::from(name.as_str())))
+        let has_image = nodes.values().any(|node| node.image.is_some());
+        let permissions = permissions(&directory.join(name))
+            .filter(|_| has_image)
+            .map(|it| format!("permissions = {it:#o}\n"));
+        let permissions = permissions.unwrap_or_default();
+        Some(format!(
+            "\n[[files]]\nname = {}\ntext = {text}\n{permissions}",
+            serde_json::Value::from(name.as_str())
+        ))
     };
     names.into_iter().filter_map(section).collect()
+}
+
+/// Returns the permissions that the copy of a file has in a node.
+fn permissions(path: &Path) -> Option<u32> {
+    let _metadata = fs::metadata(path).ok()?;
+    #[cfg(unix)]
+    return Some(std::os::unix::fs::MetadataExt::mode(&_metadata) & 0o755 | 0o600);
+    #[cfg(not(unix))]
+    None
 }
 
 impl Scenario {
@@ -151,10 +191,11 @@ impl Scenario {
         }
         let mut total: usize = 0;
         for (name, node) in &self.content.nodes {
-            if node.command.is_empty() {
-                return Err(
-                    self.error(name.span(), "expected a program, such as command = [\"redis-server\"]")
-                );
+            if node.command.is_empty() && node.image.is_none() {
+                return Err(self.error(
+                    name.span(),
+                    "expected a program, such as command = [\"redis-server\"], or an `image`",
+                ));
             }
             if let Some(history) = &node.history
                 && !SPECIFICATIONS.contains(&history.get_ref().as_str())

@@ -1,0 +1,2 @@
+#!/bin/sh
+sed -i "s/UPSTREAM/$UPSTREAM/" /etc/nginx/nginx.conf

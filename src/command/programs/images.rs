@@ -1,0 +1,39 @@
+//! Nodes that run in container images.
+
+use anyhow::Result;
+#[cfg(not(target_family = "wasm"))]
+use netsplit_compose::image::{self, Launch};
+use netsplit_host::Host;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::nodes::NodeEntry;
+
+/// Returns the id of the image that a scenario calls `name`.
+#[cfg(not(target_family = "wasm"))]
+pub(super) fn id(scenario: &Scenario, name: &str) -> Option<String> {
+    image::find(name, scenario.saved_images.get(name).map(String::as_str)).ok().map(|image| image.id.clone())
+}
+
+/// Returns a node with the command, the variables and the files of its image. `filled` expands the words of the scenario.
+#[cfg(not(target_family = "wasm"))]
+pub(super) fn host(
+    scenario: &Scenario,
+    node: &NodeEntry,
+    name: &str,
+    filled: &dyn Fn(&String) -> String,
+) -> Result<Host> {
+    let image = image::find(name, scenario.saved_images.get(name).map(String::as_str))?;
+    let node = NodeEntry { command: node.command.iter().map(filled).collect(), ..node.clone() };
+    let Launch { command, environment, settings } = image.launch(scenario, &node)?;
+    let host = Host::program(&command[0]).args(&command[1..]).in_image(settings);
+    Ok(environment.into_iter().fold(host, |host, (name, value)| host.env(name, value)))
+}
+
+#[cfg(target_family = "wasm")]
+pub(super) fn id(_: &Scenario, _: &str) -> Option<String> {
+    None
+}
+
+#[cfg(target_family = "wasm")]
+pub(super) fn host(_: &Scenario, _: &NodeEntry, _: &str, _: &dyn Fn(&String) -> String) -> Result<Host> {
+    anyhow::bail!("a browser cannot run images")
+}

@@ -1,0 +1,113 @@
+//! Combines the keys of a node with the config of its image, by Docker's rules.
+
+use super::Image;
+use super::archive::texts;
+use anyhow::{Context, Result, ensure};
+use netsplit_linux::{InImage, Source, User, Volume};
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::nodes::NodeEntry;
+use netsplit_scenario::file::volumes::{Mount, Origin};
+use std::path::{Path, PathBuf};
+
+/// The variables of a node, unless its image sets them. Python needs two to repeat, and to show lines when it prints them.
+const DEFAULTS: [&str; 3] = [
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "PYTHONHASHSEED=0",
+    "PYTHONUNBUFFERED=1",
+];
+
+/// The first process of a node in an image.
+pub struct Launch {
+    /// The entry point and the command.
+    pub command: Vec<String>,
+    /// The variables of the image. Later ones replace earlier ones.
+    pub environment: Vec<(String, String)>,
+    /// Its files and its user.
+    pub settings: InImage,
+}
+
+impl Image {
+    /// Returns how `node` starts in this image.
+    ///
+    /// # Errors
+    /// Names the key that does not fit the image.
+    pub fn launch(&self, scenario: &Scenario, node: &NodeEntry) -> Result<Launch> {
+        let mut command = node.entrypoint.clone().unwrap_or_else(|| texts(&self.config["Entrypoint"]));
+        command.retain(|word| node.entrypoint.is_none() || !word.is_empty());
+        match node.command.is_empty() && node.entrypoint.is_none() {
+            true => command.extend(texts(&self.config["Cmd"])),
+            false => command.extend(node.command.iter().cloned()),
+        }
+        ensure!(!command.is_empty(), "the image has no command; set `command`");
+        let setting = |own: &Option<String>, key: &str| {
+            own.clone().or_else(|| self.config[key].as_str().map(str::to_string)).unwrap_or_default()
+        };
+        let (user, home) = self.user(&setting(&node.user, "User"))?;
+        let variables = DEFAULTS.map(str::to_string).into_iter().chain([format!("HOME={home}")]);
+        let pair = |text: String| text.split_once('=').map(|(name, value)| (name.into(), value.into()));
+        let environment = variables.chain(texts(&self.config["Env"])).filter_map(pair).collect();
+        let working_directory = Path::new("/").join(setting(&node.working_dir, "WorkingDir"));
+        let mut volumes = self.volumes(scenario, node, &working_directory)?;
+        volumes.sort_by_key(|volume| volume.target.components().count());
+        let settings =
+            InImage { root: self.root.clone(), user, working_directory, has_init: node.init, volumes };
+        Ok(Launch { command, environment, settings })
+    }
+
+    fn volumes(&self, scenario: &Scenario, node: &NodeEntry, directory: &Path) -> Result<Vec<Volume>> {
+        let copy = |name: &str| {
+            let below = |file: &str| Some(Path::new(file).strip_prefix(name).ok()?.to_path_buf());
+            let files: Vec<_> = (scenario.content.files.iter())
+                .filter_map(|file| {
+                    Some((below(&file.name)?, file.permissions.unwrap_or(0o644), file.text.clone().into()))
+                })
+                .collect();
+            let real = scenario.directory.join(name);
+            ensure!(
+                real.is_file() || real.is_dir() || !files.is_empty(),
+                "{}: no such file or directory",
+                real.display()
+            );
+            Ok(Source::Copy(real, files))
+        };
+        let writable = |target: PathBuf, source| Volume { target, source, is_read_only: false };
+        let declared = self.config["Volumes"].as_object().into_iter().flat_map(|volumes| volumes.keys());
+        let mut volumes: Vec<Volume> =
+            declared.map(|path| writable(Path::new("/").join(path), Source::Image)).collect();
+        volumes.extend(node.tmpfs.iter().map(|path| writable(path.into(), Source::Memory)));
+        for name in &node.files {
+            volumes.push(writable(directory.join(name), copy(name)?));
+        }
+        for text in &node.volumes {
+            let Mount { origin, target, is_read_only } = Mount::parse(text)?;
+            let source = if let Origin::Path(name) = origin { copy(name)? } else { Source::Image };
+            volumes.retain(|declared| declared.target != Path::new(target));
+            volumes.push(Volume { target: target.into(), source, is_read_only });
+        }
+        Ok(volumes)
+    }
+
+    /// Returns the user that `NAME` or `NAME:GROUP` stands for, and its home directory. Both can be numbers.
+    fn user(&self, text: &str) -> Result<(User, String)> {
+        let rows = |table: &'_ str| -> Vec<Vec<String>> {
+            let rows = table.lines().map(|line| line.split(':').map(str::to_string).collect::<Vec<_>>());
+            rows.filter(|row| row.len() > 3).collect()
+        };
+        let (users, groups) = (rows(&self.passwd), rows(&self.group));
+        let (name, group) = text.split_once(':').unwrap_or((text, ""));
+        let name = if name.is_empty() { "0" } else { name };
+        let id = |rows: &[Vec<String>], name: &str, what: &str| {
+            let id = rows.iter().find(|row| row[0] == name).map_or(name, |row| &row[2]);
+            let id = id.parse::<u32>().ok().or((name == "root").then_some(0));
+            id.with_context(|| format!("the image has no {what} {name:?}"))
+        };
+        let row = users.iter().find(|row| row[0] == name || row[2] == name);
+        let gid = if group.is_empty() { row.map_or("0", |row| &row[3]) } else { group };
+        let mut user = User::new(id(&users, name, "user")?, id(&groups, gid, "group")?);
+        let is_member = |of: &&Vec<String>| {
+            group.is_empty() && row.is_some_and(|row| of[3].split(',').any(|it| it == row[0]))
+        };
+        user.groups = groups.iter().filter(is_member).filter_map(|group| group[2].parse().ok()).collect();
+        Ok((user, row.and_then(|row| row.get(5).cloned()).unwrap_or_else(|| "/".into())))
+    }
+}

@@ -1,0 +1,216 @@
+//! The files of a container image on a node's disk.
+//!
+//! A directory of the image stays empty until a path leads into it, and a file stays a hole until it is opened. From then on, they are
+//! ordinary durable files, so the crash model needs to know nothing about images. Linux's overlayfs would show the inodes and the order
+//! of the real file system, and cannot rename a directory of the image.
+
+use super::image::{Image, Inode, Kind, TOP, normalized, root};
+use super::{Content, Disk, Ino, Times};
+use crate::sys::fs::{path_of, stat_at};
+use crate::{RootFile, RootFs, RootKind, SECOND};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+#[derive(Clone, Default)]
+pub(crate) struct Overlay {
+    /// `None` if the node has no image.
+    root: Option<Arc<RootFs>>,
+    /// The directories that are still empty and the files that are unchanged, with their index in the image.
+    pub(super) originals: BTreeMap<Ino, usize>,
+    /// The originals whose content is in the volume.
+    pub(super) filled: BTreeSet<Ino>,
+    pub(crate) owners: BTreeMap<Ino, [u32; 2]>,
+}
+
+impl Overlay {
+    /// Takes the entries that a directory still lacks.
+    fn take_entries(&mut self, directory: Ino, next: &mut Ino) -> Vec<(OsString, Ino, Inode)> {
+        let (Some(root), Some(index)) = (self.root.clone(), self.originals.get(&directory)) else {
+            return Vec::new();
+        };
+        let RootKind::Directory(entries) = &root.files[*index].kind else { return Vec::new() };
+        self.originals.remove(&directory);
+        let mut entry = |name: &[u8], index: usize| {
+            let ino = next.take();
+            (OsStr::from_bytes(name).into(), ino, self.adopt(ino, index, &root.files[index]))
+        };
+        entries.iter().map(|(name, index)| entry(name, *index)).collect()
+    }
+
+    fn adopt(&mut self, ino: Ino, index: usize, file: &RootFile) -> Inode {
+        self.originals.insert(ino, index);
+        self.owners.insert(ino, file.owner);
+        let kind = match &file.kind {
+            RootKind::Directory(_) => Kind::directory(),
+            RootKind::File(range) => Kind::File(Content::hole(range.end - range.start)),
+            RootKind::Link(target) => Kind::Link(OsStr::from_bytes(target).into()),
+            RootKind::Fifo => Kind::Special(libc::S_IFIFO),
+        };
+        // The simulator resolves paths without the privileges of the node's root.
+        let permissions = file.permissions | if matches!(kind, Kind::Directory(_)) { 0o500 } else { 0 };
+        Inode { permissions, times: Times::at(file.modified.saturating_mul(SECOND)), kind }
+    }
+}
+
+/// Follows the links of an absolute path within the node. `link_at` returns the target of a link, and sees each directory before its entries.
+fn canonical(path: &Path, mut link_at: impl FnMut(&Path) -> Option<PathBuf>) -> PathBuf {
+    const MAX_LINKS: usize = 40;
+    let names = |path: &Path| path.iter().rev().map(OsStr::to_owned).collect::<Vec<_>>();
+    let (mut done, mut rest, mut links) = (PathBuf::new(), names(path), 0);
+    while let Some(name) = rest.pop() {
+        done = normalized(&done.join(name));
+        if let Some(target) = link_at(&done) {
+            links += 1;
+            if links > MAX_LINKS {
+                break;
+            }
+            done.pop();
+            rest.extend(names(&target));
+        }
+    }
+    done
+}
+
+impl Image {
+    /// Returns a disk with the files of a container image.
+    pub(crate) fn of(files: &Arc<RootFs>) -> Image {
+        let mut image = Image::new();
+        let ino = image.entries(TOP).expect("it is a directory")[root()];
+        image.overlay.root = Some(files.clone());
+        image.inodes.insert(ino, image.overlay.adopt(ino, 0, &files.files[0]));
+        image
+    }
+
+    pub(super) fn expand(&mut self, directory: Ino) {
+        for (name, ino, inode) in self.overlay.take_entries(directory, &mut self.next) {
+            self.inodes.insert(ino, inode);
+            self.entries(directory).expect("it is a directory").insert(name, ino);
+        }
+    }
+
+    /// Returns an absolute path without links. It need not exist.
+    pub(crate) fn canonical(&mut self, path: &Path) -> PathBuf {
+        canonical(path, |path| {
+            let ino = self.find(path)?;
+            self.expand(ino);
+            if let Kind::Link(target) = &self.inodes[&ino].kind { Some(target.clone()) } else { None }
+        })
+    }
+
+    pub(crate) fn is_executable(&mut self, path: &Path) -> bool {
+        let path = self.canonical(path);
+        let inode = self.find(&path).map(|ino| &self.inodes[&ino]);
+        inode.is_some_and(|inode| matches!(inode.kind, Kind::File(_)) && inode.permissions & 0o111 != 0)
+    }
+}
+
+impl Disk {
+    pub(crate) fn has_image(&self) -> bool {
+        self.overlay.root.is_some()
+    }
+
+    /// Returns whether a file is a directory of the image that is still empty, or a file that is still a hole.
+    pub(crate) fn is_missing(&mut self, stat: &libc::stat) -> bool {
+        self.has_image() && self.holds(stat) && {
+            let ino = self.ino(stat);
+            self.overlay.originals.contains_key(&ino) && !self.overlay.filled.contains(&ino)
+        }
+    }
+
+    /// Gives an open directory its entries from the image, or a file its content. With `changes`, the file is about to be written.
+    pub(crate) fn load(&mut self, file: &File, stat: &libc::stat, changes: bool) -> io::Result<()> {
+        if self.is_missing(stat) {
+            // The node's own mount may be read-only.
+            self.load_at(&self.real_path(&fs::read_link(path_of(file))?), stat)?;
+        }
+        if changes && self.has_image() && self.holds(stat) {
+            let ino = self.ino(stat);
+            self.overlay.originals.remove(&ino);
+        }
+        Ok(())
+    }
+
+    fn load_at(&mut self, path: &Path, stat: &libc::stat) -> io::Result<()> {
+        let (ino, root) = (self.ino(stat), self.overlay.root.clone().expect("the node has an image"));
+        let original = &root.files[self.overlay.originals[&ino]].kind;
+        if matches!(original, RootKind::Link(_) | RootKind::Fifo) {
+            return Ok(());
+        }
+        fs::set_permissions(path, Permissions::from_mode(0o700))?;
+        if let RootKind::File(range) = original {
+            let (file, mut buffer) = (File::options().write(true).open(path)?, Vec::new());
+            for start in range.clone().step_by(1 << 18) {
+                buffer.resize((range.end - start).min(1 << 18) as usize, 0);
+                root.data.read_exact_at(&mut buffer, start)?;
+                file.write_all_at(&buffer, start - range.start)?;
+            }
+            self.overlay.filled.insert(ino);
+        }
+        for (name, entry, inode) in self.overlay.take_entries(ino, &mut self.next) {
+            let path = path.join(name);
+            inode.kind.create(&path)?;
+            if !matches!(inode.kind, Kind::Link(_)) {
+                fs::set_permissions(&path, Permissions::from_mode(inode.permissions))?;
+            }
+            self.numbers.insert((self.device, path.symlink_metadata()?.ino()), entry);
+            *self.times(entry) = inode.times;
+        }
+        fs::set_permissions(path, Permissions::from_mode(stat.st_mode & 0o7777))
+    }
+
+    /// Loads the files along an absolute path in the node, and returns its path for the simulator if it exists.
+    pub(crate) fn load_path(&mut self, path: &Path) -> Option<PathBuf> {
+        if !self.has_image() {
+            return None;
+        }
+        let path = canonical(path, |path| {
+            let real = self.real_path(path);
+            let stat = stat_at(&self.volume, &real).ok()?;
+            if self.is_missing(&stat) {
+                self.load_at(&real, &stat).ok()?;
+            }
+            fs::read_link(real).ok()
+        });
+        let real = self.real_path(&path);
+        real.symlink_metadata().is_ok_and(|file| file.is_file()).then_some(real)
+    }
+
+    /// Loads a program with its interpreters, which the real kernel opens by itself.
+    pub(crate) fn load_program(&mut self, directory: &Path, program: &Path) {
+        /// Linux follows four scripts, then comes a program and its loader.
+        const MAX_FILES: usize = 6;
+        let mut next = Some(program.to_path_buf());
+        for _ in 0..MAX_FILES {
+            let file = next.and_then(|path| self.load_path(&directory.join(path)));
+            next = file.and_then(|file| interpreter(&File::open(file).ok()?));
+        }
+    }
+}
+
+/// Returns the interpreter of a script, or the loader of an ELF file.
+fn interpreter(file: &File) -> Option<PathBuf> {
+    let read = |offset: u64, count: usize| {
+        let mut bytes = vec![0; count];
+        file.read_at(&mut bytes, offset).ok().map(|_| bytes)
+    };
+    let word = |bytes: &[u8]| {
+        let word = bytes.split(|byte| b" \t\n\0".contains(byte)).find(|word| !word.is_empty())?;
+        Some(PathBuf::from(OsStr::from_bytes(word)))
+    };
+    let number = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
+    let head = read(0, 256)?;
+    if !head.starts_with(b"\x7fELF") {
+        return word(head.strip_prefix(b"#!")?);
+    }
+    // The offsets are those of `e_phoff`, `e_phnum`, `p_type` and `p_offset` in elf(5).
+    let headers = read(number(&head[32..40]), 56 * number(&head[56..58]) as usize)?;
+    let header =
+        headers.chunks_exact(56).find(|header| number(&header[..4]) == u64::from(libc::PT_INTERP))?;
+    word(&read(number(&header[8..16]), 4_096)?)
+}
