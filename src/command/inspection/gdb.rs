@@ -57,10 +57,6 @@ fn snapshots(saved: &Saved, name: &str, at: Option<Duration>, prints_logs: bool)
     let names: Vec<&str> = world.nodes_of::<Host>().map(|node| world.name(node)).collect();
     let node = world.find(name).filter(|_| names.contains(&name));
     let node = node.ok_or_else(|| anyhow!("--gdb: {}", unknown("node", name, &names)))?;
-    let duration = runner.scenario.content.duration;
-    if let Some(at) = at.filter(|at| *at > duration) {
-        bail!("--at {}: the run ends at {}", format_span(at), format_span(duration));
-    }
     Command::new("gdb").arg("--version").output().context(NO_GDB)?;
 
     let trial = match at {
@@ -69,6 +65,10 @@ fn snapshots(saved: &Saved, name: &str, at: Option<Duration>, prints_logs: bool)
     };
     let (run, Inspection { dying, .. }) =
         Inspection::of(runner, &trial, prints_logs, at.is_none().then_some(node))?;
+    // The duration counts from the end of the start-up, so only the run knows its end.
+    if let Some(at) = at.filter(|at| Time::ZERO + *at > run.sim.now()) {
+        bail!("--at {}: the run ends at {}", format_span(at), run.sim.now());
+    }
     if at.is_none() && run.checks.iter().all(|check| check.holds()) {
         say_aside("warning: the failure is not reproduced; this is the end of the run");
     }
