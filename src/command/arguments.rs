@@ -1,14 +1,13 @@
 //! Arguments that several commands share.
 
 use crate::system::output::protect;
-use crate::system::terminal::{program, quoted, warn};
+use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result};
 use netsplit::shrink::Options as Search;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 /// A scenario and changes to it.
@@ -39,18 +38,25 @@ impl ScenarioArguments {
 }
 
 /// Reads a scenario or a compose file. A sweep reads it for each row, so each warning is printed only once.
+#[cfg(not(target_family = "wasm"))]
 pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    use std::sync::{Mutex, PoisonError};
     static WARNED: Mutex<Vec<String>> = Mutex::new(Vec::new());
     let mut warnings = Vec::new();
     let scenario = netsplit_compose::read(path, settings, &mut warnings);
     let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
     for warning in warnings {
         if !warned.contains(&warning) {
-            warn(&warning);
+            crate::system::terminal::warn(&warning);
             warned.push(warning);
         }
     }
     scenario
+}
+
+#[cfg(target_family = "wasm")]
+pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    Scenario::read(path, settings)
 }
 
 /// Returns the command that runs a seed of a scenario with these settings.

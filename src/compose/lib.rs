@@ -7,5 +7,7 @@ mod project;
 mod resolve;
 mod scenario;
 mod service;
+#[cfg(test)]
+mod tests;
 
 pub use scenario::{read, shared_in_failures};

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail};
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
 use serde_json::Value;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 /// The commands that can print a compose file as JSON. None of them needs a daemon for that.
@@ -18,7 +18,7 @@ pub(crate) fn resolve(
     let read = |file: &PathBuf| read_text_up_to(LARGEST_SCENARIO, file, "the compose file");
     let (texts, shown) = (files.iter().map(read).collect::<Result<Vec<_>>>()?, files[0].display());
     let mut project = match &texts[..] {
-        [text] if text.trim_start().starts_with('{') => {
+        [text] if is_json(&files[0], text) => {
             if let Some((name, _)) = variables.first() {
                 bail!(
                     "{shown}: cannot set {name}: it is not a key of scenarios, and the variables in JSON are resolved already"
@@ -52,6 +52,10 @@ pub(crate) fn resolve(
     Ok(project)
 }
 
+pub(crate) fn is_json(file: &Path, text: &str) -> bool {
+    text.trim_start().starts_with('{') || file.extension().is_some_and(|extension| extension == "json")
+}
+
 fn call_compose(
     files: &[PathBuf],
     variables: &[(String, String)],
@@ -61,7 +65,8 @@ fn call_compose(
     for tool in TOOLS {
         let run = |arguments: &[&str]| {
             let mut command = Command::new(tool[0]);
-            command.args(&tool[1..]).envs(variables.iter().cloned());
+            // With `PWD`, Compose would print paths through the links that the shell has followed.
+            command.env_remove("PWD").args(&tool[1..]).envs(variables.iter().cloned());
             files
                 .iter()
                 .fold(&mut command, |command, file| command.arg("-f").arg(file))

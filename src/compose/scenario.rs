@@ -1,17 +1,24 @@
 //! Makes an ordinary scenario of a compose file, or of a scenario that names one.
 
+use crate::image;
 use crate::project::nodes;
-use crate::resolve::resolve;
+use crate::resolve::{is_json, resolve};
 use anyhow::{Context, Result, anyhow, bail};
+use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::overrides::{Setting, Text};
+use netsplit_scenario::file::secrets::Secret;
+use netsplit_scenario::file::volumes::{Mount, Origin};
 use netsplit_scenario::file::{LARGEST_SCENARIO, Scenario, read_text_up_to, shipped};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use toml::{Table, Value};
 
-/// Leaves time for a health check with Docker's default interval after the last fault.
-const DURATION: &str = "2min";
+const DURATION: Duration = Duration::from_secs(120);
+/// The number of files that a warning names.
+const LISTED: usize = 10;
 
 /// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
 pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
@@ -19,7 +26,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let (file, source) = (shipped::shown(found), read_text_up_to(LARGEST_SCENARIO, found, "the scenario")?);
     let own: Option<Table> = source.parse().ok();
     let is_yaml = found.extension().is_some_and(|it| it == "yaml" || it == "yml");
-    let is_json = source.trim_start().starts_with('{') && !source.contains("\"netsplit failure\"");
+    let is_json = is_json(found, &source) && !source.contains("\"netsplit failure\"");
     let has_services = source.lines().any(|line| line.starts_with("services:"))
         || is_json && source.contains("\"services\"");
     let is_bare = is_yaml || own.is_none() && has_services;
@@ -43,7 +50,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
         .map(|(name, it)| (name.clone(), it.as_str().map_or(it.to_string(), str::to_string)))
         .collect();
     let project = resolve(&files, &variables, warnings)?;
-    let real = std::path::absolute(directory.join("."))?;
+    let real = real_directory(directory)?;
     let shown = files[0].display().to_string();
     let nodes = nodes(&project, &real, &health_check, warnings).with_context(|| shown.clone())?;
     rewrite(&mut text, &file, &own, nodes, &shown)?;
@@ -55,10 +62,24 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     Ok(scenario)
 }
 
+/// Returns the health check of an image, or null. A missing image is reported when the scenario runs.
+fn health_check(name: &str) -> serde_json::Value {
+    image::find(name, None).map(|image| image.config["Healthcheck"].clone()).unwrap_or_default()
+}
+
 fn files(named: &Value, directory: &Path) -> Option<Vec<PathBuf>> {
     let names = named.as_array().map_or(std::slice::from_ref(named), Vec::as_slice);
     let files: Option<Vec<_>> = names.iter().map(|name| Some(directory.join(name.as_str()?))).collect();
     files.filter(|files| !files.is_empty())
+}
+
+/// Returns the absolute path of a directory as Compose computes it: without `..`, but with its links.
+fn real_directory(directory: &Path) -> Result<PathBuf> {
+    let mut real = PathBuf::new();
+    for part in std::path::absolute(directory.join("."))?.iter() {
+        if part == ".." { _ = real.pop() } else { real.push(part) }
+    }
+    Ok(real)
 }
 
 fn place(text: &Text, file: &str, path: &[&str]) -> String {
@@ -99,12 +120,16 @@ fn rewrite(
     }
     ["compose", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
     if !own.contains_key("duration") {
-        text.prepend(&format!("duration = \"{DURATION}\""), compose);
+        // The second half of a run is quiet, and must have room for two health checks.
+        let intervals =
+            nodes.values().filter_map(|node| parse_span(node.get("ready")?.get("interval")?.as_str()?).ok());
+        let duration = intervals.map(|interval| 4 * interval).fold(DURATION, Duration::max);
+        text.prepend(&format!("duration = \"{}\"", format_span(duration)), compose);
     }
     if !own.contains_key("nemesis") && !own.contains_key("faults") {
         text.append("[nemesis]", compose);
     }
-    // A job that others wait for has ended when the faults begin.
+    // A job that others wait for has ended when the faults begin, so it cannot be healthy after them.
     let is_job = |name: &String| {
         nodes.values().any(|it| it.get("after").and_then(|after| after.get(name)?.as_str()) == Some("exited"))
     };
@@ -114,7 +139,8 @@ fn rewrite(
         text.append(&format!("\n[nodes.{}]", toml_key(name)), &place(""));
         node.iter()
             .for_each(|(key, value)| text.append(&format!("{} = {value}", toml_key(key)), &place(key)));
-        if node.contains_key("ready") && !node.contains_key("recovers") && !is_job(name) {
+        let is_client = node.get("client") == Some(&Value::Boolean(true));
+        if node.contains_key("ready") && !is_client && !node.contains_key("recovers") && !is_job(name) {
             text.append("recovers = true", &of_service);
         }
     }
@@ -129,9 +155,9 @@ fn toml_key(name: &str) -> String {
 /// Says what a verdict of "holds" would not cover.
 fn blind_spots(scenario: &Scenario) -> Vec<String> {
     let nodes = scenario.nodes();
-    let is_unchecked = |name: &&str| scenario.text.find(&["nodes", name, "recovers"]).is_none();
-    let servers = nodes.iter().filter(|(_, node)| !node.client);
-    let unchecked: Vec<&str> = servers.map(|(name, _)| *name).filter(is_unchecked).collect();
+    let servers =
+        nodes.iter().filter(|(_, node)| !node.client && node.ready.is_none() && node.recovers.is_none());
+    let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
     let mut spots = Vec::new();
     if !unchecked.is_empty() {
         spots.push(format!(
@@ -149,25 +175,30 @@ fn blind_spots(scenario: &Scenario) -> Vec<String> {
     spots
 }
 
-/// Returns which private data a failure file of this scenario contains, and which files its replay needs, if it runs images.
+/// Says which private data a failure file contains, and what else its replay needs, if the scenario runs images.
 pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
-    let text: Table = scenario.text.text.parse().ok()?;
-    let nodes = text.get("nodes")?.as_table()?;
-    nodes.values().find(|node| node.get("image").is_some())?;
-    let volumes = nodes.values().filter_map(|node| node.get("volumes")?.as_array()).flatten();
-    let bound = volumes.filter_map(|it| Some(it.as_str()?.split_once(':')?.0.to_string()));
-    let secrets = scenario.content.nodes.values().flat_map(|node| node.secrets.values());
-    let mut needed: Vec<String> =
-        bound.filter(|it| it.starts_with(['.', '/'])).chain(secrets.filter_map(|it| it.outside())).collect();
-    needed.sort();
-    needed.dedup();
-    let needed: String = needed.iter().map(|it| format!(", {it}")).collect();
+    let nodes = || scenario.content.nodes.values();
+    nodes().find(|node| node.image.is_some())?;
+    let files: Vec<&str> = scenario.content.files.iter().map(|file| file.name.as_str()).collect();
+    let mut held: String = files.iter().take(LISTED).map(|name| format!(", {name}")).collect();
+    held.extend((files.len() > LISTED).then(|| format!(" and {} more files", files.len() - LISTED)));
+    let mounts = nodes().flat_map(|node| &node.volumes).flat_map(|text| Mount::parse(text));
+    let bound =
+        mounts.filter_map(|mount| if let Origin::Path(path) = mount.origin { Some(path) } else { None });
+    let bound = bound.filter(|path| !is_held(&scenario.directory, path.trim_end_matches('/'), &files));
+    let secrets = nodes().flat_map(|node| node.secrets.values()).filter_map(Secret::outside);
+    let needed: BTreeSet<String> = bound.map(str::to_string).chain(secrets).collect();
+    let needed: String = needed.iter().map(|name| format!(", {name}")).collect();
     Some(format!(
-        "a failure file contains all commands and variables, also those from .env files. It does not contain what a replay also needs: the images{needed}"
+        "before you share a failure file: it contains all variables, also those from .env files{held}\n  \
+         it does not contain, and a replay needs: the images{needed}"
     ))
 }
 
-/// Returns the `HEALTHCHECK` of an image. A missing image is reported when its node is created.
-fn health_check(image: &str) -> serde_json::Value {
-    crate::image::find(image, None).map(|image| image.config["Healthcheck"].clone()).unwrap_or_default()
+/// Returns whether `files` has the file at `path`, or all files below it.
+fn is_held(directory: &Path, path: &str, files: &[&str]) -> bool {
+    let has_any = files.iter().any(|file| Path::new(file).starts_with(path));
+    let mut entries = fs::read_dir(directory.join(path)).into_iter().flatten().flatten();
+    has_any
+        && entries.all(|entry| is_held(directory, &format!("{path}/{}", entry.file_name().display()), files))
 }

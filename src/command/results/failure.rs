@@ -11,7 +11,6 @@ use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::failure::{Counterexample, Reduction, Violation};
 use netsplit_scenario::runner::{Observe, Runner};
 use std::path::Path;
-use std::sync::Once;
 
 /// Where failures are saved without `--out`.
 const DIRECTORY: &str = "netsplit-failures";
@@ -22,10 +21,11 @@ pub(crate) fn reduce<'a>(
     violation: &'a Violation<'a>,
     shrink: Search,
 ) -> Result<Counterexample<'a>> {
-    static TOLD: Once = Once::new();
-    TOLD.call_once(|| {
-        netsplit_compose::shared_in_failures(&runner.scenario).iter().for_each(|note| warn(note))
-    });
+    #[cfg(not(target_family = "wasm"))]
+    if let Some(note) = netsplit_compose::shared_in_failures(&runner.scenario) {
+        static TOLD: std::sync::Once = std::sync::Once::new();
+        TOLD.call_once(|| warn(&note));
+    }
     let bar = progress_bar(None, "{msg}");
     let progress = &|Progress { runs, items }| {
         bar.set_message(format!("shrinking: {items} faults and messages after {runs} runs"));
