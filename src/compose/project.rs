@@ -47,6 +47,7 @@ pub(crate) fn nodes(
     if let Some(subnet) = ranges.find_map(|it| it.as_str()?.split_once('/')?.0.parse().ok()) {
         place_in(subnet, &mut nodes);
     }
+    crate::harness::add_keys(&mut nodes);
     Ok(nodes)
 }
 

@@ -27,6 +27,17 @@ pub struct Image {
     group: String,
 }
 
+impl Image {
+    /// Returns whether it has a file or a directory at an absolute path without links.
+    pub(crate) fn has(&self, path: &str) -> bool {
+        let below = |index: usize, name: &str| match &self.root.files.get(index)?.kind {
+            netsplit_linux::RootKind::Directory(entries) => entries.get(name.as_bytes()).copied(),
+            _ => None,
+        };
+        path.split('/').skip(1).try_fold(0, below).is_some()
+    }
+}
+
 static PLACES: OnceLock<Vec<PathBuf>> = OnceLock::new();
 
 /// Sets the paths of `--images` for this process. With any, no container engine is asked.
