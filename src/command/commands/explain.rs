@@ -10,6 +10,7 @@ use netsplit::check::experiment::{End, Trial};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::plot::Drawing;
+use netsplit::promise::Promise;
 use netsplit::time::{Time, seconds};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Observe, Runner, reason};
@@ -83,7 +84,9 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     for check in finished.checks.iter().filter(|check| !check.is_judged()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
-    say_fitted(&runner.names.nodes(&explanation.to_string()));
+    let text = runner.names.nodes(&explanation.to_string());
+    let is_history = finished.violated().is_some_and(|check| check.when == Promise::WHEN);
+    say_fitted(&if is_history { runner.names.clients(&text) } else { text });
     if !options.against.is_empty() {
         let small = match &explanation {
             Explanation::Fails(explained) => explained.shrunk.as_ref().map(|shrunk| &shrunk.case),

@@ -4,6 +4,7 @@ use crate::system::output::PartialFile;
 use anyhow::{Result, bail};
 use netsplit::page::{Format, Recording};
 use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
+use netsplit_scenario::names::Names;
 use serde_json::json;
 use std::cell::RefCell;
 use std::io::{self, Write};
@@ -41,13 +42,14 @@ pub(crate) struct Trace(Rc<RefCell<Inner>>);
 
 struct Inner {
     file: PartialFile,
+    names: Names,
     /// The first write error. Nothing is written after it.
     failed: Option<io::Error>,
 }
 
 impl Trace {
-    pub(crate) fn create(path: &Path) -> Result<Trace> {
-        Ok(Trace(Rc::new(RefCell::new(Inner { file: PartialFile::create(path)?, failed: None }))))
+    pub(crate) fn create(path: &Path, names: Names) -> Result<Trace> {
+        Ok(Trace(Rc::new(RefCell::new(Inner { file: PartialFile::create(path)?, names, failed: None }))))
     }
 
     /// Moves the finished file to its path.
@@ -62,8 +64,9 @@ impl Trace {
 impl Observer for Trace {
     fn observe(&mut self, record: Record<'_>) {
         let mut inner = self.0.borrow_mut();
+        let line = line(record, &inner.names);
         if inner.failed.is_none()
-            && let Err(error) = writeln!(inner.file.writer, "{}", line(record))
+            && let Err(error) = writeln!(inner.file.writer, "{line}")
         {
             inner.failed = Some(error);
         }
@@ -73,7 +76,7 @@ impl Observer for Trace {
 /// A node's state is written after each of its events, up to this length.
 const LONGEST_STATE: usize = 4_096;
 
-fn line(record: Record<'_>) -> String {
+fn line(record: Record<'_>, names: &Names) -> String {
     // A long run has millions of events, and a map for each would take most of the time.
     macro_rules! fields {
         ($event:literal, $($name:literal: $value:expr),+) => {
@@ -123,5 +126,32 @@ fn line(record: Record<'_>) -> String {
             fields!("responded", "client": client, "operation": operation, "outcome": outcome, "value": format!("{value:?}"))
         }
     };
-    format!("{{{fields},\"nanoseconds\":{}}}", record.time.as_nanoseconds())
+    let named = if names.is_empty() { None } else { subject(record.what) };
+    let named = named.map(|ids| format!(",\"named\":{}", json!(names.nodes(&ids)))).unwrap_or_default();
+    format!("{{{fields}{named},\"nanoseconds\":{}}}", record.time.as_nanoseconds())
+}
+
+/// Returns the node, the message or the fault of an event. For programs, the field `named` repeats it with names for the ids.
+fn subject(what: What<'_>) -> Option<String> {
+    Some(match what {
+        What::Added { .. } => return None,
+        What::Fault { fault, .. } => fault.to_string(),
+        What::Sent { address, .. }
+        | What::Duplicated { address }
+        | What::Dropped { address, .. }
+        | What::Delivered { address, .. }
+        | What::Slowed { address } => address.to_string(),
+        What::Invoked { client, .. } | What::Responded { client, .. } => client.to_string(),
+        What::Started { node }
+        | What::Fired { node, .. }
+        | What::Syncing { node, .. }
+        | What::Synced { node }
+        | What::Waits { node }
+        | What::Misled { node, .. }
+        | What::Set { node, .. }
+        | What::State { node, .. }
+        | What::Drew { node, .. }
+        | What::Noted { node, .. }
+        | What::Gauge { node, .. } => node.to_string(),
+    })
 }

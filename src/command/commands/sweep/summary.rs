@@ -362,8 +362,13 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     );
 }
 
-fn case_lines(case: &Case) -> Vec<String> {
-    case.to_string().lines().map(|line| format!("              {}", folded(line))).collect()
+fn case_lines(row: &Row, case: &Case) -> Vec<String> {
+    row.runner
+        .names
+        .nodes(&case.to_string())
+        .lines()
+        .map(|line| format!("              {}", folded(line)))
+        .collect()
 }
 
 /// Describes a check that holds where it is judged. A sweep that never judges it proves nothing about it.
@@ -404,7 +409,7 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
                 if let Some(Shrunk { case, before, after, .. }) = shrunk {
                     lines.push(format!("            shrunk  from {}", describe_size(before)));
                     lines.push(format!("                    to {}", describe_size(after)));
-                    lines.extend(case_lines(case));
+                    lines.extend(case_lines(row, case));
                 }
             }
             None if check.is_unreached() && is_complete => {
@@ -429,7 +434,7 @@ fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
         // A seed may have shown the same with fewer faults.
         let smallest = row.smallest(|failure| failure.check == *check).map(|shrunk| &shrunk.case);
         let case = shrunk.as_ref().map(|shrunk| &shrunk.case).filter(|case| smallest == Some(case));
-        lines.extend(case.into_iter().flat_map(case_lines));
+        lines.extend(case.into_iter().flat_map(|case| case_lines(row, case)));
     }
     for kind in tally.inert_kinds().filter(|_| is_complete) {
         lines.push(format!("  violated  faults: {kind} had no effect under any seed"));
