@@ -16,7 +16,8 @@ impl Node {
     fn start(script: &str) -> Node {
         let (arguments, environment) = (words(&["-c", script]), vec![("A".into(), "a".into())]);
         let program = Program { name: "sh".into(), arguments, environment, ..Program::default() };
-        let hosts = Hosts { all: vec![(Ipv4Addr::new(10, 0, 0, 1), words(&["node"]))], own: 0 };
+        let hosts =
+            Hosts { all: vec![(Ipv4Addr::new(10, 0, 0, 1), words(&["node"]))], own: 0, ..Hosts::default() };
         let running = Machine::new(&program, hosts).and_then(|mut machine| machine.boot(1));
         let mut node = Node { running: running.expect("it boots"), now: 0 };
         node.apply(Event::Timer);
