@@ -43,7 +43,7 @@ impl Losses {
             None => {
                 let inside = self.paths.keys().filter(|other| other.starts_with(path)).count() - 1;
                 let inside = if inside > 0 { format!(" with {inside} entries in it") } else { String::new() };
-                Some(format!("{}{inside}, whose name was not synced", name(path)))
+                Some(format!("{}{inside}: its directory was not synced", name(path)))
             }
             Some(other) if other != ino => Some(format!("the unsynced replacement of {}", name(path))),
             Some(_) => Some(self.files.get(ino)?.replacen("{}", &name(path), 1)),

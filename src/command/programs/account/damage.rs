@@ -85,11 +85,12 @@ impl Account<'_> {
                 } else {
                     format!("between {from} and {to}")
                 };
+                let word = if links.one_way { "ONE-WAY PARTITION" } else { "PARTITION" };
                 let cuts = |from, to| links.from.contains(&from) && links.to.contains(&to);
                 let is_cut = |it: &Message| cuts(it.from, it.to) || !links.one_way && cuts(it.to, it.from);
                 let details = dropped(DropReason::Partition, &is_cut);
                 (
-                    format!("PARTITION: nothing gets through {between}; {}", lasting("heals")),
+                    format!("{word}: nothing gets through {between}; {}", lasting("heals")),
                     Vec::from_iter(details),
                 )
             }

@@ -58,7 +58,8 @@ pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &st
     let account = Account { events, world, names, how, end: breach.at, first_fault, subjects };
 
     let mut entries = account.faults();
-    let mut last = Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATED: {}", account.how));
+    let mut last =
+        Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATES `{check}`: {}", account.how));
     entries.extend(account.operations(&breach.moments));
     entries.extend(account.requests());
     if violated.must_hold(When::EventuallyAfterHeal) {
@@ -122,15 +123,15 @@ impl Account<'_> {
         let entry = |(last, all): (&Message, Vec<&Message>)| {
             let (to, count) = (self.world.name(last.to), all.len());
             let before = all.iter().filter(|message| message.at < self.first_fault).count();
-            let which = match (count, self.first_fault > Time::ZERO) {
-                (1, _) => "once".to_string(),
-                (_, false) => format!("the last of {count}"),
-                _ if before == count => format!("the last of {count}, and NONE after the first fault"),
-                (_, true) => {
-                    format!("the last of {count} ({before} before the first fault, {} after)", count - before)
-                }
+            let after = count - before;
+            let counts = match count {
+                1 => String::new(),
+                _ if self.first_fault == Time::ZERO => format!("  [{count} of this kind]"),
+                _ if after == 0 => format!("  [{count} of this kind before the first fault, NONE after]"),
+                _ => format!("  [{before} of this kind before the first fault, {after} after]"),
             };
-            self.event(last.at, last.from, format!("sends {to} {which}: {}", last.text))
+            let verb = if count == 1 { "sends" } else { "last sends" };
+            self.event(last.at, last.from, format!("{verb} to {to}: {}{counts}", last.text))
         };
         kinds.into_iter().take(MAX_REQUESTS).map(entry).collect()
     }
