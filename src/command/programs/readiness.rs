@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The values of `call_time` that the default nemesis takes in turn, in microseconds. Their number shares no factor with that of its kinds.
-const CALL_TIMES: [u64; 5] = [100, 0, 30, 200, 0];
+const CALL_TIMES: [u64; 5] = [100, 30, 0, 200, 60];
 
 /// The parts of a scenario that a run needs to order the starts of its nodes.
 pub(super) struct Starts {

@@ -26,7 +26,7 @@ const KINDS: [(AnyKind, u64, bool); 10] = [
     (AnyKind::SlowDisks, 1, false),
 ];
 
-/// Generates one to six faults for each seed, from a millisecond to 90 seconds long. Start with this nemesis for real programs.
+/// Generates two to six faults for each seed, from a millisecond to 90 seconds long. Start with this nemesis for real programs.
 ///
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
@@ -44,9 +44,10 @@ pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
 pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
     let weight = |action: &Action| action.weight.filter(|_| !victims(action).is_empty()).unwrap_or(0);
+    // The heavier kinds come first, for short sweeps.
     let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);
     let turns: Vec<&Action> =
-        rounds.flat_map(|round| actions.iter().filter(move |it| weight(it) > round)).collect();
+        rounds.rev().flat_map(|round| actions.iter().filter(move |it| weight(it) > round)).collect();
     if turns.is_empty() || whole < SHORTEST {
         return;
     }
@@ -54,7 +55,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
     let favourite = turns[(random.seed() % turns.len() as u64) as usize];
     let count = match favourite.every {
         Some(every) => (whole / nanoseconds_of(every)).clamp(1, 1_000),
-        None => stream.between(1, 6),
+        None => stream.between(2, 6),
     };
     for number in 0..count {
         let action = if number == 0 || stream.below(3) > 0 { favourite } else { one_of(&turns, stream) };
@@ -62,7 +63,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
         let lasting = magnitude(stream, shortest, longest).min(whole - 1);
         let at = stream.between(1, whole - lasting);
         let mut faults = action.faults(stream, &[]);
-        if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(3) == 0 {
+        if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(2) == 0 {
             let (fault, node) = (faults[0].clone(), faults[0].nodes()[0]);
             faults = victims(action).iter().map(|other| fault.swapped(node, *other)).collect();
         }
