@@ -13,7 +13,8 @@ impl Engine {
             resolve.is_none().then_some(AimedFaults { target, at, until, resolve: None, resolved })
         };
         let aimed = self.aimed.iter().map(aimed).collect::<Option<Vec<AimedFaults>>>()?;
-        (self.triggers.is_empty() && self.world.is_copyable()).then(|| Engine {
+        // The conditions of a start-up may have state of their own.
+        (self.triggers.is_empty() && self.world.ready.is_some() && self.world.is_copyable()).then(|| Engine {
             random: self.random.clone(),
             mail: self.mail.clone_mail(),
             world: self.world.clone(),
