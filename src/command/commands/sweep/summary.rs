@@ -353,13 +353,16 @@ fn print_metrics(row: &Row, is_verbose: bool) {
         say_under("received", received.lines(Per::of(tally.operations, tally.seeds)));
     }
     say_under("counted", tally.counts.iter().map(|(name, count)| format!("{name}: {count}")));
-    let faults = tally.faults.iter();
-    say_under(
-        "faults",
-        faults.map(|(kind, (occurred, had_effect))| {
-            format!("{kind} in {occurred} seeds, with an effect in {had_effect}")
-        }),
-    );
+    let (absent, faults): (Vec<_>, Vec<_>) = tally
+        .faults
+        .iter()
+        .partition(|(kind, (occurred, _))| *occurred == 0 && tally.optional.contains(*kind));
+    let line = |(kind, (occurred, had_effect)): (&String, &(u64, u64))| {
+        format!("{kind} in {occurred} seeds, with an effect in {had_effect}")
+    };
+    let absent: Vec<&str> = absent.iter().map(|(kind, _)| kind.as_str()).collect();
+    let absent = (!absent.is_empty()).then(|| format!("in no seed: {}", absent.join(", ")));
+    say_under("faults", faults.into_iter().map(line).chain(absent));
 }
 
 fn case_lines(row: &Row, case: &Case) -> Vec<String> {

@@ -187,7 +187,7 @@ pub(crate) struct Tally {
     pub(crate) faults: BTreeMap<String, (u64, u64)>,
     /// The kinds that are a part of the nemesis "all". It is enough that any kind has an effect.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    optional: BTreeSet<String>,
+    pub(crate) optional: BTreeSet<String>,
     #[serde(default, skip_serializing_if = "Caveats::is_empty")]
     pub(crate) caveats: Caveats,
     #[serde(default, skip_serializing_if = "Assertions::is_empty")]
