@@ -1,15 +1,16 @@
 //! A file system as plain data: the files of a node between two boots.
 
 use super::content::Content;
-use super::overlay::Overlay;
 use super::{Ino, Times};
+use crate::RootFs;
 use crate::sys::fs::make_node;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 /// The inode of the top of the volume, which holds the node's root and the simulator's own files.
 pub(super) const TOP: Ino = Ino(1);
@@ -20,6 +21,18 @@ pub(crate) struct Image {
     /// The lowest number that was never used.
     pub(super) next: Ino,
     pub(super) overlay: Overlay,
+}
+
+/// The parts of a disk that still are those of a container image. `overlay.rs` loads them.
+#[derive(Clone, Default)]
+pub(crate) struct Overlay {
+    /// `None` if the node has no image.
+    pub(super) root: Option<Arc<RootFs>>,
+    /// The directories that are still empty and the files that are unchanged, with their index in the image.
+    pub(super) originals: BTreeMap<Ino, usize>,
+    /// The originals whose content is in the volume.
+    pub(super) filled: BTreeSet<Ino>,
+    pub(crate) owners: BTreeMap<Ino, [u32; 2]>,
 }
 
 #[derive(Clone)]

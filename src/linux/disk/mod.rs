@@ -129,7 +129,7 @@ pub(crate) struct Disk {
     seq: Seq,
     /// The bytes that were written since the usage was last checked.
     unchecked: u64,
-    pub(crate) overlay: overlay::Overlay,
+    pub(crate) overlay: image::Overlay,
 }
 
 /// The directory of the volume for deleted files that a crash can bring back.

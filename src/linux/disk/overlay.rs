@@ -4,11 +4,10 @@
 //! ordinary durable files, so the crash model needs to know nothing about images. Linux's overlayfs would show the inodes and the order
 //! of the real file system, and cannot rename a directory of the image.
 
-use super::image::{Image, Inode, Kind, TOP, normalized, root};
+use super::image::{Image, Inode, Kind, Overlay, TOP, normalized, root};
 use super::{Content, Disk, Ino, Times};
 use crate::sys::fs::{path_of, stat_at};
 use crate::{RootFile, RootFs, RootKind, SECOND};
-use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -16,17 +15,6 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-#[derive(Clone, Default)]
-pub(crate) struct Overlay {
-    /// `None` if the node has no image.
-    root: Option<Arc<RootFs>>,
-    /// The directories that are still empty and the files that are unchanged, with their index in the image.
-    pub(super) originals: BTreeMap<Ino, usize>,
-    /// The originals whose content is in the volume.
-    pub(super) filled: BTreeSet<Ino>,
-    pub(crate) owners: BTreeMap<Ino, [u32; 2]>,
-}
 
 impl Overlay {
     /// Takes the entries that a directory still lacks.

@@ -11,7 +11,7 @@ cache = redis.Redis("cache", socket_timeout=1)
 
 
 class Shop(BaseHTTPRequestHandler):
-    def do_POST(self):
+    def do_POST(self) -> None:
         try:
             with closing(psycopg2.connect(os.environ["DATABASE"])) as db, db, db.cursor() as rows:
                 rows.execute("INSERT INTO orders DEFAULT VALUES RETURNING id")

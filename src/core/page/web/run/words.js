@@ -326,6 +326,7 @@ export function spellLabels({ recording }, { kind, nodes: concerned, oneWay, tex
     pause: "paused",
     partition: oneWay ? "one-way partition" : "cut off",
     slow: "slow links",
+    reset: "reset",
     clock: text.endsWith("ppm") ? "clock drifts" : "clock jumps",
     disk: text.endsWith("errors") ? "disk errors" : text.endsWith("full") ? "full disk" : "slow disk",
   }[kind];
