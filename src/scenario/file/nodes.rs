@@ -4,6 +4,7 @@ use super::Scenario;
 use super::keys::{one_or_more, section, variables};
 use super::readiness::{Awaited, Progress, ReadyEntry, awaited};
 use super::secrets::Secret;
+use super::volumes::{Mount, Origin, check_target, copied};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::checker::files::SPECIFICATIONS;
@@ -130,8 +131,7 @@ pub(super) fn attached(
     files: &[FileEntry],
     directory: &Path,
 ) -> String {
-    let copied: Vec<String> =
-        nodes.values().flat_map(|node| super::volumes::copied(node, directory)).collect();
+    let copied: Vec<String> = nodes.values().flat_map(|node| copied(&node.volumes, directory)).collect();
     let commands = nodes.values().filter(|node| node.image.is_none()).flat_map(|node| &node.command);
     let mut names: Vec<&String> =
         commands.chain(nodes.values().flat_map(|node| &node.files)).chain(&copied).collect();
@@ -216,6 +216,49 @@ impl Scenario {
                     "too many nodes: the limit is {MAX_NODES} nodes that run programs, of all roles together"
                 );
                 return Err(self.setting_error(&["nodes", name.get_ref(), "count"], &problem));
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses the keys that need an image, those that cannot have one, and shared volumes.
+    pub(super) fn check_images(&self) -> Result<()> {
+        let mut named = BTreeMap::new();
+        for (role, node) in self.nodes() {
+            let error = |key: &str, problem: String| self.setting_error(&["nodes", role, key], &problem);
+            let keys = [
+                ("entrypoint", node.entrypoint.is_some(), true),
+                ("user", node.user.is_some(), true),
+                ("working_dir", node.working_dir.is_some(), true),
+                ("init", node.init, true),
+                ("volumes", !node.volumes.is_empty(), true),
+                ("tmpfs", !node.tmpfs.is_empty(), true),
+                ("read_only_mounts", !node.read_only_mounts.is_empty(), false),
+                ("libraries", !node.libraries.is_empty(), false),
+            ];
+            match keys.into_iter().find(|(_, is_set, needs)| *is_set && *needs != node.image.is_some()) {
+                Some((key, _, true)) => return Err(error(key, format!("{key} needs the key `image`"))),
+                Some((key, ..)) => {
+                    return Err(error(key, format!("{key} does not apply to an image; use `volumes`")));
+                }
+                None => {}
+            }
+            node.tmpfs
+                .iter()
+                .try_for_each(|path| check_target(path))
+                .map_err(|it| error("tmpfs", it.to_string()))?;
+            for text in &node.volumes {
+                let mount = Mount::parse(text).map_err(|problem| error("volumes", problem.to_string()))?;
+                let Origin::Named(name) = mount.origin else { continue };
+                let (users, is_written) = named.entry(name).or_insert((0, false));
+                *users += node.count.unwrap_or(1);
+                *is_written |= !mount.is_read_only;
+                if *users > 1 && *is_written {
+                    let problem = format!(
+                        "volumes: {name} is mounted more than once, and netsplit cannot share a writable volume; give each node its own"
+                    );
+                    return Err(error("volumes", problem));
+                }
             }
         }
         Ok(())
