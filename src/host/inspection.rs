@@ -3,8 +3,9 @@
 use crate::startup::PROBES;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
-use netsplit_linux::{Input, Running};
-pub use netsplit_linux::{Machine, Snapshot, Turn};
+pub use netsplit_linux::Snapshot;
+use netsplit_linux::internal::{Input, Running};
+pub use netsplit_linux::internal::{Machine, Turn};
 use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;

@@ -1,7 +1,7 @@
 //! The addresses and the names of the nodes of a run.
 
 use netsplit::node::NodeId;
-use netsplit_linux::Hosts;
+use netsplit_linux::internal::Hosts;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 

@@ -15,10 +15,8 @@ use crate::wire::{Label, Wire};
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent, Notice, Status};
 use netsplit::time::{Time, nanoseconds_of};
-use netsplit_linux::{
-    Closed, DiskState, DiskUse, EPOCH, Event, Input, Machine, Note, Program, Running, Turn, find_executable,
-    variable_for,
-};
+use netsplit_linux::internal::{Event, Input, Machine, Program, Running, Turn};
+use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH, Note, find_executable, variable_for};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::io;
@@ -190,7 +188,7 @@ impl Host {
     pub fn check(&self) -> io::Result<()> {
         if self.program.image.is_some() {
             let all = vec![(std::net::Ipv4Addr::LOCALHOST, vec![String::new()])];
-            let hosts = netsplit_linux::Hosts { all, ..Default::default() };
+            let hosts = netsplit_linux::internal::Hosts { all, ..Default::default() };
             return Machine::new(&self.program, hosts).map(drop);
         }
         self.executable()?;

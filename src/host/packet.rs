@@ -2,7 +2,8 @@
 
 use crate::message;
 use crate::wire::describe;
-use netsplit_linux::{self as linux, Event, Payload};
+use netsplit_linux::internal::Event;
+use netsplit_linux::{self as linux, Payload};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};

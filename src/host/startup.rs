@@ -3,7 +3,7 @@
 use netsplit::node::NodeId;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
-use netsplit_linux::{Event, Running, Turn};
+use netsplit_linux::internal::{Event, Running, Turn};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,7 +1,8 @@
 //! The API on systems other than Linux on x86-64, where starting a program fails.
 #![allow(missing_docs)]
 
-use crate::{Hosts, Input, Program, Snapshot, Turn};
+use crate::Snapshot;
+use crate::internal::{Hosts, Input, Program, Turn};
 use std::io;
 use std::path::{Path, PathBuf};
 

@@ -6,6 +6,7 @@ pub mod limits;
 mod packet;
 mod program;
 mod random;
+mod released;
 mod rootfs;
 mod snapshot;
 mod turn;
@@ -35,21 +36,32 @@ mod tracer;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use {
     container::installation::{find_executable, find_program},
-    machine::{Machine, Running},
     sys::function::variable_for,
 };
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 mod elsewhere;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-pub use elsewhere::{Machine, Running, find_executable, find_program, variable_for};
+pub use elsewhere::{find_executable, find_program, variable_for};
 
 pub use packet::{Packet, Payload, Segment};
-pub use program::{Hosts, Program};
 pub use random::Random;
 pub use rootfs::{InImage, RootFile, RootFs, RootKind, Source, User, Volume};
 pub use snapshot::Snapshot;
-pub use turn::{Closed, DiskState, DiskUse, Event, Input, Line, Note, RECORDS, Turn};
+pub use turn::{Closed, DiskState, DiskUse, Note, RECORDS};
+
+pub use released::{Event, Hosts, Input, Line, Machine, Program, Running, Turn, find_interpreter};
+
+/// The types that `netsplit-host` uses. They gain fields and variants, which those of the same names in the root cannot.
+#[doc(hidden)]
+pub mod internal {
+    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+    pub use crate::elsewhere::{Machine, Running};
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub use crate::machine::{Machine, Running};
+    pub use crate::program::{Hosts, Program};
+    pub use crate::turn::{Event, Input, Line, Turn};
+}
 
 /// The wall clock at the start of a run, 1 January 2026, in nanoseconds since 1970.
 pub const EPOCH: u64 = 1_767_225_600 * SECOND;

@@ -100,6 +100,10 @@ impl Inspector for Shared {
         self.0.borrow().debugged == Some(node)
     }
 
+    #[cfg_attr(
+        not(all(target_os = "linux", target_arch = "x86_64")),
+        allow(unreachable_code, unused_variables)
+    )]
     fn read(
         &self,
         node: NodeId,

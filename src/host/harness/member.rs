@@ -5,7 +5,7 @@ use super::state::{Harness, Order, State, TICK};
 use crate::message::shortened;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
-use netsplit_linux::{Event, Turn};
+use netsplit_linux::internal::{Event, Turn};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

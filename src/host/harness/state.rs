@@ -3,7 +3,7 @@
 use super::assertion::Kind;
 use netsplit::node::NodeId;
 use netsplit::world::World;
-use netsplit_linux::Event;
+use netsplit_linux::internal::Event;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

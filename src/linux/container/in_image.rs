@@ -2,8 +2,9 @@
 
 use super::{Container, Shown, c_string, copy, system};
 use crate::disk::{Content, Image, Kind};
+use crate::internal::Program;
 use crate::sys::start::Mount;
-use crate::{InImage, Program, Source};
+use crate::{InImage, Source};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 

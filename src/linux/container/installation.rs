@@ -2,7 +2,7 @@
 
 use super::libraries::Libraries;
 use super::shims;
-use crate::Program;
+use crate::internal::Program;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

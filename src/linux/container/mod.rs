@@ -6,9 +6,10 @@ mod libraries;
 mod shims;
 pub(crate) mod system;
 
+use crate::InImage;
 use crate::disk::{Content, Image, Kind, normalized};
+use crate::internal::{Hosts, Program};
 use crate::sys::start::{Mount, Start};
-use crate::{Hosts, InImage, Program};
 use installation::{OWN, PATH, find_executable, installation, named_interpreters};
 use libraries::Libraries;
 use std::collections::BTreeMap;

@@ -13,10 +13,11 @@ pub(crate) mod unix;
 mod waits;
 
 use crate::disk::{Disk, Image, Ino, Stored};
+use crate::internal::{Event, Input, Turn};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
 use crate::sys::start::USER;
-use crate::{DiskState, Event, Input, Note, Turn};
+use crate::{DiskState, Note};
 use file::File;
 use process::{Process, Thread};
 use std::collections::{BTreeMap, BTreeSet};

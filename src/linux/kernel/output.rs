@@ -1,7 +1,8 @@
 //! Splits stdout and stderr into lines.
 
 use super::Kernel;
-use crate::{Line, Turn, limits};
+use crate::internal::{Line, Turn};
+use crate::limits;
 use std::collections::BTreeMap;
 
 /// Checks see this many of the last bytes of a line that has no newline yet.

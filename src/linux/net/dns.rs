@@ -1,6 +1,7 @@
 //! The name server of a node (RFC 1035). It has A and PTR records for all nodes, and answers over UDP.
 
-use crate::{Hosts, Random};
+use crate::Random;
+use crate::internal::Hosts;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 /// The address that Docker's name server has, too.

@@ -10,8 +10,9 @@ mod tcp;
 mod udp;
 
 use crate::errno::{EACCES, EADDRINUSE, EADDRNOTAVAIL, EINVAL, ENETUNREACH, ENOTCONN, Errno, Result, ensure};
+use crate::internal::Hosts;
 use crate::random::Random;
-use crate::{Closed, Hosts, Packet, Payload};
+use crate::{Closed, Packet, Payload};
 use connection::Connection;
 use libc::SOL_SOCKET;
 use options::Options;
@@ -77,7 +78,7 @@ pub(crate) struct Network {
     outbox: Vec<Packet>,
     /// Sockets whose waiters must be woken, with the `EPOLL*` events concerned.
     pub(crate) changed: Vec<(SocketId, i32)>,
-    /// For [`Turn::closed`](crate::Turn::closed).
+    /// For [`Turn::closed`](crate::internal::Turn::closed).
     pub(crate) closed: Vec<Closed>,
     /// The bytes that have arrived.
     pub(crate) received: u64,
