@@ -14,6 +14,7 @@ use netsplit::page;
 use netsplit::plot::sweep::{Key, Runs};
 use netsplit::property::When;
 use netsplit::simulation::Caveats;
+use netsplit::time::Time;
 use netsplit_scenario::assertions::Assertions;
 use netsplit_scenario::file::Content;
 use netsplit_scenario::file::overrides::path_of;
@@ -259,7 +260,11 @@ impl Tally {
         if let Some(received) = &mut self.received {
             received.merge(&Received::of(&finished.metrics));
         }
-        self.runs.add(&finished.metrics, finished.staleness.stale_share());
+        self.runs.add_longer(
+            &finished.metrics,
+            finished.staleness.stale_share(),
+            finished.ready - Time::ZERO,
+        );
         for (kind, (occurred, had_effect)) in &mut self.faults {
             let in_run = finished.kinds.get(kind).copied().unwrap_or_default();
             *occurred += u64::from(in_run.0);

@@ -101,6 +101,11 @@ impl Runs {
 
     /// Adds a run, with the share of its reads that were stale, if it has reads.
     pub fn add(&mut self, metrics: &Metrics, stale_share: Option<f64>) {
+        self.add_longer(metrics, stale_share, Duration::ZERO);
+    }
+
+    /// Like [`add`](Self::add), for a run whose duration counts from the end of a [start-up](crate::simulation::Engine::set_ready_when).
+    pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
         self.count += 1;
         self.deadline = metrics.deadline();
         self.operations += metrics.operations().len() as u64;
@@ -111,9 +116,9 @@ impl Runs {
         for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
             percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(nanoseconds_of(latency)));
         }
-        let longer = Some(metrics.end() - Time::ZERO).filter(|length| *length > self.duration);
-        self.longest = self.longest.max(longer);
-        let seconds = longer.unwrap_or(self.duration).as_secs_f64();
+        let length = self.duration + start_up;
+        self.longest = self.longest.max((!start_up.is_zero()).then_some(length));
+        let seconds = length.as_secs_f64();
         if seconds > 0.0 {
             self.load.add(billionths(metrics.operations().len() as f64 / seconds));
             self.throughput.add(billionths(latencies.len() as f64 / seconds));
@@ -140,7 +145,7 @@ impl Runs {
         }
         self.add_bands(metrics.bands());
         if let Some(window) = self.window {
-            self.add_windows(metrics, window);
+            self.add_windows(metrics, window, Time::ZERO + length);
         }
     }
 
@@ -312,14 +317,12 @@ impl Runs {
         self.window.map_or(Duration::ZERO, |window| window.max(self.duration / 1_000))
     }
 
-    fn add_windows(&mut self, metrics: &Metrics, window: Duration) {
+    fn add_windows(&mut self, metrics: &Metrics, window: Duration, end: Time) {
         for (measure, windows) in BY_WINDOW.iter().zip(self.windows.iter_mut().chain(&mut self.more_windows))
         {
             for (from, value) in measure.by_window(metrics, window) {
                 // The last window may be shorter than the others.
-                if measure.quantity() != "rate"
-                    || from + window <= metrics.end().max(Time::ZERO + self.duration)
-                {
+                if measure.quantity() != "rate" || from + window <= end {
                     let value = if measure.quantity() == "latency" {
                         rounded(billionths(value))
                     } else {
