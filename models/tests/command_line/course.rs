@@ -472,8 +472,8 @@ fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
     assert!(first.contains("is violated") && !first.contains("Reply to"), "{first}");
     assert!(second.contains("Reply to") && second.contains("--hint 3"), "{second}");
     assert!(size.contains("enough to fail: 0 faults, 0 messages, 1 operation,"), "{size}");
-    assert!(!size.contains("what led to it"), "{size}");
-    assert!(last.contains("what led to it") && last.contains("replay "), "{last}");
+    assert!(!size.contains("state of the nodes"), "{size}");
+    assert!(last.contains("state of the nodes") && last.contains("replay "), "{last}");
     let replay = last.lines().find_map(|line| line.strip_prefix("replay ")?.split_once(" replay "));
     let (_, file) = replay.expect("a command that replays the failure");
     let replayed = netsplit(&folder, &["replay", file]);

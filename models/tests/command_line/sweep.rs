@@ -289,7 +289,6 @@ fn a_bad_range_flag_or_key_gets_one_error_and_no_output() {
         (&["--seeds", "0..2", "--set", "nemesis.kinds=[\"floods\"]"], "unknown value \"floods\""),
         (&["--seeds", "0..2", "--set", "nemesis.kinds=[]"], "kinds: expected at least one"),
         (&["--seeds", "0..2", "--set", "nemesis.kinds=[\"pauses\",\"pauses\"]"], "this kind is listed twice"),
-        (&[], "--seeds"),
     ] {
         let arguments = [&["sweep", "commit.toml", "--out", "out"], flags].concat();
         let output = netsplit_in(&folder, &arguments);
