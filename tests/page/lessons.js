@@ -251,6 +251,8 @@ export const ofASite = (solved) => ({
         runs: [...document.querySelectorAll("iframe")].map(({ src }) => /(\w+)(\.html|\/)(#|$)/.exec(src)?.[1] ?? src),
       }));
       assert.ok(figures.length > 0 && !figures.includes(0), `${lesson}: a figure is missing`);
+      // Browsers cannot run the programs of this lesson.
+      if (lesson.endsWith("/real_cap.html")) continue;
       assert.ok(runs.length > 0 && runs.every((run) => solved.includes(run)), `${lesson}: runs ${runs}`);
     }
   },

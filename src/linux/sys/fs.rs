@@ -21,8 +21,11 @@ pub(crate) fn path_of(file: &File) -> PathBuf {
 
 /// Creates a file in memory, which stays open when a program is executed.
 pub(crate) fn memory_file() -> Result<File> {
+    // The wheel supports versions of glibc that have no wrapper for this call.
     // SAFETY: the name ends with a zero, and nothing else owns the new fd.
-    unsafe { Ok(File::from_raw_fd(checked(libc::memfd_create(c"core".as_ptr(), 0))? as i32)) }
+    unsafe {
+        Ok(File::from_raw_fd(checked(libc::syscall(libc::SYS_memfd_create, c"core".as_ptr(), 0))? as i32))
+    }
 }
 
 /// Lets a file stay open when a program is executed.
