@@ -1,9 +1,18 @@
 //! Programs that nodes run: what would otherwise fail when a node starts.
 
 use anyhow::{Context, Result, bail};
+use netsplit_host::Host;
 use std::fs::File;
-use std::io::Read;
+use std::io::{ErrorKind, Read};
 use std::path::Path;
+
+/// Fails on systems such as macOS, which cannot run any program. This comes before the checks that blame a program.
+pub fn check_platform() -> Result<()> {
+    match Host::program("/bin/sh").executable() {
+        Err(error) if error.kind() == ErrorKind::Unsupported => Err(error.into()),
+        _ => Ok(()),
+    }
+}
 
 /// Returns whether the directories of `PATH` have a command.
 pub fn is_command(name: impl AsRef<Path>) -> bool {

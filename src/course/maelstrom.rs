@@ -1,5 +1,6 @@
 //! The model `maelstrom`: programs that speak Maelstrom's protocol. The tests of exercises and `netsplit maelstrom` use it.
 
+use crate::executable::check_platform;
 use crate::solution::check_compiled;
 use anyhow::{Context, Result};
 use netsplit::checker::transactions::Isolation;
@@ -195,6 +196,7 @@ impl AnyModel for Maelstrom {
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
         let scenario = scenario.context("only a scenario names a program")?;
+        check_platform()?;
         let problem =
             "[requests] does not apply to programs: only the clients of models replay recorded requests";
         scenario.refuse(&["requests"], problem)?;

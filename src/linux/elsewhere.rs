@@ -14,7 +14,7 @@ pub enum Running {}
 
 impl Machine {
     pub fn new(_: &Program, _: Hosts) -> io::Result<Machine> {
-        Err(io::Error::other("programs as nodes need Linux on x86-64"))
+        Err(unsupported())
     }
 
     pub fn abort_endless_loops(&mut self) {}
@@ -60,10 +60,21 @@ pub fn find_program(command: &str) -> io::Result<PathBuf> {
     Ok(PathBuf::from(command))
 }
 
-pub fn find_executable(program: &Program) -> io::Result<(PathBuf, Option<PathBuf>)> {
-    Ok((PathBuf::from(&program.name), None))
+pub fn find_executable(_: &Program) -> io::Result<(PathBuf, Option<PathBuf>)> {
+    Err(unsupported())
 }
 
 pub fn variable_for<T>(_: fn() -> T) -> (&'static str, String) {
     ("", String::new())
+}
+
+fn unsupported() -> io::Error {
+    let needed = match std::env::consts::OS {
+        "linux" => "Linux on x86-64",
+        "windows" => {
+            "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide platforms` shows"
+        }
+        _ => "Linux: run netsplit in its container image, as `netsplit guide platforms` shows",
+    };
+    io::Error::new(io::ErrorKind::Unsupported, format!("programs as nodes need {needed}"))
 }

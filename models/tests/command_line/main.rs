@@ -16,6 +16,8 @@ mod parts;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
 mod reference;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod refusals;
 mod released;
 mod shipped;
 #[path = "../../../src/host/tests/skip/mod.rs"]

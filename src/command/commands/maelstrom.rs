@@ -155,6 +155,7 @@ pub(crate) fn maelstrom(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
+    executable::check_platform()?;
     options.say_what_has_no_effect();
     let no_matrix = |_: &str| bail!("there is no topology section");
     let name = options.workload.clone();

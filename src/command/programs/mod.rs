@@ -59,6 +59,7 @@ impl AnyModel for Programs {
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
         let scenario = scenario.context("only a scenario has nodes")?;
+        netsplit_course::executable::check_platform()?;
         check(scenario).and_then(|()| simulation(scenario))
     }
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>> {

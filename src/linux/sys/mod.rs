@@ -7,6 +7,7 @@ pub(crate) mod function;
 mod join;
 pub(crate) mod processor;
 pub(crate) mod ptrace;
+mod refusal;
 pub(crate) mod start;
 pub(crate) mod traps;
 

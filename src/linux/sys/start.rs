@@ -1,8 +1,8 @@
 //! Starts a program in namespaces of its own, as process 1, with a new tmpfs as its root, and traced.
 
-use super::ptrace::{RealThread, Status, wait};
+use super::ptrace::{RealThread, Status, duplicate_fd, wait};
+use super::refusal::Step;
 use crate::arch::layout::Pod;
-
 use crate::limits;
 use libc::{c_char, c_int, c_ulong};
 use std::ffi::{CStr, CString, OsStr};
@@ -57,28 +57,6 @@ pub(crate) struct Start {
     pub(crate) environment: Vec<CString>,
 }
 
-/// The steps of the child, for the message if one fails.
-#[derive(Clone, Copy)]
-pub(super) enum Step {
-    Users,
-    Volume,
-    Mounts,
-    Root,
-    Process,
-    Filter,
-    Execute,
-}
-
-const STEPS: [&str; 7] = [
-    "create a user namespace",
-    "mount a tmpfs",
-    "mount the system's files",
-    "change the root directory",
-    "prepare the process",
-    "filter syscalls",
-    "execute the program",
-];
-
 /// The state of the child, which the parent reads from the child's memory whenever that stops.
 #[derive(Default)]
 #[repr(C)]
@@ -124,7 +102,7 @@ impl Start {
         let flags = NAMESPACES | libc::CLONE_FILES | libc::SIGCHLD;
         // SAFETY: the child is a copy of this process with one thread, and only makes syscalls until it executes the program or ends.
         let child = match unsafe { libc::syscall(libc::SYS_clone, flags, 0, 0, 0, 0) } {
-            ..0 => return Err(explained(Step::Users as usize, io::Error::last_os_error())),
+            ..0 => return Err(Step::Namespaces.failed(io::Error::last_os_error())),
             // SAFETY: see above.
             0 => unsafe { be_child(address, || self.become_program(&prepared, address)) },
             child => RealThread(child as i32),
@@ -133,7 +111,9 @@ impl Start {
             let volume = next_stop(child, address, Status::Signal(libc::SIGSTOP))?;
             child.trace_children();
             // SAFETY: the child has opened the fd in the shared table, and does not close it there.
-            let populated = populate(unsafe { File::from_raw_fd(volume) })?;
+            let file = unsafe { File::from_raw_fd(volume) };
+            check_access(child, address, volume).map_err(|error| Step::Trace.failed(error))?;
+            let populated = populate(file)?;
             child.resume(0);
             next_stop(child, address, Status::Event(libc::PTRACE_EVENT_EXEC))?;
             Ok((child, populated))
@@ -178,7 +158,9 @@ impl Start {
                 libc::chdir(ROOT.as_ptr()),
             );
             for mount in &self.mounts {
-                step!(Mounts: mount.apply());
+                if mount.apply() < 0 {
+                    return if mount.source.is_some() { Step::Mounts } else { Step::Proc };
+                }
             }
             step!(Root:
                 libc::syscall(libc::SYS_pivot_root, here, here),
@@ -204,13 +186,13 @@ impl Start {
                 libc::getrlimit(resource, &mut limit);
                 libc::setrlimit(resource, &libc::rlimit { rlim_cur: soft.min(limit.rlim_max), ..limit });
             }
+            step!(Addresses: libc::personality(libc::ADDR_NO_RANDOMIZE as c_ulong));
             step!(Process:
                 libc::syscall(libc::SYS_close_range, 0, u32::MAX, libc::CLOSE_RANGE_UNSHARE),
                 // The placeholders of stdin, stdout and stderr.
                 libc::socket(libc::AF_UNIX, libc::SOCK_STREAM, 0),
                 libc::dup(0),
                 libc::dup(0),
-                libc::personality(libc::ADDR_NO_RANDOMIZE as c_ulong),
                 libc::chdir(self.directory.as_ptr()),
                 libc::setsid(),
                 libc::sigprocmask(libc::SIG_SETMASK, &libc::sigset_t::zeroed(), std::ptr::null_mut()),
@@ -253,17 +235,27 @@ pub(super) fn next_stop(child: RealThread, report: *mut Report, expected: Status
             return next_stop(child, report, expected);
         }
         Some((_, Status::Ended { status, by_signal: false })) => {
-            let error = io::Error::from_raw_os_error(status);
-            return Err(io::Error::new(error.kind(), format!("cannot trace the program: {error}")));
+            return Err(Step::Trace.failed(io::Error::from_raw_os_error(status)));
+        }
+        // Some seccomp filters kill instead of failing the syscall.
+        Some((_, Status::Ended { status, .. })) if status == 128 + libc::SIGSYS => {
+            return Err(Step::Process.failed(io::Error::from_raw_os_error(libc::EPERM)));
         }
         status => status.map(|(_, status)| status),
     };
     let mut words = [0; 3];
-    child.read(report as u64, &mut words)?;
+    child.read(report as u64, &mut words).map_err(|_| Step::Trace.failed(io::Error::last_os_error()))?;
     match words {
         [volume, ..] if volume >= 0 && status == Some(expected) => Ok(volume),
-        [_, step, errno] => Err(explained(step as usize, io::Error::from_raw_os_error(errno))),
+        [_, step, errno] => Err(Step::ALL[step as usize].0.failed(io::Error::from_raw_os_error(errno))),
     }
+}
+
+/// Tries the syscalls with which the tracer serves a program. If one were refused later, the program would seem to fail.
+fn check_access(child: RealThread, report: *mut Report, volume: c_int) -> io::Result<()> {
+    child.write(report as u64, &[volume]).map_err(|_| io::Error::last_os_error())?;
+    duplicate_fd(&child.pidfd(true)?, volume)?;
+    Ok(())
 }
 
 /// Returns the fd of a new tmpfs that is not mounted anywhere yet, or -1.
@@ -326,14 +318,4 @@ unsafe fn fill(path: &CStr, text: &str) -> isize {
         libc::close(fd);
         written
     }
-}
-
-fn explained(step: usize, error: io::Error) -> io::Error {
-    let hint = match step <= Step::Volume as usize {
-        true => {
-            "; the system must let users create namespaces (on Ubuntu: sysctl kernel.apparmor_restrict_unprivileged_userns=0)"
-        }
-        false => "",
-    };
-    io::Error::new(error.kind(), format!("cannot {}: {error}{hint}", STEPS[step]))
 }

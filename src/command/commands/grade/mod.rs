@@ -11,9 +11,9 @@ use anyhow::{Context, Result, bail};
 use formats::Format;
 use netsplit::check::seeds::Part;
 use netsplit_course::class::Class;
-use netsplit_course::solution;
 use netsplit_course::submission::{self, Found};
 use netsplit_course::test::{self, Test};
+use netsplit_course::{executable, solution};
 use netsplit_scenario::models::Models;
 use serde_json::{Value, json};
 use std::fs;
@@ -63,6 +63,7 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
+    executable::check_platform()?;
     let (shown, format) = (options.directory.display(), options.format());
     if !options.directory.is_dir() {
         bail!("{shown}: there is no such directory");

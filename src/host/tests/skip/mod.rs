@@ -24,8 +24,10 @@ pub fn announce_outside_ci(reason: &str) {
 pub fn lacks_namespaces() -> bool {
     static REFUSAL: LazyLock<Option<String>> = LazyLock::new(|| {
         // Ubuntu lets users create the namespaces, but not mount in them. `unshare` mounts to make `/` private.
-        let options = ["--map-root-user", "--mount", "--pid", "--uts", "--ipc", "--fork", "true"];
-        let output = Command::new("unshare").args(options).output().ok()?;
+        // Podman allows all that, but neither a new `/proc` nor fixed addresses.
+        let options =
+            "--map-root-user --mount-proc --pid --uts --ipc --fork setarch --addr-no-randomize true";
+        let output = Command::new("unshare").args(options.split(' ')).output().ok()?;
         (!output.status.success()).then(|| String::from_utf8_lossy(&output.stderr).trim().to_string())
     });
     if let Some(refusal) = &*REFUSAL {
