@@ -38,7 +38,7 @@ impl Losses {
         let is_gone = |path: &Path| self.paths.contains_key(path) && !after.contains_key(path);
         let is_back = |path: &Path| !self.paths.contains_key(path);
         let changed = self.paths.iter().filter_map(|(path, ino)| match after.get(path) {
-            // Of a lost directory, only the top is named.
+            // The entries of a lost directory are counted, not listed.
             None if path.parent().is_some_and(is_gone) || path.starts_with(super::MEMORY) => None,
             None => {
                 let inside = self.paths.keys().filter(|other| other.starts_with(path)).count() - 1;

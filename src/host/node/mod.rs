@@ -1,0 +1,291 @@
+//! A host as a node of the simulation: its state, its starts, and its handlers.
+
+mod options;
+mod seen;
+mod turn;
+
+pub use seen::Line;
+
+use crate::harness::Member;
+use crate::message::readable;
+use crate::names::AddressBook;
+use crate::operations::Operations;
+use crate::packet::{Content, Packet, Segment};
+use crate::restart::Supervisor;
+use crate::shaper::Shaper;
+use crate::startup::{POLL, Readiness};
+use crate::streams::Streams;
+use crate::wire::Wire;
+use netsplit::prelude::*;
+use netsplit::process::{Notice, Status};
+use netsplit_linux::internal::{Event, Machine, Program, Running};
+use netsplit_linux::variable_for;
+use seen::Seen;
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::process::Termination;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The beginning of the notes with which a host lists, at its restart, the changes of files that a crash has discarded.
+pub const DISCARDED: &str = "the crash has discarded ";
+const SIGTERM: i32 = 15;
+/// A node that runs an unchanged program.
+pub struct Host {
+    program: Arc<Program>,
+    /// `None` until it first starts.
+    machine: Option<Machine>,
+    running: Option<Running>,
+    /// Its standard streams, if they carry messages.
+    streams: Option<Streams>,
+    /// Its part in a harness of assertions and test commands.
+    member: Option<Member>,
+    aborts_loops: bool,
+    book: Arc<AddressBook>,
+    supervisor: Supervisor,
+    seen: Seen,
+    wire: Wire,
+    operations: Operations,
+    readiness: Readiness,
+    shaper: Shaper,
+}
+
+/// The timer of a host: its programs have something to do. It is [minor](netsplit::record::is_minor).
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Runs;
+
+impl Debug for Runs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if f.sign_minus() { "" } else { "runs" })
+    }
+}
+
+impl Host {
+    /// Returns a node that runs a program. A name without a slash is looked up in the directories of `PATH`.
+    pub fn program(name: impl Into<String>) -> Host {
+        Host::of(Program { name: name.into(), ..Program::default() })
+    }
+
+    /// Returns a node that calls a function of this program as if it were `main`: a client in a test, for example. It runs in a new process,
+    /// so it shares nothing with the test but its code. A panic is the exit status 101.
+    ///
+    /// # Panics
+    /// Panics if the file of this program is unknown.
+    pub fn function<T: Termination>(function: fn() -> T) -> Host {
+        let program = std::env::current_exe().expect("this program has a file");
+        let (name, value) = variable_for(function);
+        Host::program(program.display().to_string()).env(name, value)
+    }
+
+    fn of(program: Program) -> Host {
+        Host {
+            program: Arc::new(program),
+            machine: None,
+            running: None,
+            streams: None,
+            member: None,
+            aborts_loops: false,
+            book: Arc::default(),
+            supervisor: Supervisor::default(),
+            seen: Seen::default(),
+            wire: Wire::default(),
+            operations: Operations::default(),
+            readiness: Readiness::default(),
+            shaper: Shaper::default(),
+        }
+    }
+
+    /// Lets the program speak with other nodes over its standard streams.
+    pub(crate) fn speaking(self, streams: Streams) -> Host {
+        Host { streams: Some(streams), ..self }
+    }
+
+    pub(crate) fn streams(&self) -> Option<&Streams> {
+        self.streams.as_ref()
+    }
+
+    /// Starts the program.
+    #[track_caller]
+    fn start(&mut self, ctx: &mut Context<Self>) {
+        // Fails under exhaustive search before anything is started.
+        let _ = ctx.monotonic();
+        self.member.iter_mut().for_each(|member| member.start(ctx.id()));
+        if self.readiness.awaited().is_some() {
+            return ctx.set_timer(Runs, POLL);
+        }
+        let seed = ctx.seed();
+        let restarted = self.machine.is_some().then(|| ctx.true_time());
+        let hosts = || {
+            let nodes: Vec<_> = ctx.nodes().map(|node| (node, ctx.name(node))).collect();
+            self.book.hosts(&nodes, ctx.id())
+        };
+        let mut machine = self.machine.take().map_or_else(|| Machine::new(&self.program, hosts()), Ok);
+        machine.iter_mut().filter(|_| self.aborts_loops).for_each(Machine::abort_endless_loops);
+        match machine.and_then(|mut machine| Ok((machine.boot(seed)?, machine))) {
+            Ok((running, machine)) => (self.machine, self.running) = (Some(machine), Some(running)),
+            Err(error) => self.fail(error, ctx),
+        }
+        self.seen = Seen { restarted, ..Seen::default() };
+        for loss in self.running.iter().flat_map(Running::losses) {
+            ctx.note(format_args!("{DISCARDED}{loss}"));
+        }
+        self.operations.restart();
+        self.readiness.start(ctx);
+        self.streams.iter_mut().for_each(Streams::restart);
+        self.supervisor.started(ctx.monotonic());
+        self.turn(Event::Timer, ctx);
+        self.speak(ctx);
+    }
+
+    /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
+    fn start_again(&mut self, ctx: &mut Context<Self>) {
+        ctx.note("restarts");
+        self.turn(Event::Kill, ctx);
+        self.running = None;
+        let earlier = std::mem::take(&mut self.seen.lines);
+        self.start(ctx);
+        self.seen.lines.splice(..0, earlier);
+    }
+
+    /// Ends the run with a failure of the simulator, which is an error and never a verdict on the program.
+    #[track_caller]
+    fn fail(&self, error: impl fmt::Display, ctx: &Context<Self>) -> ! {
+        ctx.abort(format_args!("cannot run {} on {}: {error}", self.program.name, ctx.name(ctx.id())))
+    }
+
+    /// Starts the probes and test commands that are due, and tells a program that listens to its standard input what it can be told.
+    fn speak(&mut self, ctx: &mut Context<Self>) {
+        while let Some(event) = self.readiness.next(ctx.monotonic()) {
+            self.turn(event, ctx);
+        }
+        while let Some(event) = self.member.as_mut().and_then(|member| member.next(ctx.id())) {
+            self.turn(event, ctx);
+        }
+        while let Some(packet) = self.streams.as_mut().and_then(Streams::next) {
+            self.turn(packet.into_event(), ctx);
+        }
+    }
+}
+
+impl Process for Host {
+    type Message = Packet;
+    type Timer = Runs;
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        if !self.supervisor.is_finished {
+            self.start(ctx);
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<Self>) {
+        if self.machine.is_none() {
+            return Host::refuse(&packet).into_iter().for_each(|refusal| ctx.send(from, refusal));
+        }
+        match &mut self.streams {
+            Some(streams) => streams.receive(packet),
+            None => self.turn(packet.into_event(), ctx),
+        }
+        self.speak(ctx);
+    }
+
+    fn on_timer(&mut self, _: Runs, ctx: &mut Context<Self>) {
+        if self.supervisor.due.is_some_and(|due| due <= ctx.monotonic()) {
+            return self.start_again(ctx);
+        }
+        if self.machine.is_none() {
+            return self.start(ctx);
+        }
+        self.turn(Event::Timer, ctx);
+        self.speak(ctx);
+    }
+
+    fn on_kill(&mut self, ctx: &mut Context<Self>) {
+        // The queues do not outlive the host, and its last packets must not get lost in them.
+        self.shaper.lift_limits();
+        self.turn(Event::Kill, ctx);
+    }
+
+    fn on_notice(&mut self, notice: Notice, ctx: &mut Context<Self>) {
+        match notice {
+            Notice::Terminate if self.seen.ended.is_none() => {
+                self.seen.is_terminated = true;
+                self.turn(Event::Signal { process: None, signal: SIGTERM }, ctx);
+            }
+            Notice::Reset => self.turn(Event::Reset, ctx),
+            Notice::Bandwidth { to, bytes_per_second } => {
+                self.shaper.limit(to, bytes_per_second);
+                if self.shaper.has_freed() {
+                    ctx.set_timer(Runs, Duration::ZERO);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn refuse(packet: &Packet) -> Option<Packet> {
+        // The kernel of a killed process still has its connections, and would not answer a plain ACK with a reset.
+        let is_ack = matches!(&packet.content, Content::Segment(Segment { open: false, finish: false, data, .. }) if data.is_empty());
+        let Event::Packet(packet) = packet.clone().into_event() else { return None };
+        packet.refusal().filter(|_| !is_ack).and_then(Packet::from_kernel)
+    }
+
+    fn after_crash(&self) -> Option<Self> {
+        Some(self.clone())
+    }
+
+    fn is_copyable(&self) -> bool {
+        self.running.is_none()
+    }
+
+    fn status(&self) -> Option<Status> {
+        self.seen.ended.map(|status| Status::new(format_args!("has ended with status {status}"), 0))
+    }
+}
+
+/// A copy of a running program shows what the original has done, but cannot go on.
+impl Clone for Host {
+    fn clone(&self) -> Self {
+        Host {
+            program: self.program.clone(),
+            machine: self.machine.clone(),
+            running: None,
+            streams: self.streams.clone(),
+            member: self.member.clone(),
+            aborts_loops: self.aborts_loops,
+            book: self.book.clone(),
+            supervisor: self.supervisor.clone(),
+            seen: self.seen.clone(),
+            wire: Wire::default(),
+            operations: self.operations.clone(),
+            readiness: self.readiness.clone(),
+            shaper: Shaper::default(),
+        }
+    }
+}
+
+impl Debug for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut shown = f.debug_struct("Host");
+        if let Some(line) = self.seen.lines.last() {
+            shown.field("printed", &readable(line.text.as_bytes()));
+        }
+        if let Some(status) = self.seen.ended {
+            shown.field("exit_status", &status);
+        }
+        shown.finish()
+    }
+}
+
+impl Hash for Host {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        // Lines are never changed.
+        (
+            self.running.is_some(),
+            self.seen.heard,
+            self.seen.lines.len(),
+            self.seen.lines.last(),
+            self.seen.ended,
+        )
+            .hash(state);
+    }
+}

@@ -1,0 +1,183 @@
+//! The options of a host: what its program gets, and how it is run.
+
+use super::Host;
+use crate::harness::{Harness, Member};
+use crate::names::AddressBook;
+use crate::restart::Restart;
+use crate::startup::{Ready, Stage, Startup};
+use netsplit::prelude::*;
+use netsplit_linux::find_executable;
+use netsplit_linux::internal::{Machine, Program};
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+impl Host {
+    fn with(mut self, change: impl FnOnce(&mut Program)) -> Host {
+        change(Arc::make_mut(&mut self.program));
+        self
+    }
+
+    /// Sets the directory to which the paths among the arguments are relative. The default is the current directory.
+    #[must_use]
+    pub fn in_directory(self, folder: impl Into<PathBuf>) -> Host {
+        self.with(|program| program.directory = folder.into())
+    }
+
+    /// Adds arguments. Files and directories that they name are copied in, under the same path.
+    #[must_use]
+    pub fn args<A: Into<String>>(self, arguments: impl IntoIterator<Item = A>) -> Host {
+        self.with(|program| program.arguments.extend(arguments.into_iter().map(Into::into)))
+    }
+
+    /// Sets a variable of the environment. Programs get only a few others, so that they behave alike on all machines.
+    #[must_use]
+    pub fn env(self, name: impl Into<String>, value: impl Into<String>) -> Host {
+        self.with(|program| program.environment.push((name.into(), value.into())))
+    }
+
+    /// Adds a file to the node's own file system. A relative path starts at the directory in which the program starts.
+    #[must_use]
+    pub fn file(self, path: impl Into<String>, content: impl Into<Vec<u8>>) -> Host {
+        self.with(|program| program.files.push((path.into(), content.into())))
+    }
+
+    /// Copies a file or a directory in, like those that arguments name: what the program imports, for example.
+    #[must_use]
+    pub fn copy_in(self, path: impl Into<String>) -> Host {
+        self.with(|program| program.copied.push(path.into()))
+    }
+
+    /// Runs the program in a container image, which the command `netsplit` has unpacked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_image(self, image: netsplit_linux::InImage) -> Host {
+        self.with(|program| program.image = Some(image))
+    }
+
+    /// Checks that the program and the files that it needs exist, which otherwise shows when it starts.
+    ///
+    /// # Errors
+    /// Names what does not exist.
+    pub fn check(&self) -> io::Result<()> {
+        if self.program.image.is_some() {
+            let all = vec![(std::net::Ipv4Addr::LOCALHOST, vec![String::new()])];
+            let hosts = netsplit_linux::internal::Hosts { all, ..Default::default() };
+            return Machine::new(&self.program, hosts).map(drop);
+        }
+        self.executable()?;
+        let brought = self.program.copied.iter().map(|path| self.program.directory.join(path));
+        match brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists()) {
+            Some(path) => Err(io::Error::new(
+                io::ErrorKind::NotFound,
+                format!("{}: no such file or directory", path.display()),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the real file of the program, and that of its interpreter if it is a script.
+    ///
+    /// # Errors
+    /// Fails if there is no such program.
+    pub fn executable(&self) -> io::Result<(PathBuf, Option<PathBuf>)> {
+        find_executable(&self.program)
+    }
+
+    /// Sets the sign that the program is ready.
+    #[must_use]
+    pub fn ready(mut self, sign: Ready) -> Host {
+        self.readiness.sign = Some(sign);
+        self
+    }
+
+    /// Reports the program's stages to `startup`, and delays its first start until other nodes have reached theirs.
+    #[must_use]
+    pub fn after(mut self, startup: &Startup, stages: Vec<(NodeId, Stage)>) -> Host {
+        (self.readiness.startup, self.readiness.after) = (startup.clone(), stages);
+        self
+    }
+
+    /// Lets the program read a file or a directory of the real system, at the same path.
+    #[must_use]
+    pub fn mount_read_only(self, path: impl Into<PathBuf>) -> Host {
+        self.with(|program| program.mounted.push(path.into()))
+    }
+
+    /// Mounts a directory of libraries, and puts it on the search paths that fit its content: a virtual environment, the target of
+    /// `pip install --target`, `node_modules`, or a directory of jars, gems, Perl modules or shared objects.
+    #[must_use]
+    pub fn libraries(self, directory: impl Into<PathBuf>) -> Host {
+        self.with(|program| program.libraries.push(directory.into()))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `in_directory`")]
+    #[must_use]
+    pub fn in_folder(self, path: impl Into<PathBuf>) -> Host {
+        self.in_directory(path)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `copy_in`")]
+    #[must_use]
+    pub fn bring(self, path: impl Into<String>) -> Host {
+        self.copy_in(path)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `mount_read_only`")]
+    #[must_use]
+    pub fn see(self, path: impl Into<PathBuf>) -> Host {
+        self.mount_read_only(path)
+    }
+
+    /// Lets time pass after each simulated system call, as on a slow machine. By default, calls take microseconds, so a packet or a
+    /// fault rarely falls between two of them.
+    ///
+    /// # Panics
+    /// Panics if `span` is longer than a second.
+    #[must_use]
+    #[track_caller]
+    pub fn call_time(self, span: Duration) -> Host {
+        assert!(span <= seconds(1), "call_time: {span:?} is longer than a second");
+        self.with(|program| program.call_time = span.as_nanos() as u64)
+    }
+
+    /// Aborts the program once it computes for three seconds of CPU time without a syscall. By default, it goes on and simulated time
+    /// passes, which takes as long as in reality.
+    #[must_use]
+    pub fn abort_endless_loops(self) -> Host {
+        Host { aborts_loops: true, ..self }
+    }
+
+    /// Records the requests that the program sends over TCP as its operations, for metrics and figures, unless it prints a history.
+    #[must_use]
+    pub fn derive_operations(mut self) -> Host {
+        self.operations.derives = true;
+        self
+    }
+
+    /// Reports the program's assertions to `harness`. `templates` is the directory of its test templates in the node, if it has any.
+    #[must_use]
+    pub fn in_harness(self, harness: &Harness, templates: Option<String>) -> Host {
+        let (directory, _) = netsplit_linux::RECORDS.rsplit_once('/').expect("it is absolute");
+        let host = Host { member: Some(Member::new(harness.clone(), templates)), ..self };
+        host.env("ANTITHESIS_OUTPUT_DIR", directory)
+            .env("ANTITHESIS_SDK_LOCAL_OUTPUT", netsplit_linux::RECORDS)
+    }
+
+    /// Sets the addresses and names of all nodes. Each host of the run needs the same book.
+    #[must_use]
+    pub fn address_book(self, book: Arc<AddressBook>) -> Host {
+        Host { book, ..self }
+    }
+
+    /// Sets when the program starts again after it has exited. By default, it starts only with its node.
+    #[must_use]
+    pub fn restart(mut self, policy: Restart) -> Host {
+        self.supervisor.policy = Some(policy);
+        self
+    }
+}

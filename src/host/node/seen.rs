@@ -1,0 +1,115 @@
+//! What checks and reports can ask a host about its program.
+
+use super::Host;
+use crate::harness::Harness;
+use crate::inspection::Snapshot;
+use crate::startup::Stage;
+use netsplit::node::NodeId;
+use netsplit::time::Time;
+use netsplit_linux::internal::Running;
+use std::io;
+
+/// What can be seen of the program from outside.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Seen {
+    /// The true time of its last restart.
+    pub(super) restarted: Option<Time>,
+    pub(super) lines: Vec<Line>,
+    /// The text after the last newline of stdout and of stderr.
+    pub(super) unfinished: [String; 2],
+    pub(super) heard: u64,
+    pub(super) ended: Option<i32>,
+    pub(super) guesses: u64,
+    /// It has got `SIGTERM` from a fault.
+    pub(super) is_terminated: bool,
+}
+
+/// A line that a program has printed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Line {
+    /// When it was printed, on the node's monotonic clock.
+    pub time: Time,
+    /// When it was printed, in the true time of the run. A clock that drifts does not change it.
+    pub true_time: Time,
+    /// Whether it was printed to stderr.
+    pub is_error: bool,
+    /// The line, without the newline.
+    pub text: String,
+}
+
+impl Host {
+    /// Returns what the program has printed since its node started.
+    pub fn lines(&self) -> &[Line] {
+        &self.seen.lines
+    }
+
+    /// Returns what the program has printed without a newline so far, for each stream that has such text.
+    pub fn unfinished_lines(&self) -> impl Iterator<Item = &str> {
+        self.seen.unfinished.iter().map(String::as_str).filter(|text| !text.is_empty())
+    }
+
+    /// Returns whether the program has printed a line that contains `text`, finished or not.
+    pub fn has_printed(&self, text: &str) -> bool {
+        let lines = self.seen.lines.iter().map(|line| line.text.as_str());
+        lines.chain(self.unfinished_lines()).any(|line| line.contains(text))
+    }
+
+    /// Returns the true time at which the program last restarted, or `None` if it never has.
+    pub fn restarted(&self) -> Option<Time> {
+        self.seen.restarted
+    }
+
+    /// Returns the exit status of the program if it has ended, or 128 and the number of the signal that ended it.
+    pub fn exit_status(&self) -> Option<i32> {
+        self.seen.ended
+    }
+
+    /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
+    pub fn ending(&self) -> Option<String> {
+        let status = self.seen.ended?;
+        let lines: Vec<&str> = self.seen.lines.iter().map(|line| line.text.as_str()).collect();
+        Some(crate::ending::describe(status, &lines))
+    }
+
+    /// Describes the waits of its threads, with a sentence for each group of equal ones.
+    pub fn waits(&self) -> Vec<String> {
+        self.running.as_ref().map(Running::waits).unwrap_or_default()
+    }
+
+    /// Returns how often the real time decided which thread ran next, because one computed for seconds without a system call. Only runs
+    /// without guesses repeat exactly.
+    pub fn guesses(&self) -> u64 {
+        self.seen.guesses
+    }
+
+    /// Takes a snapshot of each process, for a debugger.
+    #[doc(hidden)]
+    pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
+        self.running.as_ref().map_or(Ok(Vec::new()), Running::snapshots)
+    }
+
+    /// Returns the stage of another node for which its first start waits.
+    pub fn awaited(&self) -> Option<(NodeId, Stage)> {
+        self.readiness.awaited()
+    }
+
+    /// Returns the true time of the last sign that the program is [ready](Self::ready).
+    ///
+    /// # Errors
+    /// Says what is missing: `does not listen on port 80 for other nodes`.
+    pub fn last_ready(&self) -> Result<Time, String> {
+        self.readiness.last_sign()
+    }
+
+    /// Returns the true time at which an operation of the program last succeeded: one of the history that it prints, or else a request
+    /// that it has sent over TCP, also a blocking one.
+    pub fn last_success(&self) -> Option<Time> {
+        self.operations.last_success
+    }
+
+    /// Returns the harness to which it reports.
+    pub fn harness(&self) -> Option<&Harness> {
+        self.member.as_ref().map(|member| &member.harness)
+    }
+}

@@ -1,0 +1,203 @@
+//! A turn of a host: gives an event to its kernel, and passes on what the programs print and send.
+
+use super::{Host, Line, Runs, SIGTERM};
+use crate::message::receiver;
+use crate::packet::Packet;
+use crate::wire::Label;
+use crate::{history, inspection};
+use netsplit::prelude::*;
+use netsplit::process::{Caveat, Disk, DiskEvent};
+use netsplit::time::{Time, nanoseconds_of};
+use netsplit_linux::internal::{Event, Input, Turn};
+use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH, Note};
+use std::net::SocketAddr;
+use std::sync::Once;
+
+/// The characters of a line that pages show.
+const NOTE: usize = 500;
+/// The warning for a run in which a thread was preempted by real CPU time.
+const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
+/// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
+const BUSY: u64 = 300_000;
+
+impl Host {
+    /// Sends a line of the standard output to the node that it names.
+    fn send_line(&mut self, line: String, ctx: &mut Context<Self>) {
+        let Some(streams) = &mut self.streams else { return };
+        match receiver(&line) {
+            Ok(to) if streams.answer(&to, &line) || !streams.lets_pass(&to, &line, ctx.monotonic()) => {}
+            Ok(to) => match ctx.find(&to) {
+                Some(to) => ctx.send(to, Packet::line(line)),
+                None => streams.object(format!("sends a message to {to}, which does not exist: {line}")),
+            },
+            Err(flaw) => streams.object(flaw),
+        }
+    }
+
+    pub(super) fn turn(&mut self, event: Event, ctx: &mut Context<Self>) {
+        if self.running.is_none() && self.supervisor.is_finished || self.machine.is_none() {
+            return;
+        }
+        let now = ctx.monotonic();
+        let wall_offset = i128::from(EPOCH) + ctx.signed_now() - i128::from(now.as_nanoseconds());
+        if let Event::Packet(packet) = &event {
+            self.wire.receive(packet);
+            // A response comes before the lines that it causes.
+            self.record_derived(ctx);
+        }
+        let is_killed = matches!(event, Event::Kill);
+        let input = Input {
+            now: now.as_nanoseconds(),
+            wall_offset: wall_offset.clamp(0, u64::MAX.into()) as u64,
+            event,
+            disk: disk_state(ctx.disk()),
+            lists_calls: ctx.is_compared(),
+        };
+        let (machine, running) =
+            self.machine.as_ref().zip(self.running.as_mut()).expect("a running program was not copied");
+        let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
+        let mut turn = turn.unwrap_or_else(|error| self.fail(error, ctx));
+        self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
+        self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
+        let Turn {
+            lines,
+            unfinished,
+            packets,
+            closed,
+            received,
+            wake,
+            exit_status,
+            guesses,
+            notes,
+            disk,
+            calls,
+            ..
+        } = turn;
+        disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
+        calls.iter().for_each(|call| ctx.note(call));
+        for line in lines {
+            if self.streams.is_some() && !line.is_error {
+                self.send_line(line.text, ctx);
+                continue;
+            }
+            match history::event(&line.text).filter(|_| !line.is_error) {
+                Some(event) => self.operations.record_printed(event, ctx),
+                None => ctx.note(line.text.chars().take(NOTE).collect::<String>()),
+            }
+            self.seen.lines.push(Line {
+                time: now,
+                true_time: ctx.true_time(),
+                is_error: line.is_error,
+                text: line.text,
+            });
+        }
+        if let Some(unfinished) = unfinished {
+            self.seen.unfinished = unfinished;
+        }
+        for note in notes {
+            match note {
+                Note::Unsupported(what) => {
+                    ctx.note(format_args!("not simulated: {what}"));
+                    ctx.caveat(Caveat::NotSimulated, what);
+                }
+                Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
+            }
+        }
+        if let Some(status) = exit_status {
+            ctx.note(format_args!("exits with status {status}"));
+        }
+        // Any way of obeying SIGTERM is a part of the fault. Another fatal signal is not.
+        if let Some(status) =
+            exit_status.filter(|status| !self.seen.is_terminated || *status > 128 && *status != 128 + SIGTERM)
+        {
+            self.seen.ended = Some(status);
+            self.supervisor.exited(status, now);
+        }
+        self.seen.heard = received;
+        self.seen.guesses += guesses;
+        if guesses > 0 {
+            ctx.note(GUESS);
+            ctx.caveat(Caveat::MayDiffer, "a thread computes for seconds without a system call");
+            static SAID: Once = Once::new();
+            SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
+        }
+        self.transmit(packets, closed, wake, ctx);
+        let look = self.member.as_ref().and_then(|member| member.patience(ctx.id())).map(|span| now + span);
+        let due =
+            self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
+        let wake = wake.into_iter().chain(due).min();
+        match wake {
+            Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
+            None => ctx.cancel_timer(&Runs),
+        }
+    }
+
+    /// Sends the packets of a turn, and follows its connections.
+    fn transmit(
+        &mut self,
+        packets: Vec<netsplit_linux::Packet>,
+        closed: Vec<Closed>,
+        wake: Option<u64>,
+        ctx: &mut Context<Self>,
+    ) {
+        self.shaper.release(ctx.monotonic()).into_iter().for_each(|(to, packet)| send_to(to, packet, ctx));
+        packets.into_iter().for_each(|packet| self.send(packet, ctx));
+        closed.into_iter().for_each(|closed| self.wire.close(closed));
+        if wake.is_none_or(|wake| wake > ctx.monotonic().as_nanoseconds() + self.program.call_time + BUSY) {
+            self.wire.rest();
+        }
+        self.record_derived(ctx);
+    }
+
+    fn record_derived(&mut self, ctx: &mut Context<Self>) {
+        self.wire.take_derived().into_iter().for_each(|event| self.operations.record_derived(event, ctx));
+    }
+
+    /// Sends a packet to the node at its address, if there is one, or to all others.
+    fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
+        let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
+        let SocketAddr::V4(to) = packet.to else { return };
+        let receiver = self.book.owner(*to.ip()).and_then(|index| ctx.nodes().nth(index));
+        let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
+        let Some(packet) = Packet::from_kernel(packet) else { return };
+        match receiver {
+            Some(node) => self
+                .shaper
+                .hold(node, (packet, label), ctx.monotonic())
+                .into_iter()
+                .for_each(|packet| send_to(node, packet, ctx)),
+            None if is_for_many => {
+                ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
+            }
+            None => {}
+        }
+    }
+}
+
+fn send_to(node: NodeId, (packet, label): (Packet, Option<Label>), ctx: &mut Context<Host>) {
+    match label {
+        Some(label) => ctx.send_labelled(node, packet, label),
+        None => ctx.send(node, packet),
+    }
+}
+
+fn disk_state(
+    Disk { sync_latency, ignores_syncs, fails_writes, fails_syncs, is_full, .. }: Disk,
+) -> DiskState {
+    DiskState {
+        sync_latency: nanoseconds_of(sync_latency),
+        ignores_syncs,
+        fails_writes,
+        fails_syncs,
+        is_full,
+    }
+}
+
+fn disk_event(used: DiskUse) -> DiskEvent {
+    match used {
+        DiskUse::Sync => DiskEvent::Sync,
+        DiskUse::WriteError => DiskEvent::WriteError,
+        DiskUse::SyncError => DiskEvent::SyncError,
+        DiskUse::NoSpace => DiskEvent::NoSpace,
+    }
+}
