@@ -264,13 +264,8 @@ impl Experiment<'_> {
             }
             *judge = judge.healed_at(sim.quiet_from(healed));
         }
-        let (healed, start_up) =
-            (sim.quiet_from(healed), sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO);
-        let end = match self.end {
-            End::At(end) => end + start_up,
-            End::Settled { .. } => healed,
-        };
-        let end = end.min(limit);
+        let healed = sim.quiet_from(healed);
+        let end = self.end_of_faults(sim, healed).min(limit);
         while sim.step_before(end) {
             if is_over(sim, judge) {
                 return;
@@ -300,9 +295,9 @@ impl Experiment<'_> {
     }
 
     /// Returns when the run ends, or when everything is repaired if it goes on after that.
-    pub(super) fn end_of_faults(&self, healed: Time) -> Time {
+    pub(super) fn end_of_faults(&self, sim: &Engine, healed: Time) -> Time {
         match self.end {
-            End::At(end) => end,
+            End::At(end) => end + (sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO),
             End::Settled { .. } => healed,
         }
     }

@@ -166,7 +166,7 @@ impl<'e> Walks<'e> {
         let mut place = || stream.below(self.timeouts.len() as u64) as usize;
         let timeout = self.timeouts[place().max(place())];
         let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
-        let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(healed));
+        let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(&sim, healed));
         let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
         let lossy = if self.nemesis.loses_single_messages() { nodes.clone() } else { Vec::new() };
         if (self.may_be_late || !lossy.is_empty()) && stream.below(4) > 0 {

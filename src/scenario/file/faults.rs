@@ -27,8 +27,6 @@ type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
 /// Makes the faults of an entry, given the state of the world at that time.
 type MakeFaults = Arc<dyn Fn(&World) -> Vec<Fault> + Send + Sync>;
 
-/// The grace period of `docker stop`.
-const GRACE: Duration = Duration::from_secs(10);
 const ONE_OF: &str = "expected either `node` or `between`";
 
 /// An entry of `[[faults]]` with its nodes and times.
@@ -213,7 +211,8 @@ impl Scenario {
             }
             Action::Clock(clock) => each(find(&clock.node)?, self.clock_faults(clock)?),
             Action::Terminate(names) => {
-                let grace = entry.get_ref().grace.as_ref().map_or(Ok(GRACE), |grace| self.span(grace))?;
+                let grace =
+                    entry.get_ref().grace.as_ref().map_or(Ok(Fault::GRACE), |grace| self.span(grace))?;
                 each(find(names)?, move |node| vec![Fault::Terminate { node, grace }])
             }
             Action::Slow(SlowEntry { node, between, by }) => {

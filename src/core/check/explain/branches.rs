@@ -81,7 +81,7 @@ impl Experiment<'_> {
     ) -> Option<Vec<Checked>> {
         let healed = self.healed(&case.plan(), &DrawnFaults::default(), trial);
         // `finish` handles the end of the run and everything after it.
-        let until = from.min(self.end_of_faults(healed));
+        let until = from.min(self.end_of_faults(&trunk.sim, healed));
         if let Some(before) = until.as_nanoseconds().checked_sub(1).map(Time::from_nanoseconds) {
             while trunk.sim.step_before(before) {
                 trunk.judge.ask(trunk.sim.world(), trunk.sim.now());

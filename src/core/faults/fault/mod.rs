@@ -124,6 +124,9 @@ impl fmt::Display for FaultKind {
 }
 
 impl Fault {
+    /// The default `grace` of [`Terminate`](Self::Terminate), as for `docker stop`.
+    pub const GRACE: Duration = Duration::from_secs(10);
+
     /// Returns the kind of the fault, or `None` if it is a repair.
     pub fn kind(&self) -> Option<FaultKind> {
         match self {

@@ -133,8 +133,6 @@ impl Kind {
 /// The longest time that a slow disk adds to a sync, in nanoseconds.
 const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 
-/// The grace period of `docker stop`.
-pub(super) const GRACE: Duration = Duration::from_secs(10);
 /// The bandwidths of throttled links, in bytes per second.
 const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
 
@@ -201,7 +199,7 @@ impl AnyKind {
         let fault = match self {
             AnyKind::Listed(kind) => return kind.draw(stream, nodes, drifts),
             AnyKind::Terminations => {
-                return vec![Fault::Terminate { node: one_of(nodes, stream), grace: GRACE }];
+                return vec![Fault::Terminate { node: one_of(nodes, stream), grace: Fault::GRACE }];
             }
             AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
             AnyKind::Throttles if nodes.len() < 2 => return Vec::new(),
