@@ -193,6 +193,9 @@ pub(crate) struct Tally {
     pub(crate) caveats: Caveats,
     #[serde(default, skip_serializing_if = "Assertions::is_empty")]
     pub(crate) assertions: Assertions,
+    /// The nanoseconds that the runs took to become ready, in addition to their durations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) start_up: Option<u64>,
 }
 
 /// One check over all seeds.
@@ -240,6 +243,7 @@ impl Tally {
             optional: BTreeSet::new(),
             caveats: Caveats::default(),
             assertions: Assertions::default(),
+            start_up: None,
         }
     }
 
@@ -255,6 +259,7 @@ impl Tally {
         }
         self.caveats.merge(&finished.caveats);
         self.assertions.merge(&finished.assertions);
+        self.add_start_up(finished.ready.as_nanoseconds());
         self.sent += finished.metrics.sent();
         self.dropped += finished.metrics.dropped();
         if let Some(received) = &mut self.received {
@@ -270,6 +275,10 @@ impl Tally {
             *occurred += u64::from(in_run.0);
             *had_effect += u64::from(in_run.1);
         }
+    }
+
+    fn add_start_up(&mut self, nanoseconds: u64) {
+        self.start_up = Some(self.start_up.unwrap_or(0).saturating_add(nanoseconds)).filter(|sum| *sum > 0);
     }
 
     /// Adds the runs of another part of the sweep.
@@ -290,6 +299,7 @@ impl Tally {
         }
         self.caveats.merge(&others.caveats);
         self.assertions.merge(&others.assertions);
+        self.add_start_up(others.start_up.unwrap_or(0));
         self.sent += others.sent;
         self.dropped += others.dropped;
         self.received = self.received.take().zip(others.received.as_ref()).map(|(mut received, others)| {

@@ -8,9 +8,9 @@ use netsplit::time::format_span;
 use std::time::Duration;
 
 pub(crate) fn ok_per_second(row: &Row) -> String {
-    row.tally
-        .operations
-        .ok_per_second(row.runner.scenario.content.duration.as_secs_f64() * row.tally.seeds as f64)
+    let durations = row.runner.scenario.content.duration.as_secs_f64() * row.tally.seeds as f64;
+    let start_up = Duration::from_nanos(row.tally.start_up.unwrap_or(0));
+    row.tally.operations.ok_per_second(durations + start_up.as_secs_f64())
 }
 
 /// What is printed for the clients on the two sides of a partition, while it lasts.
