@@ -46,6 +46,7 @@ pub use node::{DISCARDED, Host, Line, Runs};
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
 pub use startup::{Probe, Ready, Stage, Startup};
+pub use wire::UNANSWERED;
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///

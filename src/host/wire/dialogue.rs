@@ -53,7 +53,8 @@ pub(super) struct Dialogue {
     first_request: Option<String>,
     /// The error in response to the last request of the setup.
     refusal: Option<String>,
-    waiting: VecDeque<(Role, Option<Id>)>,
+    /// The requests without a response, each with its operation and its text.
+    waiting: VecDeque<(Role, Option<Id>, String)>,
     label: Option<Label>,
     pub(super) derived: Vec<Derived>,
 }
@@ -117,12 +118,12 @@ impl Dialogue {
             }
             (Role::Setup, _) => None,
         };
-        self.waiting.push_back((role, id));
+        self.waiting.push_back((role, id, text.to_string()));
     }
 
     /// Answers the oldest request, if there is one.
     pub(super) fn respond(&mut self, text: &str, is_ok: bool) {
-        let Some((role, id)) = self.waiting.pop_front() else { return };
+        let Some((role, id, _)) = self.waiting.pop_front() else { return };
         if role == Role::Setup {
             self.refusal = (!is_ok).then(|| text.to_string());
         } else if is_ok && self.side == Side::Client {
@@ -139,13 +140,18 @@ impl Dialogue {
         self.waiting.len()
     }
 
+    /// Returns the oldest request without a response.
+    pub(super) fn unanswered(&self) -> Option<&str> {
+        self.waiting.front().map(|(_, _, text)| text.as_str())
+    }
+
     pub(super) fn is_waiting(&self) -> bool {
         !self.waiting.is_empty()
     }
 
     pub(super) fn is_invocation_of_waiting(&self, derived: &Derived) -> bool {
         let Derived::Invoke(id, _) = derived else { return false };
-        self.waiting.iter().find_map(|(_, id)| *id).is_some_and(|oldest| (oldest..=self.last).contains(id))
+        self.waiting.iter().find_map(|(_, id, _)| *id).is_some_and(|oldest| (oldest..=self.last).contains(id))
     }
 
     /// Ends the operation of a connection that is established and has no request.

@@ -25,6 +25,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use stream::Stream;
 
+/// The beginning of the label with which a server closes a connection on a request. The request follows.
+#[doc(hidden)]
+pub const UNANSWERED: &str = "Disconnect without a response to ";
+
 /// The local and the remote address of a connection.
 type Key = (SocketAddr, SocketAddr);
 
@@ -191,11 +195,13 @@ impl Connection {
 
     /// Labels a FIN that is news: it neither follows the peer's nor ends an exchange.
     fn label_of_fin(&self) -> Option<Label> {
-        let text = match (self.side, self.dialogue.is_waiting(), self.has_sent) {
+        let text = match (self.side, self.dialogue.unanswered(), self.has_sent) {
             _ if self.incoming.as_ref().is_some_and(Stream::has_ended) => return None,
-            (Side::Client, true, false) if !self.has_received => "Disconnect before the response",
-            (Side::Server, true, false) => "Disconnect without a response",
-            (Side::Server, false, false) => "Disconnect of an idle connection",
+            (Side::Client, Some(request), false) if !self.has_received => {
+                format!("Disconnect before the response to {request}")
+            }
+            (Side::Server, Some(request), false) => format!("{UNANSWERED}{request}"),
+            (Side::Server, None, false) => "Disconnect of an idle connection".to_string(),
             _ => return None,
         };
         Some(Label::new(text))

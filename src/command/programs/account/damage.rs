@@ -7,7 +7,7 @@ use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::record::DropReason;
 use netsplit::time::Time;
-use netsplit_host::DISCARDED;
+use netsplit_host::{DISCARDED, UNANSWERED};
 use std::collections::BTreeSet;
 
 /// The most faults that get a row.
@@ -119,15 +119,24 @@ impl Account<'_> {
         let own = || self.events.sent.iter().filter(|it| it.from == node && (at..until).contains(&it.at));
         let closed: Vec<_> = own().filter(|it| it.at == at && CLOSING.contains(&&*it.kind)).collect();
         let refused: Vec<_> = own().filter(|it| it.text.ends_with("(connection refused)")).collect();
-        let unanswered = closed.iter().filter(|it| it.text == "Disconnect without a response").count();
+        let unanswered: Vec<_> =
+            closed.iter().filter_map(|it| Some((it.to, it.text.strip_prefix(UNANSWERED)?))).collect();
         let parts = [("closes", closed), ("refuses", refused)].map(|(verb, all)| {
             let (count, peers) = (all.len(), self.list(all.iter().map(|message| message.to)));
             (count > 0)
                 .then(|| format!("{verb} {count} connection{} of {peers}", if count == 1 { "" } else { "s" }))
         });
-        let unanswered = (unanswered > 0).then(|| format!("requests left without a response: {unanswered}"));
-        let parts: Vec<String> = parts.into_iter().chain([unanswered]).flatten().collect();
-        Vec::from_iter((!parts.is_empty()).then(|| parts.join("; ")))
+        let connections =
+            parts.into_iter().flatten().reduce(|closes, refuses| format!("{closes}; {refuses}"));
+        let unanswered = unanswered.first().map(|(peer, request)| {
+            let others = if unanswered.len() > 1 {
+                format!(" (and {} more)", unanswered.len() - 1)
+            } else {
+                String::new()
+            };
+            format!("never answers {}: {request}{others}", self.world.name(*peer))
+        });
+        connections.into_iter().chain(unanswered).collect()
     }
 
     /// Returns `drops 3 messages, first client > server: GET x`.
