@@ -178,6 +178,9 @@ impl AnyModel for Maelstrom {
     fn runs_programs(&self) -> bool {
         true
     }
+    fn hides_ids(&self) -> bool {
+        true
+    }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {
         let command = Parameters::read(Some(scenario)).unwrap_or_default().command;
         Some(Executables::of(scenario, [&command[..]].into_iter(), KERNEL, |path| {

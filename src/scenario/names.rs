@@ -28,8 +28,28 @@ impl Names {
         })
     }
 
-    /// Turns the `client 2` of a checker into the name of node 2.
+    /// Turns the `client 2` of a checker into the name of node 2. The lanes of its drawing stay aligned.
     pub fn clients(&self, text: &str) -> String {
+        if self.is_empty() {
+            return text.to_string();
+        }
+        let lanes = text.lines().filter_map(|line| self.lane(line));
+        let width = lanes.map(|name| name.chars().count()).max().unwrap_or(0);
+        let margin = text.lines().filter_map(|line| self.lane(line).and(line.find('|'))).min();
+        let named = |line: &str| match self.lane(line).zip(margin) {
+            Some((name, margin)) => format!("{name:width$}  {}", &line[margin..]),
+            None => self.sentence(line),
+        };
+        text.split_inclusive('\n').map(named).collect()
+    }
+
+    /// Returns the name of the client if the line is its lane in a drawing: `client 2   |--read--|`.
+    fn lane(&self, line: &str) -> Option<&String> {
+        let (index, _) = line.strip_prefix("client ")?.split_once('|')?;
+        self.0.get(index.trim_end().parse::<usize>().ok()?)
+    }
+
+    fn sentence(&self, text: &str) -> String {
         let mut parts = text.split("client ");
         let first = parts.next().unwrap_or_default().to_string();
         parts.fold(first, |named, part| {
@@ -65,6 +85,10 @@ mod tests {
         assert_eq!(
             names.clients("client 1: a client 0, client 7, client x"),
             "db-0: a db, client 7, client x"
+        );
+        assert_eq!(
+            names.clients("client 0 is late\nclient 0      |-b-|\nclient 1  |-a-|"),
+            "db is late\ndb        |-b-|\ndb-0  |-a-|"
         );
     }
 }

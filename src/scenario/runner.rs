@@ -220,6 +220,7 @@ impl Runner {
         for breach in checks.iter_mut().filter_map(|check| check.breach.as_mut()) {
             if !breach.moments.is_empty() {
                 breach.how = self.names.clients(&breach.how);
+                breach.drawing = self.names.clients(&breach.drawing);
             }
         }
         let (listener, metrics, staleness, impact, digest, recording) =
@@ -227,7 +228,10 @@ impl Runner {
         let impact = sim.observer(impact).clone();
         let (mut metrics, end) = (sim.observer(metrics).clone(), sim.now());
         metrics.ended(end);
-        let recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
+        let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
+        if !self.names.is_empty() {
+            recording.hide_ids();
+        }
         metrics.set_leaders(recording.leaders());
         let others =
             self.others.as_ref().filter(|_| observe.recording.is_some() && trial.stop == Stop::Never);

@@ -98,7 +98,8 @@ pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
         ));
     }
     let scene = scene(runner, shrunk)?;
-    Some(format!("`{}` is violated: {}\n{scene}", shrunk.failure.property, shrunk.failure.how))
+    let how = runner.names.clients(&shrunk.failure.how);
+    Some(format!("`{}` is violated: {how}\n{scene}", shrunk.failure.property))
 }
 
 /// Prints a shrunk failure, what led to it, and its case, or else why it is not shrunk.

@@ -19,7 +19,7 @@
 //! # The JSON of a run
 //!
 //! ```text
-//! { name, seed, case, digest, command, test,
+//! { name, seed, case, digest, command, test, hidesIds,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
 //!   account: [{ at, kind, node, text, details }],
@@ -172,6 +172,7 @@ impl Run {
             }),
             ("captions", &|json| self.recording.write_captions(json)),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
+            ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
             ("tasks", &|json| json.list(&self.tasks, Task::write)),

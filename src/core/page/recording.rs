@@ -28,6 +28,7 @@ pub struct Recording {
     pub(super) texts: Texts,
     pub(super) captions: Vec<Caption>,
     pub(super) account: Vec<Entry>,
+    pub(super) hides_ids: bool,
     /// The texts of [minor](is_minor) messages and timers.
     minor: BTreeSet<u32>,
     /// The rows of messages that were sent.
@@ -164,6 +165,11 @@ impl Recording {
     /// Sets the account with which the page of a failure begins.
     pub fn set_account(&mut self, account: Vec<Entry>) {
         self.account = account;
+    }
+
+    /// Makes the page call nodes only by their names, and never `n0`.
+    pub fn hide_ids(&mut self) {
+        self.hides_ids = true;
     }
 
     /// Returns the names of the nodes, in the order of their numbers.

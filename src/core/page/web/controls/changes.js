@@ -4,7 +4,7 @@ import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js"
 import { withCaptions } from "../run/captions.js";
 import { moment } from "../run/format.js";
 import { readRun } from "../run/run.js";
-import { lineInWords } from "../run/words.js";
+import { lineInWords, withNames } from "../run/words.js";
 import { addedLines, linesOf, rebased } from "./case.js";
 /** @import { Request, Source } from "./source.js" */
 /** @import { Run } from "../run/run.js" */
@@ -199,7 +199,7 @@ export class Changes {
       button(
         element("span", {}, lineInWords(run, line), element("b", { "aria-hidden": true }, "×")),
         () => this.edit(next),
-        { class: "trace", title: `${title}: ${line}` },
+        { class: "trace", title: `${title}: ${withNames(run, line)}` },
       );
     const isTold = this.pending && !this.source;
     keepingFocus(this.bar, () =>
@@ -219,7 +219,7 @@ export class Changes {
             element("code", {}, this.command),
             " and make this change there.",
           ),
-        isTold && copyButton(() => this.pending, "Copy the case"),
+        isTold && copyButton(() => withNames(run, this.pending), "Copy the case"),
         !this.pending && !this.error && !isBusy && verdictOf(run),
         element(
           "span",

@@ -5,7 +5,7 @@ import { withEdit, withFault, withRepair } from "./case.js";
 import { button, element, fill } from "../view/dom.js";
 import { duration, moment } from "../run/format.js";
 import { changed, atStep, following } from "../view/view.js";
-import { messageLabel, whyLost } from "../run/words.js";
+import { messageLabel, whyLost, withNames } from "../run/words.js";
 /** @import { Child } from "../view/dom.js" */
 /** @import { Change } from "./legend.js" */
 /** @import { View } from "../view/view.js" */
@@ -68,10 +68,11 @@ export function createMenu(parent, change, edit) {
           ? "is still in flight at the end"
           : `arrives after ${duration(took)}`;
       const step = end[message] < 0 ? -1 : recording.step[end[message]];
+      const route = `${names[0]} → ${names[1]}, ${withNames(run, address)}`;
       open(
         x,
         y,
-        element("h3", {}, messageLabel(run, message), element("small", {}, `${names[0]} → ${names[1]}, ${address}`)),
+        element("h3", {}, messageLabel(run, message), element("small", {}, route)),
         element("code", {}, recording.texts[messages.text[message]]),
         element("p", {}, `Sent at ${moment(sent[message], run.unit)}, ${fate}.`),
         element(
@@ -121,7 +122,7 @@ export function createMenu(parent, change, edit) {
       open(
         box.left,
         box.bottom + 4,
-        element("h3", {}, nodes[node].name, element("small", {}, name)),
+        element("h3", {}, nodes[node].name, !json.hidesIds && element("small", {}, name)),
         element(
           "div",
           { class: "acts" },

@@ -3,6 +3,7 @@
 import { button, copyButton, element, fill } from "../view/dom.js";
 import { duration, moment } from "../run/format.js";
 import { atStep, atTime, changed, near } from "../view/view.js";
+import { withNames } from "../run/words.js";
 /** @import { Change } from "./legend.js" */
 /** @import { Price } from "../run/prices.js" */
 /** @import { Check, Figure } from "../run/run.js" */
@@ -85,7 +86,7 @@ export function drawResults(parent, view, change, page) {
     ...json.figures.map(figure),
     json.command && copied("Reproduce this run", json.command),
     json.test && copied("The run as a test", json.test),
-    json.case && copied("Case", json.case),
+    json.case && copied("Case", withNames(run, json.case)),
     json.digest && copied("Digest", json.digest),
   );
 }

@@ -4,7 +4,7 @@ import { button, copyButton, element, fill } from "../view/dom.js";
 import { linesOf } from "./case.js";
 import { exact, nanoseconds } from "../run/format.js";
 import { createControls } from "./values.js";
-import { lineInWords } from "../run/words.js";
+import { lineInWords, withNames } from "../run/words.js";
 /** @import { Changes, Version } from "./changes.js" */
 /** @import { Parameter, Source } from "./source.js" */
 
@@ -89,10 +89,10 @@ function drawLines(parent, changes) {
     });
     return element(
       "div",
-      { role: "group", "aria-label": line },
+      { role: "group", "aria-label": withNames(run, line) },
       element(
         "label",
-        { title: line },
+        { title: withNames(run, line) },
         element("input", { type: "checkbox", checked: isOn, onchange: toggle }),
         element("span", {}, lineInWords(run, hasEnd ? fault : line)),
       ),
@@ -105,7 +105,7 @@ function drawLines(parent, changes) {
       "h3",
       {},
       "Faults and edits",
-      copyButton(() => json.case),
+      copyButton(() => withNames(run, json.case)),
     ),
     ...lines.map((line) => row(line, true)),
     ...left.map((line) => row(line, false)),

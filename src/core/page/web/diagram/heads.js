@@ -193,10 +193,11 @@ function newHead({ run }, node, choose) {
   const whole = nodes[node].name;
 
   const short = whole.replace(/^(\w)\w*-(?=\d+$)/, "$1").slice(0, 5);
+  const id = !run.json.hidesIds && `n${node}`;
   const name = element(
     "button",
-    { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": `${whole}, n${node}` },
-    element("span", { class: "whole" }, whole, !run.json.account?.length && element("small", {}, `n${node}`)),
+    { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": id ? `${whole}, ${id}` : whole },
+    element("span", { class: "whole" }, whole, id && element("small", {}, id)),
     element("span", { class: "short" }, short),
   );
   name.addEventListener("click", () => choose(node, name));

@@ -68,6 +68,7 @@ import { statesOf } from "./states.js";
  * @property {Point | null} [point]
  * @property {CaptionJson[]} [captions]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
+ * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`
  * @property {Moment[]} [moments]
  * @property {Price[]} [prices]
  * @property {Task[]} [tasks]

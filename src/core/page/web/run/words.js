@@ -284,15 +284,24 @@ export function faultInWords({ recording }, fault) {
 }
 
 /**
+ * Turns `crash n0` into `crash server`, if the run hides ids.
+ * @param {Run} run
+ * @param {string} text
+ */
+export function withNames({ json, recording }, text) {
+  return json.hidesIds ? text.replace(/\bn(\d+)\b/g, (id, index) => recording.nodes[index]?.name ?? id) : text;
+}
+
+/**
  * Says what a line of a case does.
  * @param {Run} run
  * @param {string} line such as `drop n3>n1#4 (Accept)` or `crash n2 at 1.2s until 1.5s`
  */
 export function lineInWords(run, line) {
   const edit = /^(drop|delay|duplicate) n(\d+)>n(\d+)#\d+ \(([^)]*)\) ?(.*)$/.exec(line);
-  const fault = /^((?:crash|kill|pause|partition|slow|clock|disk) .*) at (.*)$/.exec(line);
+  const fault = /^((?:crash|kill|terminate|reset|pause|partition|slow|throttle|clock|disk) .*) at (.*)$/.exec(line);
   if (fault) return `${faultInWords(run, fault[1])} at ${fault[2]}`;
-  if (!edit) return line;
+  if (!edit) return withNames(run, line);
   const [, word, from, to, kind] = edit;
   const delay = rounded(edit[5]);
   const name = (/** @type {string} */ node) => run.recording.nodes[Number(node)]?.name ?? `n${node}`;
