@@ -10,6 +10,13 @@ use crate::kernel::{Fd, Object};
 use crate::sys::fs::{path_of, stat};
 use libc::{AT_EMPTY_PATH, AT_FDCWD, timespec};
 
+/// Returns whether a syscall sets or removes an ACL. `sed -i` and `cp -p` try that first, and use `chmod` on a file system without ACLs,
+/// so the failure is not worth a report.
+pub(super) fn changes_acl(call: &Call<'_>, syscall: &str) -> bool {
+    let name = || call.real.read_string(call.site.registers.arguments()[1]);
+    syscall.ends_with("xattr") && name().is_ok_and(|name| name.starts_with(b"system.posix_acl_"))
+}
+
 /// Tells inotify about a change of a file, and of its entry in its directory.
 pub(super) fn report(call: &mut Call<'_>, file: &Real, event: u32) {
     if call.kernel.has_inotifiers() {

@@ -54,6 +54,7 @@ pub(crate) fn dispatch(call: &mut Call<'_>) -> Result<Reply> {
 
         Some((_, Action::Native)) => Ok(Reply::Native),
         Some((_, Action::NoEffect)) => Ok(Reply::Value(0)),
+        Some((name, Action::Unsupported(error))) if attributes::changes_acl(call, name) => Err(*error),
         Some((name, Action::Unsupported(error))) => Err(call.unsupported(name, *error)),
         None => Err(call.unsupported(format_args!("syscall {number}"), ENOSYS)),
     }

@@ -51,6 +51,8 @@ pub(super) fn socket(call: &mut Call<'_>, family: i32, kind: i32, protocol: i32)
         (libc::AF_NETLINK, SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE) => {
             return call.create(kind, |_| Object::Netlink(Netlink::default()));
         }
+        // Go's listeners try Multipath TCP first. Many kernels lack it, so this is not worth a report.
+        (AF_INET | AF_INET6, SOCK_STREAM, libc::IPPROTO_MPTCP) => return Err(EPROTONOSUPPORT),
         (AF_INET | AF_INET6, SOCK_RAW, 1..) | (libc::AF_PACKET, ..) => EPERM,
         (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM | SOCK_RAW, _) | (libc::AF_NETLINK, ..) => {
             EPROTONOSUPPORT
