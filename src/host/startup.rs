@@ -168,7 +168,10 @@ impl Readiness {
         let is_ready = match &self.sign {
             Some(Ready::Probe(_)) => status == Some(0),
             _ if self.life.seen.is_some() => false,
-            Some(Ready::Prints(text)) => turn.lines.iter().any(|line| line.text.contains(text)),
+            Some(Ready::Prints(text)) => {
+                let records = turn.records.iter().map(|(_, record)| record);
+                turn.lines.iter().map(|line| &line.text).chain(records).any(|line| line.contains(text))
+            }
             Some(Ready::Port(port)) => running.is_listening(*port),
             None => false,
         };

@@ -43,19 +43,30 @@ fn harness(world: &World) -> Option<&Harness> {
     world.each::<Host>().find_map(Host::harness)
 }
 
-pub(super) fn properties(nodes: &[(&str, &NodeEntry)]) -> Vec<Property<'static>> {
-    let check = |name, failure: fn(&Harness, &World) -> Option<String>| {
-        Property::always(name, move |world: &World| {
-            harness(world).and_then(|harness| failure(harness, world)).map_or(Ok(()), Err)
-        })
-    };
-    let assertions = nodes.iter().any(|(_, node)| is_member(node));
-    let commands = nodes.iter().any(|(_, node)| node.test_commands.is_some());
-    let assertions = assertions.then(|| check("no assertion fails", Harness::failed_assertion));
-    assertions
-        .into_iter()
-        .chain(commands.then(|| check("no test command fails", Harness::failed_command)))
-        .collect()
+fn check(
+    name: &str,
+    failure: impl Fn(&Harness, &World) -> Option<String> + Send + Sync + 'static,
+) -> Property<'static> {
+    Property::always(name, move |world: &World| {
+        harness(world).and_then(|harness| failure(harness, world)).map_or(Ok(()), Err)
+    })
+}
+
+/// Returns the checks of all assertions and of all test commands, and those of single ones that the key `checks` names.
+pub(super) fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
+    let nodes = || scenario.content.nodes.values();
+    if !nodes().any(is_member) {
+        return Vec::new();
+    }
+    let mut properties = vec![check("no assertion fails", Harness::failed_assertion)];
+    if nodes().any(|node| node.test_commands.is_some()) {
+        properties.push(check("no test command fails", Harness::failed_command));
+    }
+    for name in scenario.content.checks.iter().flatten().map(|name| name.get_ref()) {
+        let Some(message) = name.strip_prefix("assertion ").map(str::to_string) else { continue };
+        properties.push(check(name, move |harness, world| harness.failure_of(&message, world)));
+    }
+    properties
 }
 
 /// Returns the assertions of a finished run.

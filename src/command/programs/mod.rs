@@ -66,7 +66,10 @@ impl AnyModel for Programs {
         let (nodes, duration) = scenario.map(|it| (it.nodes(), it.content.duration)).unwrap_or_default();
         let recovers: Vec<_> =
             nodes.iter().filter_map(|(role, node)| readiness::recovers(role, node, duration)).collect();
-        properties(nodes).into_iter().chain(recovers).collect()
+        properties(nodes, scenario.map(harness::properties).unwrap_or_default())
+            .into_iter()
+            .chain(recovers)
+            .collect()
     }
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
         let nodes = scenario.into_iter().flat_map(Scenario::nodes);
@@ -191,7 +194,7 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
         groups.push((role.to_string(), node.clone(), hosts));
     }
     let (setup, quiet) = (scenario.setup.clone(), harness::quiet(scenario)?);
-    let starts = readiness::Starts::of(scenario);
+    let (starts, duration) = (readiness::Starts::of(scenario), scenario.content.duration);
     Ok(Box::new(move |seed| {
         let mut sim: Simulation<Packet> = setup.simulation(seed);
         let (startup, shared) = (starts.begin(&mut sim), Harness::default());
@@ -210,14 +213,17 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
             }
         }
         if let Some(quiet) = quiet {
-            sim.add_client_running(harness::COMMANDS, TestCommands::new(shared.clone(), quiet));
+            sim.add_client_running(
+                harness::COMMANDS,
+                TestCommands::new(shared.clone(), quiet).lasting(duration),
+            );
             sim.set_ready_when(move |_| shared.end_start_up());
         }
         Ok(Engine::from(sim))
     }))
 }
 
-fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
+fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
     let expected: Vec<(String, i32)> =
         nodes.iter().filter_map(|(role, node)| Some((role.to_string(), node.exit_status?))).collect();
     let exempt: Vec<String> =
@@ -237,7 +243,7 @@ fn properties(nodes: Vec<(&str, &NodeEntry)>) -> Vec<Property<'static>> {
         });
         failed.map_or(Ok(()), Err)
     })];
-    properties.extend(harness::properties(&nodes));
+    properties.extend(of_harness);
     for (role, node) in nodes {
         let role = role.to_string();
         properties.extend(node.never_prints.clone().map(|text| never_prints(role.clone(), text)));

@@ -24,4 +24,7 @@ pub(crate) fn print(assertions: &Assertions, runs: u64, setting: &str) {
         ));
     }
     say_fitted("  An assertion that no run reaches is listed only if the SDK has a catalog of them.");
+    if assertions.iter().filter(|(.., seeds)| seeds.failed > 0).count() > 1 {
+        say_fitted("  To shrink a particular one, add --set 'checks=[\"assertion MESSAGE\"]'.");
+    }
 }

@@ -3,6 +3,7 @@
 use crate::message::shortened;
 use serde::Deserialize;
 use serde_json::{Map, Value};
+use std::time::Duration;
 
 /// A kind of assertion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +45,8 @@ impl Kind {
 pub(super) enum Record {
     SetupComplete,
     Assertion(Assertion),
+    /// A call of `$ANTITHESIS_STOP_FAULTS`, with its duration.
+    StopFaults(Duration),
     /// An event of the user.
     Event(String),
     /// The version of the SDK, or a hint for a search.
@@ -76,6 +79,11 @@ impl Record {
         if let Some(written) = object.remove("antithesis_assert") {
             let written: Written = serde_json::from_value(written).map_err(|error| error.to_string())?;
             return written.interpret().map(Record::Assertion);
+        }
+        if let Some(seconds) = object.get("netsplit_stop_faults").and_then(Value::as_str) {
+            let seconds: f32 = seconds.parse().map_err(|_| "expected a number of seconds")?;
+            let span = Duration::try_from_secs_f32(seconds.min(1e9)).map_err(|error| error.to_string())?;
+            return Ok(Record::StopFaults(span));
         }
         Ok(match object.get("antithesis_setup") {
             Some(setup) if setup["status"] == "complete" => Record::SetupComplete,

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Outcome};
 use netsplit::time::Time;
 use netsplit_linux::Random;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::time::Duration;
@@ -89,6 +89,8 @@ pub struct TestCommands {
     harness: Harness,
     /// For how long drivers start.
     driving: Duration,
+    /// The duration of the run after its start-up, until a command has been reported as unfinished.
+    duration: Option<Duration>,
     phase: Phase,
     seed: u64,
     /// Those of this run's template.
@@ -108,6 +110,7 @@ impl TestCommands {
         TestCommands {
             harness,
             driving,
+            duration: None,
             phase: Phase::SetUp,
             seed: 0,
             commands,
@@ -116,6 +119,12 @@ impl TestCommands {
             has_driven: false,
             has_lost_command: false,
         }
+    }
+
+    /// Sets how long the run lasts after its start-up, so that it reports a last command that has no time to end.
+    #[must_use]
+    pub fn lasting(self, duration: Duration) -> TestCommands {
+        TestCommands { duration: Some(duration), ..self }
     }
 
     /// Returns the random numbers of one decision, which do not depend on any other.
@@ -182,7 +191,7 @@ impl TestCommands {
         match id.checked_sub(FIRST_ID) {
             Some(operation) => ctx.invoke(operation, Named(command.path.clone())),
             None => {
-                (state.sheltered, state.is_disturbed) = (Some(id), false);
+                state.shelter(id, Time::MAX);
                 ctx.note(format_args!("starts {}", command.path));
             }
         }
@@ -197,8 +206,8 @@ impl TestCommands {
                 .map_or(Outcome::Unknown, |status| if status == 0 { Outcome::Ok } else { Outcome::Failed });
             match id.checked_sub(FIRST_ID) {
                 Some(operation) => ctx.respond(operation, outcome, Named(command.path)),
-                None if outcome == Outcome::Ok => state.sheltered = None,
-                None => (state.sheltered, self.phase) = (None, Phase::Over),
+                None if outcome == Outcome::Ok => {}
+                None => self.phase = Phase::Over,
             }
         }
     }
@@ -237,7 +246,7 @@ impl TestCommands {
             [self.has_driven.then_some(Role::Eventually), (!self.has_lost_command).then_some(Role::Finally)];
         let last = self.pick(LAST, &roles.into_iter().flatten().collect::<Vec<_>>());
         if last.is_some_and(|last| self.commands[last].role == Role::Eventually) {
-            state.killed = self.running.keys().copied().collect::<BTreeSet<_>>();
+            state.killed = self.running.keys().copied().collect();
             for (id, command) in &self.running {
                 state.orders.entry(command.node).or_default().push_back(Order::Kill(*id));
             }
@@ -266,6 +275,15 @@ impl TestCommands {
                 self.phase = Phase::Over;
             }
             _ => {}
+        }
+        let is_last_tick =
+            |span: &mut Duration| state.ready_at.is_some_and(|at| ctx.true_time() + TICK >= at + *span);
+        let is_unfinished = has_ending && self.phase != Phase::Over || self.running.contains_key(&LAST);
+        if is_unfinished && self.duration.take_if(is_last_tick).is_some() {
+            ctx.caveat(
+                Caveat::NotSimulated,
+                "the end of the last test command, for which `duration` is too short",
+            );
         }
         state.is_prepared = self.phase != Phase::SetUp && !self.running.contains_key(&FIRST);
     }

@@ -5,7 +5,8 @@ use super::state::{Harness, Order, State, TICK};
 use crate::message::shortened;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
-use netsplit_linux::internal::{Event, Turn};
+use netsplit_linux::RECORDS;
+use netsplit_linux::internal::{Event, Program, Turn};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -24,10 +25,24 @@ impl Member {
         Member { harness, templates, running: BTreeMap::new(), has_ended: false }
     }
 
+    /// Gives a program the variables and the script through which it reports.
+    pub(crate) fn equip(program: &mut Program) {
+        let (directory, _) = RECORDS.rsplit_once('/').expect("it is absolute");
+        let stop_faults = format!("{directory}/stop-faults");
+        let variables =
+            [("OUTPUT_DIR", directory), ("SDK_LOCAL_OUTPUT", RECORDS), ("STOP_FAULTS", &stop_faults)];
+        program
+            .environment
+            .extend(variables.map(|(name, value)| (format!("ANTITHESIS_{name}"), value.into())));
+        let script =
+            format!("#!/bin/sh\nprintf '{{\"netsplit_stop_faults\": \"%s\"}}\\n' \"$1\" > {RECORDS}\n");
+        program.files.push((stop_faults, script.into()));
+    }
+
     /// Begins a boot. The commands of the last one have died with it.
     pub(crate) fn start(&mut self, node: NodeId) {
         let mut state = self.harness.lock();
-        state.ended.extend(std::mem::take(&mut self.running).into_keys().map(|id| (id, None)));
+        std::mem::take(&mut self.running).into_keys().for_each(|id| state.end(id, None));
         self.has_ended = false;
         if self.templates.is_some() {
             state.found.entry(node).or_default();
@@ -73,7 +88,7 @@ impl Member {
         turn.exits.retain(|&(id, status)| {
             let Some((path, last)) = self.running.remove(&id) else { return true };
             let is_judged = !(status == KILLED && (self.has_ended || state.killed.contains(&id)));
-            state.ended.push((id, is_judged.then_some(status)));
+            state.end(id, is_judged.then_some(status));
             if is_judged {
                 let failure = || format!("{path} on {} ended with status {status}{last}", ctx.name(ctx.id()));
                 state.record(
@@ -103,7 +118,19 @@ fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, 
         Ok(Record::Event(event)) => ctx.note(format_args!("event {event}")),
         Ok(Record::SetupComplete) => {
             ctx.note("the set-up is complete");
-            state.is_set_up = true;
+            let is_late = state.ready_at.is_some_and(|ready| ctx.true_time() > ready + seconds(1));
+            if !std::mem::replace(&mut state.is_set_up, true) && is_late {
+                let advice =
+                    "so faults began before it; set this node's `ready.prints` to \"antithesis_setup\"";
+                ctx.caveat(Caveat::NotSimulated, format_args!("waiting for setup_complete, {advice}"));
+            }
+        }
+        Ok(Record::StopFaults(span)) => {
+            ctx.caveat(
+                Caveat::NotSimulated,
+                "ANTITHESIS_STOP_FAULTS; a test command that meets a fault in that time cannot fail",
+            );
+            process.into_iter().for_each(|command| state.shelter(command, ctx.true_time() + span));
         }
         Ok(Record::Assertion(Assertion { kind, message, result })) => {
             let result = result.map(|result| {

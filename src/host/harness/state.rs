@@ -2,6 +2,7 @@
 
 use super::assertion::Kind;
 use netsplit::node::NodeId;
+use netsplit::time::Time;
 use netsplit::world::World;
 use netsplit_linux::internal::Event;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,8 +29,12 @@ pub struct Results {
 #[derive(Default)]
 pub(super) struct State {
     pub(super) results: BTreeMap<(Kind, String), Results>,
-    /// The first failure of an assertion, and of a test command.
-    failures: [Option<String>; 2],
+    /// The first failure of each assertion and test command, in their order: its kind, its name and the reason.
+    failures: Vec<(Kind, String, String)>,
+    /// The names that have a check of their own.
+    checked: BTreeSet<String>,
+    /// When the run's start-up has ended.
+    pub(super) ready_at: Option<Time>,
     pub(super) is_set_up: bool,
     /// The `first_` command has ended, or there is none.
     pub(super) is_prepared: bool,
@@ -43,10 +48,10 @@ pub(super) struct State {
     pub(super) killed: BTreeSet<u64>,
     /// The commands that have ended, each with its status, or with `None` if it was killed.
     pub(super) ended: Vec<(u64, Option<i32>)>,
-    /// The command that expects a system without faults, while it runs.
-    pub(super) sheltered: Option<u64>,
-    /// A fault was in force while that command ran, so its failures prove nothing.
-    pub(super) is_disturbed: bool,
+    /// The running commands that expect a system without faults, and until when.
+    sheltered: BTreeMap<u64, Time>,
+    /// The commands that have met a fault all the same, so their failures prove nothing.
+    disturbed: BTreeSet<u64>,
 }
 
 pub(super) enum Order {
@@ -79,12 +84,24 @@ impl State {
         match result {
             None => {}
             Some(Ok(())) => results.has_passed = true,
-            Some(Err(_)) if self.is_disturbed && process.is_some() && process == self.sheltered => {}
+            Some(Err(_)) if results.has_failed || process.is_some_and(|id| self.disturbed.contains(&id)) => {}
             Some(Err(reason)) => {
                 results.has_failed = true;
-                self.failures[usize::from(kind == Kind::Command)].get_or_insert(reason);
+                self.failures.push((kind, name.to_string(), reason));
             }
         }
+    }
+
+    /// Records that a command expects no faults until a time.
+    pub(super) fn shelter(&mut self, command: u64, until: Time) {
+        let end = self.sheltered.entry(command).or_insert(until);
+        *end = until.max(*end);
+    }
+
+    /// Records the end of a command. Its status is `None` if it was killed.
+    pub(super) fn end(&mut self, command: u64, status: Option<i32>) {
+        self.sheltered.remove(&command);
+        self.ended.push((command, status));
     }
 }
 
@@ -95,7 +112,15 @@ impl Harness {
 
     /// Returns each assertion and test command that the run has declared or reached.
     pub fn results(&self) -> BTreeMap<(Kind, String), Results> {
-        self.lock().results.clone()
+        let state = self.lock();
+        let checked = state.checked.iter().map(|name| {
+            let has_passed = state.results.keys().any(|(_, known)| known == name);
+            (
+                (Kind::Reachable, format!("there is an assertion {name:?}")),
+                Results { has_passed, has_failed: false },
+            )
+        });
+        state.results.clone().into_iter().chain(checked).collect()
     }
 
     /// Lets the drivers begin if the `first_` command has ended. Make it the last condition of
@@ -115,17 +140,28 @@ impl Harness {
 
     /// Returns the first failure of an assertion. Call it after each event, since it also watches the faults of `world`.
     pub fn failed_assertion(&self, world: &World) -> Option<String> {
-        self.watch(world).failures[0].clone()
+        self.first_failure(world, |kind, _| kind != Kind::Command)
     }
 
     /// Like [`Harness::failed_assertion`], for test commands.
     pub fn failed_command(&self, world: &World) -> Option<String> {
-        self.watch(world).failures[1].clone()
+        self.first_failure(world, |kind, _| kind == Kind::Command)
     }
 
-    fn watch(&self, world: &World) -> MutexGuard<'_, State> {
-        let mut state = self.lock();
-        state.is_disturbed |= state.sheltered.is_some() && !world.is_whole();
-        state
+    /// Like [`Harness::failed_assertion`], for the assertion with this message, or the test command with this path. A sweep misses
+    /// a name that no run knows.
+    pub fn failure_of(&self, name: &str, world: &World) -> Option<String> {
+        self.lock().checked.insert(name.to_string());
+        self.first_failure(world, |_, other| other == name)
+    }
+
+    fn first_failure(&self, world: &World, is_meant: impl Fn(Kind, &str) -> bool) -> Option<String> {
+        let state = &mut *self.lock();
+        state.ready_at = world.ready_at();
+        if !world.is_whole() {
+            let sheltered = state.sheltered.iter().filter(|(_, until)| world.now() < **until);
+            state.disturbed.extend(sheltered.map(|(command, _)| *command));
+        }
+        state.failures.iter().find(|(kind, name, _)| is_meant(*kind, name)).map(|(.., reason)| reason.clone())
     }
 }

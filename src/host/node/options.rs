@@ -162,10 +162,7 @@ impl Host {
     /// Reports the program's assertions to `harness`. `templates` is the directory of its test templates in the node, if it has any.
     #[must_use]
     pub fn in_harness(self, harness: &Harness, templates: Option<String>) -> Host {
-        let (directory, _) = netsplit_linux::RECORDS.rsplit_once('/').expect("it is absolute");
-        let host = Host { member: Some(Member::new(harness.clone(), templates)), ..self };
-        host.env("ANTITHESIS_OUTPUT_DIR", directory)
-            .env("ANTITHESIS_SDK_LOCAL_OUTPUT", netsplit_linux::RECORDS)
+        Host { member: Some(Member::new(harness.clone(), templates)), ..self }.with(Member::equip)
     }
 
     /// Sets the addresses and names of all nodes. Each host of the run needs the same book.

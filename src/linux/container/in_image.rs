@@ -78,7 +78,7 @@ impl Container {
             // A link such as `/etc/resolv.conf` is replaced.
             let path =
                 image.canonical(path.parent().unwrap_or(path)).join(path.file_name().unwrap_or_default());
-            image.insert(&path, Kind::File(Content::new(content)), 0o644);
+            image.insert(&path, Kind::File(Content::new(content)), system::permissions(&path));
         }
         Ok(image)
     }

@@ -95,7 +95,7 @@ impl Container {
             copy(from, to, &mut image)?;
         }
         for (path, content) in &self.files {
-            image.insert(path, Kind::File(Content::new(content)), 0o644);
+            image.insert(path, Kind::File(Content::new(content)), system::permissions(path));
         }
         Ok(image)
     }

@@ -114,3 +114,8 @@ const SYS: [(&str, &str); 23] = [
     ("kernel/mm/transparent_hugepage/defrag", "always defer defer+madvise madvise [never]"),
     ("kernel/mm/transparent_hugepage/enabled", "always madvise [never]"),
 ];
+
+/// Returns the mode of a file that netsplit adds to a node. Those in `/dev` are scripts for a harness.
+pub(super) fn permissions(path: &Path) -> u32 {
+    if path.starts_with("/dev") { 0o755 } else { 0o644 }
+}

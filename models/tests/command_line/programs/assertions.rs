@@ -1,9 +1,12 @@
 //! Assertions and test commands of programs.
 
-use super::Place;
+use super::{Place, expect};
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
+
+const SET_UP: &str =
+    r#"echo '{"antithesis_setup": {"status": "complete"}}' > $ANTITHESIS_OUTPUT_DIR/sdk.json; exec sleep 9"#;
 
 /// Returns a line of a script that reports an assertion. Like Go's SDK, it truncates the file.
 fn report(kind: &str, message: &str, hit: bool, condition: bool) -> String {
@@ -21,8 +24,7 @@ fn scenario(place: &Place, script: &str, key: &str) {
 }
 
 fn templates(place: &Place, commands: &[(&str, &str)]) {
-    let set_up = r#"echo '{"antithesis_setup": {"status": "complete"}}' > $ANTITHESIS_OUTPUT_DIR/sdk.json; exec sleep 9"#;
-    scenario(place, set_up, "test_commands = \"v1\"");
+    scenario(place, SET_UP, "test_commands = \"v1\"");
     fs::create_dir_all(place.0.join("v1/main")).expect("a directory");
     for (name, script) in commands {
         let path = format!("v1/main/{name}");
@@ -97,4 +99,75 @@ fn a_failure_shrinks_to_the_commands_that_it_needs() {
     let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(status == 1 && said.contains("main/finally_b on node ended with status 4: found"), "{said}");
     assert!(said.contains(" 1 operation"), "{said}");
+}
+
+#[test]
+fn a_singleton_runs_once_beside_no_driver_but_beside_anytime_commands() {
+    let Some(place) = Place::new("singleton") else { return };
+    let beside = report("sometimes", "beside the singleton", true, true);
+    templates(
+        &place,
+        &[
+            ("singleton_driver_a", "set -e; mkdir once running; sleep 0.6; rmdir running; test ! -e other"),
+            ("parallel_driver_b", ": > other; test ! -e once"),
+            ("anytime_c", &format!("sleep 0.1; test -e running || exit 0; {beside}")),
+        ],
+    );
+    let (status, said) = place.netsplit("sweep s.toml --seeds 0..8");
+    assert!(status == 0 && said.contains("holds     sometimes: beside the singleton"), "{said}");
+}
+
+#[test]
+fn an_assertion_can_have_a_check_of_its_own() {
+    let Some(place) = Place::new("one-assertion") else { return };
+    let script = report("always", "a", true, false) + "sleep 1\n" + &report("always", "b", true, false);
+    scenario(&place, &script, "assertions = true");
+    expect(place.netsplit("run s.toml"), 1, "To shrink a particular one");
+    let scenario = fs::read_to_string(place.0.join("s.toml")).expect("the file");
+    place.write("b.toml", &format!("checks = [\"assertion b\"]\n{scenario}"));
+    expect(
+        place.netsplit(&format!("replay {}", place.failure("b.toml"))),
+        0,
+        "`assertion b`: always \"b\" fails",
+    );
+    place.write("c.toml", &format!("checks = [\"assertion c\"]\n{scenario}"));
+    expect(
+        place.netsplit("sweep c.toml --seeds 0..1"),
+        3,
+        "missed    reachable: there is an assertion \"c\"",
+    );
+}
+
+#[test]
+fn a_command_that_has_asked_to_stop_the_faults_does_not_fail_under_one() {
+    let Some(place) = Place::new("stop-faults") else { return };
+    let run = |seconds| {
+        let script = format!("\"$ANTITHESIS_STOP_FAULTS\" {seconds} || exit 0; sleep 1.5; exit 1");
+        templates(&place, &[("singleton_driver_a", &script)]);
+        let scenario = fs::read_to_string(place.0.join("s.toml")).expect("the file");
+        let other = "[nodes.other]\ncommand = [\"sleep\", \"9\"]";
+        place.run(&format!("{scenario}{other}\n[[faults]]\nat = \"1s\"\nfor = \"0.1s\"\nkill = \"other\""))
+    };
+    expect(run("2"), 0, "ANTITHESIS_STOP_FAULTS");
+    expect(run("0.5"), 1, "ended with status 1");
+}
+
+#[test]
+fn a_last_command_without_time_to_end_is_reported() {
+    let Some(place) = Place::new("unfinished-command") else { return };
+    for (script, is_reported) in [("sleep 0.5", false), ("sleep 5; exit 1", true)] {
+        templates(&place, &[("singleton_driver_a", ":"), ("eventually_b", script)]);
+        let (status, said) = place.netsplit("run s.toml");
+        assert_eq!((status, said.contains("`duration` is too short")), (0, is_reported), "{said}");
+    }
+}
+
+#[test]
+fn faults_can_wait_for_the_set_up_without_test_commands() {
+    let Some(place) = Place::new("late-set-up") else { return };
+    for (key, is_reported) in [("", true), ("ready.prints = \"antithesis_setup\"", false)] {
+        scenario(&place, &format!("sleep 1.5; {SET_UP}"), &format!("assertions = true\n{key}"));
+        let (status, said) = place.netsplit("run s.toml");
+        assert_eq!((status, said.contains("waiting for setup_complete")), (0, is_reported), "{said}");
+    }
 }
