@@ -1,6 +1,7 @@
-//! Recognizes a harness for Antithesis by its files in `/opt/antithesis`.
+//! Finds the test templates of a harness for Antithesis.
 
 use crate::image;
+use netsplit_scenario::file::volumes::Mount;
 use std::collections::BTreeMap;
 use std::path::Path;
 use toml::Table;
@@ -8,28 +9,26 @@ use toml::Table;
 const HOME: &str = "/opt/antithesis";
 const TEMPLATES: &str = "/opt/antithesis/test/v1";
 
-/// Gives the nodes of a harness the keys `assertions` and `test_commands`.
+/// Sets the keys `assertions` and `test_commands`. No file tells whether a program has assertions, so those of all nodes are read.
 pub(crate) fn add_keys(nodes: &mut BTreeMap<String, Table>) {
-    if !nodes.values().any(|node| has(node, HOME)) {
-        return;
-    }
     for node in nodes.values_mut() {
         node.insert("assertions".into(), true.into());
-        if has(node, TEMPLATES) {
+        if has_templates(node) {
             node.insert("test_commands".into(), TEMPLATES.into());
             node.insert("client".into(), true.into());
         }
     }
 }
 
-/// Returns whether the image of a node has a directory, or one of its volumes may bring it.
-fn has(node: &Table, directory: &str) -> bool {
+/// Returns whether the image of a node has templates, or one of its volumes may bring some.
+fn has_templates(node: &Table) -> bool {
     let volumes = node.get("volumes").and_then(|volumes| volumes.as_array()).into_iter().flatten();
-    let mut targets = volumes.filter_map(|volume| volume.as_str()?.split(':').nth(1)).map(Path::new);
+    let mut targets =
+        volumes.filter_map(|volume| Some(Path::new(Mount::parse(volume.as_str()?).ok()?.target)));
     let image = node.get("image").and_then(|name| image::find(name.as_str()?, None).ok());
-    image.is_some_and(|image| image.has(directory))
+    image.is_some_and(|image| image.has(TEMPLATES))
         || targets.any(|target| {
-            target.starts_with(directory)
-                || target.starts_with(HOME) && Path::new(directory).starts_with(target)
+            target.starts_with(TEMPLATES)
+                || target.starts_with(HOME) && Path::new(TEMPLATES).starts_with(target)
         })
 }

@@ -10,5 +10,7 @@ mod scenario;
 mod service;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
-pub use scenario::{read, shared_in_failures};
+pub use scenario::read;
+pub use warnings::shared_in_failures;

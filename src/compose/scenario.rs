@@ -3,22 +3,19 @@
 use crate::image;
 use crate::project::nodes;
 use crate::resolve::{is_json, resolve};
+use crate::warnings::{blind_spots, unshared_binds};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::overrides::{Setting, Text};
-use netsplit_scenario::file::secrets::Secret;
-use netsplit_scenario::file::volumes::{Mount, Origin};
 use netsplit_scenario::file::{LARGEST_SCENARIO, Scenario, read_text_up_to, shipped};
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use toml::{Table, Value};
 
-const DURATION: Duration = Duration::from_secs(120);
-/// The number of files that a warning names.
-const LISTED: usize = 10;
+/// The default of `duration`. A busy system costs CPU time for each second, and a first verdict should take minutes.
+const DURATION: Duration = Duration::from_secs(20);
 
 /// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
 pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
@@ -31,7 +28,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
         || is_json && source.contains("\"services\"");
     let is_bare = is_yaml || own.is_none() && has_services;
     if !is_bare && !own.is_some_and(|own| own.contains_key("compose")) {
-        return Scenario::read(path, settings);
+        return Scenario::read(path, settings).inspect(|scenario| warnings.extend(unshared_binds(scenario)));
     }
     let name = found.file_name().unwrap_or_default().display().to_string();
     let source = if is_bare { format!("compose = {}\n", Value::from(name)) } else { source };
@@ -58,7 +55,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
     let mut scenario = Scenario::of_text(found, name, text)?;
     scenario.inputs.extend(files);
-    warnings.extend(blind_spots(&scenario));
+    warnings.extend(unshared_binds(&scenario).into_iter().chain(blind_spots(&scenario)));
     Ok(scenario)
 }
 
@@ -150,55 +147,4 @@ fn rewrite(
 fn toml_key(name: &str) -> String {
     let is_bare = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
     if is_bare { name.to_string() } else { Value::from(name).to_string() }
-}
-
-/// Says what a verdict of "holds" would not cover.
-fn blind_spots(scenario: &Scenario) -> Vec<String> {
-    let nodes = scenario.nodes();
-    let servers =
-        nodes.iter().filter(|(_, node)| !node.client && node.ready.is_none() && node.recovers.is_none());
-    let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
-    let mut spots = Vec::new();
-    if !unchecked.is_empty() {
-        spots.push(format!(
-            "no health check for {}: only exits are noticed there, not hangs",
-            unchecked.join(", ")
-        ));
-    }
-    if !nodes.iter().any(|(_, node)| node.client) {
-        spots.push(
-            "no service is a client, so there are no figures, and the system may be idle under the faults; \
-             name one that sends requests: --set nodes.SERVICE.client=true"
-                .to_string(),
-        );
-    }
-    spots
-}
-
-/// Says which private data a failure file contains, and what else its replay needs, if the scenario runs images.
-pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
-    let nodes = || scenario.content.nodes.values();
-    nodes().find(|node| node.image.is_some())?;
-    let files: Vec<&str> = scenario.content.files.iter().map(|file| file.name.as_str()).collect();
-    let mut held: String = files.iter().take(LISTED).map(|name| format!(", {name}")).collect();
-    held.extend((files.len() > LISTED).then(|| format!(" and {} more files", files.len() - LISTED)));
-    let mounts = nodes().flat_map(|node| &node.volumes).flat_map(|text| Mount::parse(text));
-    let bound =
-        mounts.filter_map(|mount| if let Origin::Path(path) = mount.origin { Some(path) } else { None });
-    let bound = bound.filter(|path| !is_held(&scenario.directory, path.trim_end_matches('/'), &files));
-    let secrets = nodes().flat_map(|node| node.secrets.values()).filter_map(Secret::outside);
-    let needed: BTreeSet<String> = bound.map(str::to_string).chain(secrets).collect();
-    let needed: String = needed.iter().map(|name| format!(", {name}")).collect();
-    Some(format!(
-        "before you share a failure file: it contains all variables, also those from .env files{held}\n  \
-         it does not contain, and a replay needs: the images{needed}"
-    ))
-}
-
-/// Returns whether `files` has the file at `path`, or all files below it.
-fn is_held(directory: &Path, path: &str, files: &[&str]) -> bool {
-    let has_any = files.iter().any(|file| Path::new(file).starts_with(path));
-    let mut entries = fs::read_dir(directory.join(path)).into_iter().flatten().flatten();
-    has_any
-        && entries.all(|entry| is_held(directory, &format!("{path}/{}", entry.file_name().display()), files))
 }

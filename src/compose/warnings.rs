@@ -1,0 +1,96 @@
+//! Warnings about scenarios that run images: what a verdict does not cover, and what a failure file contains.
+
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::nodes::NodeEntry;
+use netsplit_scenario::file::secrets::Secret;
+use netsplit_scenario::file::volumes::{Mount, Origin};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+/// The number of files that a warning names.
+const LISTED: usize = 10;
+
+/// Says what a verdict of "holds" would not cover.
+pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
+    let nodes = scenario.nodes();
+    let is_client = |node: &NodeEntry| node.client || node.test_commands.is_some();
+    let servers =
+        nodes.iter().filter(|(_, node)| !is_client(node) && node.ready.is_none() && node.recovers.is_none());
+    let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
+    let mut spots = Vec::new();
+    if !unchecked.is_empty() {
+        spots.push(format!(
+            "no health check for {}: only exits are noticed there, not hangs",
+            unchecked.join(", ")
+        ));
+    }
+    if !nodes.iter().any(|(_, node)| is_client(node)) {
+        spots.push(
+            "no service is a client, so there are no figures, and the system may be idle under the faults; \
+             name one that sends requests: --set nodes.SERVICE.client=true"
+                .to_string(),
+        );
+    }
+    spots
+}
+
+/// Names the real paths through which nodes would share files under Docker. Here, each has its own copy.
+pub(crate) fn unshared_binds(scenario: &Scenario) -> Vec<String> {
+    let mut binds = Vec::new();
+    for (role, node) in scenario.nodes() {
+        for mount in node.volumes.iter().flat_map(|text| Mount::parse(text)) {
+            let Origin::Path(path) = mount.origin else { continue };
+            let real = scenario.directory.join(path);
+            binds.push((
+                role,
+                node.count.unwrap_or(1),
+                real.canonicalize().unwrap_or(real),
+                path,
+                mount.is_read_only,
+            ));
+        }
+    }
+    let mut warnings = BTreeSet::new();
+    for (_, _, written, shown, _) in binds.iter().filter(|(.., is_read_only)| !is_read_only) {
+        let overlapping =
+            binds.iter().filter(|(_, _, real, ..)| real.starts_with(written) || written.starts_with(real));
+        let roles: BTreeMap<&str, usize> = overlapping.map(|(role, count, ..)| (*role, *count)).collect();
+        if roles.values().sum::<usize>() > 1 {
+            warnings.insert(format!(
+                "volumes: each node of {} has its own copy of {shown}, and never sees what the others write there; \
+                 if none writes, mount it read-only",
+                Vec::from_iter(roles.into_keys()).join(", ")
+            ));
+        }
+    }
+    warnings.into_iter().collect()
+}
+
+/// Says which private data a failure file contains, and what else its replay needs, if the scenario runs images.
+pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
+    let nodes = || scenario.content.nodes.values();
+    nodes().find(|node| node.image.is_some())?;
+    let files: Vec<&str> = scenario.content.files.iter().map(|file| file.name.as_str()).collect();
+    let mut held: String = files.iter().take(LISTED).map(|name| format!(", {name}")).collect();
+    held.extend((files.len() > LISTED).then(|| format!(" and {} more files", files.len() - LISTED)));
+    let mounts = nodes().flat_map(|node| &node.volumes).flat_map(|text| Mount::parse(text));
+    let bound =
+        mounts.filter_map(|mount| if let Origin::Path(path) = mount.origin { Some(path) } else { None });
+    let bound = bound.filter(|path| !is_held(&scenario.directory, path.trim_end_matches('/'), &files));
+    let secrets = nodes().flat_map(|node| node.secrets.values()).filter_map(Secret::outside);
+    let needed: BTreeSet<String> = bound.map(str::to_string).chain(secrets).collect();
+    let needed: String = needed.iter().map(|name| format!(", {name}")).collect();
+    Some(format!(
+        "before you share a failure file: it contains all variables, also those from .env files{held}\n  \
+         it does not contain, and a replay needs: the images{needed}"
+    ))
+}
+
+/// Returns whether `files` has the file at `path`, or all files below it.
+fn is_held(directory: &Path, path: &str, files: &[&str]) -> bool {
+    let has_any = files.iter().any(|file| Path::new(file).starts_with(path));
+    let mut entries = fs::read_dir(directory.join(path)).into_iter().flatten().flatten();
+    has_any
+        && entries.all(|entry| is_held(directory, &format!("{path}/{}", entry.file_name().display()), files))
+}
