@@ -4,13 +4,15 @@ use super::kind::{AnyKind, Kind, magnitude, one_of};
 use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
-use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::FaultKind;
+use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::faults::fault::{Fault, FaultKind};
 
 const MILLISECOND: u64 = 1_000_000;
 const SECOND: u64 = 1_000 * MILLISECOND;
 /// Longer than the common timeouts of 30 and 60 seconds.
 const LONGEST: u64 = 90 * SECOND;
+/// The range of the delay that a distant node has on its links.
+const DISTANCES: (u64, u64) = (2 * MILLISECOND, 64 * MILLISECOND);
 
 /// The kinds, each with its weight, and whether it hits clients.
 const KINDS: [(AnyKind, u64, bool); 10] = [
@@ -30,6 +32,7 @@ const KINDS: [(AnyKind, u64, bool); 10] = [
 ///
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
+/// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout.
 pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
     let mut all = [servers, clients].concat();
     all.sort();
@@ -70,6 +73,19 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
         let (at, until) = (Time::from_nanoseconds(at), Time::from_nanoseconds(at + lasting));
         faults.iter().for_each(|fault| drawn.add(at, until, fault, action));
     }
+    let is_slow =
+        |action: &&&Action| action.kind == AnyKind::Listed(Kind::SlowLinks) && action.lasting.is_none();
+    if let Some(action) = turns.iter().find(is_slow).filter(|_| random.seed() % 3 != 0) {
+        add_distance(action, whole, stream, drawn);
+    }
+}
+
+/// Slows the links of one node a little, for the whole time. Responses then race with timeouts, and other faults meet messages in flight.
+fn add_distance(action: &Action, whole: u64, stream: &mut Stream<'_>, drawn: &mut Drawn) {
+    let Some(Fault::SlowLinks { links, .. }) = action.faults(stream, &[]).pop() else { return };
+    let by = Duration::from_nanos(magnitude(stream, DISTANCES.0, DISTANCES.1));
+    let (at, until) = (Time::from_nanoseconds(1), Time::from_nanoseconds(whole));
+    drawn.add(at, until, &Fault::SlowLinks { links, by }, action);
 }
 
 fn victims(action: &Action) -> &[NodeId] {

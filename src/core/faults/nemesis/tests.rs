@@ -275,3 +275,16 @@ fn aimed_faults_hit_their_target_instead_of_the_drawn_node() {
 fn halves_cannot_be_aimed() {
     let _ = halves().at("leader");
 }
+
+#[test]
+fn programs_get_few_faults_and_often_a_distant_node() {
+    let (all, whole) = (nodes(2), Duration::from_secs(10));
+    let nemesis = for_programs(&all[..1], &all[1..]).until(whole);
+    let has_distant_node = |seed: &u64| {
+        let drawn = nemesis.draw(&Random::new(*seed), &all);
+        assert!((2..=7).contains(&drawn.origins.len()), "seed {seed}: {}", drawn.plan);
+        assert!(drawn.plan.iter().all(|fault| fault.at <= Time::ZERO + whole));
+        drawn.origins.iter().any(|it| it.name == "slow_links" && it.at == Time::from_nanoseconds(1))
+    };
+    assert_eq!((0..30).filter(has_distant_node).count(), 20);
+}
