@@ -1,5 +1,6 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
+mod account;
 mod assertions;
 mod debug;
 mod images;
