@@ -55,27 +55,37 @@ impl Class<'_> {
 
     fn row(&self, submission: &Path, threads: usize) -> Result<Row> {
         let (real, count) = (submission.canonicalize()?, self.files.len());
-        let name = submission::name(if submission.file_name().is_some() { submission } else { &real });
-        let mut row = Row { name, points: vec![0; count], failures: vec![None; count], error: None };
         match submission::program(&real).and_then(|program| solution::prepare(&program)) {
             Ok(command) => {
                 let tests = test::read(self.models, &self.files, &[&command, self.arguments].concat())?;
                 or_aborted(|| test::run(&tests, threads, self.tick, self.goes_on))
                     .with_context(|| submission.display().to_string())?;
-                row.points = tests.iter().map(Test::points).collect();
-                row.failures = tests.iter().map(Test::failure).collect();
+                Ok(Row::of(submission, &tests))
             }
             Err(error) => {
                 // Further lines are the compiler's, and can quote any file. Paths differ between machines.
-                let first = format!("{error:#}").lines().next().unwrap_or_default().to_string();
-                row.error = Some(first.replace(&real.display().to_string(), &row.name));
+                let (first, name) = (format!("{error:#}"), name(submission));
+                let error =
+                    first.lines().next().unwrap_or_default().replace(&real.display().to_string(), &name);
+                Ok(Row { name, points: vec![0; count], failures: vec![None; count], error: Some(error) })
             }
         }
-        Ok(row)
     }
 }
 
+/// Returns the name of a submission, also of one such as `.`.
+fn name(submission: &Path) -> String {
+    let real = submission.canonicalize().ok().filter(|_| submission.file_name().is_none());
+    submission::name(real.as_deref().unwrap_or(submission))
+}
+
 impl Row {
+    /// Returns the result of tests that have run.
+    pub fn of(submission: &Path, tests: &[Test]) -> Row {
+        let (points, failures) = tests.iter().map(|test| (test.points(), test.failure())).unzip();
+        Row { name: name(submission), points, failures, error: None }
+    }
+
     pub fn sum(&self) -> u32 {
         self.points.iter().sum()
     }

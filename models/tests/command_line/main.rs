@@ -9,6 +9,8 @@ mod first_steps;
 mod gallery;
 mod history_command;
 mod inputs;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod junit;
 mod lab;
 mod outputs;
 mod own_files;

@@ -72,6 +72,11 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
 fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &ReportOptions) -> Result<Exit> {
     let (path, plan) = (directory.join(FINISHED), finished.plan());
     ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
+    ensure!(
+        options.junit.is_none(),
+        "{}: this sweep is finished; give --junit to `netsplit sweep`",
+        directory.display()
+    );
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
     let mut rows = plan.rows(models, true, &plots)?;
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;

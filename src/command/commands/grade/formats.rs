@@ -1,5 +1,6 @@
 //! Grades as a table, and in the formats of other programs.
 
+use crate::results::junit::{Outcome, Suite};
 use netsplit::plot::sweep::csv_cell;
 use netsplit_course::class::Row;
 use netsplit_course::test::{Failure, Test};
@@ -88,6 +89,19 @@ pub(super) fn feedback<'a>(tests: &'a [Test], row: &Row, hints: usize) -> Vec<Fe
         }
     };
     tests.iter().enumerate().map(each).collect()
+}
+
+/// Returns a case for each test. `replay` returns the command that runs one again.
+pub(super) fn junit(row: &Row, results: &[Feedback<'_>], replay: impl Fn(&Test) -> String) -> Suite {
+    let case = |Feedback { test, points, has_passed, text }: &Feedback<'_>| {
+        let colon = if text.is_empty() { "" } else { ": " };
+        let failure =
+            format!("{points} of {} points{colon}{text}\nreplay  {}", test.grade.points, replay(test));
+        (test.title().to_string(), if *has_passed { Outcome::Passed } else { Outcome::Failure(failure) })
+    };
+    let max: u32 = results.iter().map(|result| result.test.grade.points).sum();
+    let output = format!("{} of {max} points", row.sum());
+    Suite { name: row.name.clone(), cases: results.iter().map(case).collect(), output }
 }
 
 /// Returns the file `results.json` of an autograder.

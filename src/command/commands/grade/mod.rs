@@ -5,12 +5,13 @@ mod hints;
 
 use crate::Exit;
 use crate::arguments::Jobs;
+use crate::results::junit;
 use crate::system::interrupt;
-use crate::system::terminal::{program, quoted, runs_bar, say, say_aside};
+use crate::system::terminal::{program, quoted, report, runs_bar, say, say_aside};
 use anyhow::{Context, Result, bail};
 use formats::Format;
 use netsplit::check::seeds::Part;
-use netsplit_course::class::Class;
+use netsplit_course::class::{Class, Row};
 use netsplit_course::submission::{self, Found};
 use netsplit_course::test::{self, Test};
 use netsplit_course::{executable, solution};
@@ -49,6 +50,9 @@ pub(crate) struct Options {
     /// The same as --format json
     #[arg(long, conflicts_with = "format")]
     json: bool,
+    /// Also write the results into this file as JUnit XML, for CI
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
     #[command(flatten)]
     jobs: Jobs,
     /// Do not shrink failures
@@ -72,6 +76,7 @@ pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
     if options.hint.is_some() && !is_for_student && format != Format::Table {
         bail!("--hint: this format has no hints");
     }
+    options.junit.as_deref().map(junit::check).transpose()?;
     let Found { submissions, notes } = submission::of_class(&options.directory, options.tests.as_deref())?;
     // A directory with one program somewhere below it is a class only if the other options fit that.
     let wants_one = options.tests.is_none() || options.hint.is_some();
@@ -118,6 +123,7 @@ fn rows(models: &Models, options: &Options, files: Vec<PathBuf>, submissions: &[
         return Ok(Exit::Interrupted);
     }
     let rows = rows?;
+    options.write_junit(&tests, submissions, &rows);
     let feedback = || formats::feedback(&tests, &rows[0], options.hints());
     say(&match options.format() {
         Format::Table => formats::table(&tests, &rows),
@@ -153,8 +159,9 @@ fn one(models: &Models, options: &Options) -> Result<Exit> {
         return Ok(Exit::Interrupted);
     }
     ran?;
-    let points: u32 = tests.iter().map(Test::points).sum();
-    let max = formats::max(&tests);
+    let row = Row::of(&options.directory, &tests);
+    let (points, max) = (row.sum(), formats::max(&tests));
+    options.write_junit(&tests, submissions, &[row]);
     if options.format() == Format::Json {
         let tests: Vec<Value> = tests.iter().map(|test| test.json(options.tests.is_some())).collect();
         say(&format!("{:#}", json!({ "points": points, "of": max, "tests": tests })));
@@ -228,9 +235,24 @@ impl Options {
         Ok(files)
     }
 
+    /// Writes the file of `--junit`, if there is one. Each submission has a row.
+    fn write_junit(&self, tests: &[Test], submissions: &[PathBuf], rows: &[Row]) {
+        let Some(path) = &self.junit else { return };
+        let suite = |(submission, row): (&PathBuf, &Row)| {
+            let replay =
+                |test: &Test| self.line_for(submission, &test.runner.scenario.name, self.hints().max(1));
+            formats::junit(row, &formats::feedback(tests, row, self.hints()), replay)
+        };
+        report(junit::write(path, &submissions.iter().zip(rows).map(suite).collect::<Vec<_>>()));
+    }
+
     /// Returns the command that shows so many hints.
     fn line(&self, test: &str, hints: usize) -> String {
-        let mut directory = quoted(&self.directory.display().to_string());
+        self.line_for(&self.directory, test, hints)
+    }
+
+    fn line_for(&self, submission: &Path, test: &str, hints: usize) -> String {
+        let mut directory = quoted(&submission.display().to_string());
         if let Some(tests) = &self.tests {
             directory += &format!(" --tests {}", quoted(&tests.display().to_string()));
         }

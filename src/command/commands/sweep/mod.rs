@@ -3,6 +3,7 @@
 //! Seeds run in parallel, and only their metrics are observed. The lowest failing seed of each check then runs again with
 //! its digest and story. The output is the same for any number of threads, and of [parts](part).
 
+mod cases;
 pub(crate) mod figures;
 pub(crate) mod part;
 pub(crate) mod plan;
@@ -64,6 +65,9 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let directory = match part {
         Some(_) if !report.plots.plot.is_empty() => {
             anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")
+        }
+        Some(_) if report.junit.is_some() => {
+            anyhow::bail!("a part has no verdicts; give --junit to `netsplit merge`")
         }
         Some(_) => out.map(Directory::for_failures).transpose()?,
         None => report.directory(plan, &rows)?,

@@ -1,14 +1,15 @@
 //! Turns the runs of a sweep into its output: explains failures, and writes the page.
 
-use super::figures;
 use super::part::{FINISHED, Progress};
 use super::plan::Plan;
 use super::summary;
 use super::tally::{FailingCheck, Row, SweepResults};
+use super::{cases, figures};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{reduce, save};
+use crate::results::junit;
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, say_aside, warn};
@@ -40,6 +41,9 @@ pub(crate) struct ReportOptions {
     /// Print one JSON object instead of the summary
     #[arg(long)]
     pub(crate) json: bool,
+    /// Write the verdicts into this file as JUnit XML, for CI
+    #[arg(long, value_name = "FILE")]
+    pub(crate) junit: Option<PathBuf>,
     /// First print the output of all nodes in the first failure, after shrinking it
     #[arg(long, conflicts_with = "json")]
     logs: bool,
@@ -54,9 +58,10 @@ pub(crate) struct ReportOptions {
 }
 
 impl ReportOptions {
-    /// Prepares the directory of `--out`.
+    /// Prepares the directory of `--out`, and checks the file of `--junit`.
     pub(crate) fn directory(&self, plan: &Plan, rows: &[Row]) -> Result<Option<Directory>> {
         ensure!(self.plots.plot.is_empty() || self.out.is_some(), "--plot needs --out DIR");
+        self.junit.as_deref().map(junit::check).transpose()?;
         let files = ["index.html", "summary.json", "sweep.csv", FINISHED];
         self.out.as_deref().map(|out| figures::prepare(out, &files, plan, rows)).transpose()
     }
@@ -103,6 +108,7 @@ pub(crate) fn conclude(
             written => report(written),
         }
     }
+    report(options.junit.as_deref().map(|path| junit::write(path, &cases::suites(&results))).transpose());
     let is_violated = results.rows.iter().any(|row| row.searched.is_some() || row.tally.failing > 0);
     Ok(match results.rows.iter().all(Row::holds) {
         _ if results.failed_fast => Exit::Violated,
