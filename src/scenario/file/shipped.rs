@@ -65,8 +65,9 @@ pub fn table(directory: &Path, named: &str) -> PathBuf {
 
 /// Returns the text of a file inside the command.
 pub fn text(path: &Path) -> Option<&'static str> {
-    let name = path.strip_prefix(DIRECTORY).ok()?.to_str()?;
-    all().iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+    // Paths are equal whichever separator they have on Windows.
+    let name = path.strip_prefix(DIRECTORY).ok()?;
+    all().iter().find(|(known, _)| Path::new(known) == name).map(|(_, text)| *text)
 }
 
 /// Returns the names of the scenarios inside the command in alphabetical order, without those of known bugs.
