@@ -313,6 +313,20 @@ fn a_hand_out_has_the_exercise_that_is_named() {
 }
 
 #[test]
+fn starter_code_keeps_the_dev_container_of_a_repository() {
+    let folder = folder("settings");
+    let own = folder.join(".devcontainer/devcontainer.json");
+    fs::create_dir(folder.join(".devcontainer")).and_then(|()| fs::write(&own, "{}")).expect("a file");
+    let output = netsplit(&folder, &["course", "new", ".", "--language", "go"]);
+    assert!(
+        output.status.success() && String::from_utf8_lossy(&output.stderr).contains("json exists"),
+        "{output:?}"
+    );
+    assert_eq!(fs::read_to_string(own).expect("the file"), "{}");
+    assert!(folder.join(".github/workflows/netsplit.yml").is_file());
+}
+
+#[test]
 fn a_class_gets_the_same_points_whole_and_in_parts() {
     if !has("python3") {
         return;

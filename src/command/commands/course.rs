@@ -1,7 +1,7 @@
 //! `netsplit course`: writes starter code for students.
 
 use crate::Exit;
-use crate::system::terminal::{program, quoted, say};
+use crate::system::terminal::{program, quoted, say, say_aside};
 use anyhow::Result;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_course::exercise::Exercise;
@@ -44,7 +44,9 @@ pub(crate) fn course(options: &Options) -> Result<Exit> {
     let exercise = named.unwrap_or(basics);
     let language =
         Language::ALL.into_iter().find(|known| known.name() == language).expect("clap has checked it");
-    starter::write(directory, exercise, language)?;
+    for kept in starter::write(directory, exercise, language)? {
+        say_aside(&format!("note: {} exists, and is not replaced", kept.display()));
+    }
     let (shown, tasks) = (directory.display(), directory.join("README.md"));
     let (name, file) = (exercise.name, language.file());
     say(&format!("{shown} has the exercise {name}: the tasks in README.md, a node in {file}, and tests"));
