@@ -316,9 +316,10 @@ impl Runner {
     pub fn spans_of_faults(&self, finished: &Finished) -> Vec<String> {
         let metrics = &finished.metrics;
         let ends = ends(&self.file_faults_from(finished.ready), &finished.plan, metrics);
-        let span = |(band, end): (&Band, Option<Time>)| {
-            let to = end.map_or("the end".to_string(), |end| end.to_string());
-            format!("{}, {} to {to}", band.label, band.from)
+        let span = |(band, end): (&Band, Option<Time>)| match end {
+            Some(end) if end == band.from => format!("{}, at {end}", band.label),
+            Some(end) => format!("{}, {} to {end}", band.label, band.from),
+            None => format!("{}, {} to the end", band.label, band.from),
         };
         metrics.bands().iter().zip(ends).map(span).collect()
     }

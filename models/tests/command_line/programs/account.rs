@@ -56,7 +56,9 @@ fn a_hang_shows_the_request_without_an_answer_and_the_wait() {
         "prints its last line: asks",
         "KILL",
         "never answers client: GET /cart",
+        "a request fails: the server closed the connection",
         "is still running",
+        "has sent nothing",
         "VIOLATES",
     ];
     expect_in_order(&first, &rows);

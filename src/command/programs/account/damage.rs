@@ -3,6 +3,7 @@
 use super::events::{CLOSING, Message};
 use super::{Account, clock};
 use netsplit::fault::Fault;
+use netsplit::links::Links;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::record::DropReason;
@@ -79,12 +80,7 @@ impl Account<'_> {
                 )
             }
             Fault::Partition(links) => {
-                let (from, to) = (self.list(links.from.iter().copied()), self.list(links.to.iter().copied()));
-                let between = if links.one_way {
-                    format!("from {from} to {to}")
-                } else {
-                    format!("between {from} and {to}")
-                };
+                let between = self.between(links);
                 let word = if links.one_way { "ONE-WAY PARTITION" } else { "PARTITION" };
                 let cuts = |from, to| links.from.contains(&from) && links.to.contains(&to);
                 let is_cut = |it: &Message| cuts(it.from, it.to) || !links.one_way && cuts(it.to, it.from);
@@ -92,6 +88,13 @@ impl Account<'_> {
                 (
                     format!("{word}: nothing gets through {between}; {}", lasting("heals")),
                     Vec::from_iter(details),
+                )
+            }
+            Fault::SlowLinks { links, by } => {
+                let (by, between) = (by.as_secs_f64() * 1e3, self.between(links));
+                (
+                    format!("SLOW LINKS: messages {between} take {by:.1}ms longer; {}", lasting("ends")),
+                    Vec::new(),
                 )
             }
             _ => {
@@ -150,6 +153,11 @@ impl Account<'_> {
             "{verb} {count} {noun}{} {from} > {to}: {text}",
             if count == 1 { "," } else { "s, first" }
         ))
+    }
+
+    fn between(&self, links: &Links) -> String {
+        let (from, to) = (self.list(links.from.iter().copied()), self.list(links.to.iter().copied()));
+        if links.one_way { format!("from {from} to {to}") } else { format!("between {from} and {to}") }
     }
 
     fn list(&self, nodes: impl Iterator<Item = NodeId>) -> String {

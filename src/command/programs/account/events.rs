@@ -2,6 +2,7 @@
 
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
+use netsplit::process::Outcome;
 use netsplit::record::{DropReason, Observer, Record, What, is_minor, kind_of, text_up_to};
 use netsplit::time::Time;
 
@@ -19,6 +20,8 @@ pub(super) struct Events {
     pub(super) lines: Vec<Line>,
     /// The beginnings and ends of the operations that clients have printed.
     pub(super) operations: Vec<Line>,
+    /// The reasons for which operations that are derived from traffic have failed.
+    pub(super) failures: Vec<Line>,
     pub(super) sent: Vec<Message>,
     pub(super) delivered: Vec<Message>,
     pub(super) dropped: Vec<(DropReason, Message)>,
@@ -55,6 +58,12 @@ impl Observer for Events {
                 let outcome = format!("{outcome:?}").to_lowercase();
                 let text = format!("ends {}: {outcome}", text_up_to(value, LONGEST));
                 self.operations.push(Line { at, node: client, text });
+            }
+            What::Responded { client, outcome: Outcome::Failed, value, .. } => {
+                // The first request of a connection stands before its reason.
+                let text = format!("{value:?}");
+                let reason = text.split_once(": ").map_or(&*text, |(_, reason)| reason);
+                self.failures.push(Line { at, node: client, text: super::shortened(reason, LONGEST) });
             }
             What::Sent { address, message }
             | What::Delivered { address, message, .. }

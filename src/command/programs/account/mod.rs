@@ -4,8 +4,9 @@ mod damage;
 mod events;
 mod output;
 
-use events::{Events, Message};
+use events::{Events, Line, Message};
 use netsplit::check::experiment::{Experiment, Stop, Trial};
+use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::property::When;
@@ -21,6 +22,7 @@ const LINES: usize = 20;
 /// The most rows of each sort.
 const MAX_OPERATIONS: usize = 10;
 const MAX_REQUESTS: usize = 4;
+const MAX_FAILURES: usize = 2;
 const MAX_WAITS: usize = 4;
 
 struct Account<'a> {
@@ -30,7 +32,7 @@ struct Account<'a> {
     /// The reason of the violation, and its time.
     how: String,
     end: Time,
-    /// Zero without faults.
+    /// Zero without faults. Slow links count only if there is no other fault, since they often last from the start.
     first_fault: Time,
     /// The nodes that the violation names.
     subjects: Vec<NodeId>,
@@ -54,7 +56,9 @@ pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &st
     let words = how.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
     let subjects =
         Vec::from_iter(words.filter_map(|word| world.ids().find(|node| world.name(*node) == word)).take(1));
-    let first_fault = events.faults.first().map_or(Time::ZERO, |(at, _)| *at);
+    let faults = events.faults.iter().filter(|(at, fault)| *at <= breach.at && fault.kind().is_some());
+    let first = faults.min_by_key(|(at, fault)| (matches!(fault, Fault::SlowLinks { .. }), *at));
+    let first_fault = first.map_or(Time::ZERO, |(at, _)| *at);
     let account = Account { events, world, names, how, end: breach.at, first_fault, subjects };
 
     let mut entries = account.faults();
@@ -62,6 +66,7 @@ pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &st
         Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATES `{check}`: {}", account.how));
     entries.extend(account.operations(&breach.moments));
     entries.extend(account.requests());
+    entries.extend(account.failures());
     if violated.must_hold(When::EventuallyAfterHeal) {
         entries.extend(account.silence());
     }
@@ -136,6 +141,25 @@ impl Account<'_> {
         kinds.into_iter().take(MAX_REQUESTS).map(entry).collect()
     }
 
+    /// Returns the most frequent reasons for which requests of the subject have failed, each at its last time.
+    fn failures(&self) -> Vec<Entry> {
+        let mut reasons = BTreeMap::<_, Vec<&Line>>::new();
+        let own =
+            self.events.failures.iter().filter(|it| it.at <= self.end && self.subjects.contains(&it.node));
+        own.for_each(|failure| reasons.entry(&failure.text).or_default().push(failure));
+        let mut reasons: Vec<_> = reasons.into_values().collect();
+        reasons.sort_by_key(|all| Reverse(all.len()));
+        let entry = |all: Vec<&Line>| {
+            let (first, last) = (all[0], all[all.len() - 1]);
+            let which = match all.len() {
+                1 => "a request fails".to_string(),
+                count => format!("the last of {count} requests since {} fails", clock(first.at)),
+            };
+            self.event(last.at, last.node, format!("{which}: {}", last.text))
+        };
+        reasons.into_iter().take(MAX_FAILURES).map(entry).collect()
+    }
+
     /// Returns the last line of a subject that hangs, and the waits of its threads.
     fn silence(&self) -> Vec<Entry> {
         let mut entries = Vec::new();
@@ -153,6 +177,12 @@ impl Account<'_> {
             if entry.details.len() > MAX_WAITS {
                 let others = entry.details.drain(MAX_WAITS - 1..entry.details.len() - 1).count();
                 entry.text = format!("is still running (waits left out: {others}):");
+            }
+            let sent = self.events.sent.iter().rfind(|it| it.from == node).map(|it| it.at);
+            if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault) / 2) {
+                entry
+                    .details
+                    .insert(0, format!("has sent nothing, and tried no connection, since {}", clock(at)));
             }
             entries.push(entry);
         }
