@@ -3,6 +3,7 @@
 use crate::file::Scenario;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::env::consts::ARCH;
 use std::io;
 use std::path::PathBuf;
 
@@ -12,6 +13,9 @@ use std::path::PathBuf;
 pub struct Executables {
     /// The version of the simulated kernel.
     kernel: u32,
+    /// The architecture of the machine, as in `uname`.
+    #[serde(default = "first_architecture")]
+    architecture: String,
     /// The directory of the scenario, as it was named on the command line.
     pub(crate) directory: String,
     /// The hash of each executable, by its name in the scenario.
@@ -21,10 +25,16 @@ pub struct Executables {
     pub images: BTreeMap<String, String>,
 }
 
+/// Returns the architecture of files that name none: programs ran on no other.
+fn first_architecture() -> String {
+    "x86_64".into()
+}
+
 impl Default for Executables {
     fn default() -> Executables {
         Executables {
             kernel: 1,
+            architecture: first_architecture(),
             directory: String::new(),
             executables: BTreeMap::new(),
             images: BTreeMap::new(),
@@ -53,10 +63,22 @@ impl Executables {
         };
         Executables {
             kernel,
+            architecture: ARCH.into(),
             directory: scenario.directory.display().to_string(),
             executables: files.into_iter().filter_map(hash).collect(),
             images: BTreeMap::new(),
         }
+    }
+
+    /// Says that these saved programs ran on another architecture, if they did.
+    pub(crate) fn other_architecture(&self) -> Option<String> {
+        let was = &self.architecture;
+        (was != ARCH).then(|| {
+            format!(
+                "was saved on {was}, and this machine is {ARCH}, where programs give other runs; \
+            replay it on {was}, or find the failure here with `netsplit sweep`"
+            )
+        })
     }
 
     /// Describes how `now` differs from these saved programs, one line for each difference.

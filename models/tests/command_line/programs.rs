@@ -229,6 +229,23 @@ fn a_failure_file_of_the_first_kernel_opens() {
 }
 
 #[test]
+fn a_failure_file_of_another_architecture_says_so() {
+    let Some(place) = Place::new("architecture") else { return };
+    place.write("s.toml", &shell("exit 1", ""));
+    let (file, here) = (place.failure("s.toml"), std::env::consts::ARCH);
+    let replay = || place.netsplit(&format!("replay {file}"));
+    place.edit(&file, |json| {
+        assert_eq!(json["programs"]["architecture"].take(), here);
+        json["programs"]["architecture"] = json!("riscv64");
+    });
+    expect(replay(), 0, &format!("was saved on riscv64, and this machine is {here}"));
+    place.edit(&file, |json| {
+        drop(json["programs"].as_object_mut().expect("an object").remove("architecture"))
+    });
+    expect(replay(), 0, if here == "x86_64" { "reproduced" } else { "was saved on x86_64" });
+}
+
+#[test]
 fn the_name_in_a_failure_file_is_no_path() {
     let Some(place) = Place::new("name") else { return };
     place.write("s.toml", &shell("exit 1", ""));

@@ -38,6 +38,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         (saved.case, saved.file.shrunk) = (None, None);
     }
     if let Some(node) = &options.debugger.gdb {
+        saved.warn_of_origin(&warn);
         return gdb::debug(&saved, node, &options.debugger, options.logs);
     }
     let directory = options.out.as_deref().map(Directory::for_page).transpose()?;

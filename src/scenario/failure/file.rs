@@ -192,7 +192,10 @@ impl Saved {
     /// Parses the text of the file called `name`.
     fn parse(models: &Models, name: String, text: &str) -> Result<Saved> {
         let file = FailureFile::parse(&name, text)?;
-        let inner = || format!("{name}, in its scenario");
+        let origin = file.programs.as_ref().and_then(Executables::other_architecture);
+        let inner = || {
+            origin.as_ref().map_or(format!("{name}, in its scenario"), |origin| format!("{name} {origin}"))
+        };
         let matrix = |named: &str| {
             let saved = file.matrix.clone();
             saved.with_context(|| format!("the failure file does not contain {named}"))
@@ -232,15 +235,23 @@ impl Saved {
         self.file.shrunk.as_ref().map(|shrunk| shrunk.violation.check.as_str())
     }
 
+    /// Warns if the file comes from another engine or architecture.
+    pub fn warn_of_origin(&self, warn: &dyn Fn(&str)) {
+        let (name, saved, now) = (&self.name, self.file.engine, netsplit::ENGINE);
+        if saved != now {
+            warn(&format!("{name} was saved by engine {saved}, this is engine {now}; runs may differ"));
+        }
+        if let Some(origin) = self.file.programs.as_ref().and_then(Executables::other_architecture) {
+            warn(&format!("{name} {origin}"));
+        }
+    }
+
     /// Runs the shrunk case, or else the whole run.
     ///
     /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where their
     /// messages are now.
     pub fn run(&mut self, warn: &dyn Fn(&str)) -> Result<Finished> {
-        if self.file.engine != netsplit::ENGINE {
-            let (name, saved, now) = (&self.name, self.file.engine, netsplit::ENGINE);
-            warn(&format!("{name} was saved by engine {saved}, this is engine {now}; runs may differ"));
-        }
+        self.warn_of_origin(warn);
         let run = |case: Option<&Case>| {
             let faults = case.map_or(Faults::Plan(&self.file.plan), Faults::Case);
             let observe = Observe { heard: case.is_some(), ..Observe::STORY };
