@@ -45,18 +45,27 @@ const REFUSED: [(&str, &str); 7] = [
         "a node shares no namespace or mounts with the host or another node",
     ),
     ("device_cgroup_rules devices gpus deploy.resources.reservations.devices", "nodes have no devices"),
-    ("credential_spec platform runtime", "services run as Linux programs for x86-64"),
+    (
+        "credential_spec platform runtime",
+        "services run as Linux programs for the architecture of this machine",
+    ),
     ("external_links models provider use_api_socket", "nothing outside the compose file is reachable"),
     ("post_start pre_start", "hooks are not run; use a service that depends on this one"),
     ("env_file", "this file is not resolved; use the output of `docker compose config --format json`"),
     ("volumes.*.image volumes.*.volume.subpath", "only whole volumes and files of the host can be mounted"),
 ];
 
+/// The names of this machine's platform.
+const PLATFORMS: &str = match cfg!(target_arch = "aarch64") {
+    true => "linux arm64 aarch64 linux/arm64 linux/aarch64 linux/arm64/v8",
+    false => "linux amd64 x86_64 linux/amd64 linux/x86_64 linux/amd64/v1 linux/amd64/v2",
+};
+
 /// Values with which a key changes nothing.
 const HARMLESS: [(&str, &str); 4] = [
     ("ipc", "private shareable"),
     ("network_mode", "bridge default"),
-    ("platform", "linux amd64 x86_64 linux/amd64 linux/x86_64 linux/amd64/v1 linux/amd64/v2"),
+    ("platform", PLATFORMS),
     ("runtime", "runc crun"),
 ];
 

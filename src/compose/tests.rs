@@ -79,7 +79,7 @@ fn errors_name_the_line_or_the_flag_of_the_user() {
 #[test]
 fn keys_are_ignored_warned_about_or_refused_by_name() {
     let said = |keys| service(keys, &Value::Null).map(|(_, warnings)| warnings);
-    let quiet = json!({ "ports": [{}], "platform": "linux/amd64", "tty": false, "deploy": { "resources": { "limits": { "cpus": 1 } } } });
+    let quiet = json!({ "ports": [{}], "platform": format!("linux/{}", std::env::consts::ARCH), "tty": false, "deploy": { "resources": { "limits": { "cpus": 1 } } } });
     assert_eq!(said(quiet), Ok(String::new()));
     let warnings =
         said(json!({ "cap_add": ["X"], "novel": 1, "networks": { "a": { "ipv6_address": "::2" } } }));
@@ -88,7 +88,7 @@ fn keys_are_ignored_warned_about_or_refused_by_name() {
     }
     for (keys, name) in [
         (json!({ "network_mode": "host" }), "`network_mode`"),
-        (json!({ "platform": "linux/arm64" }), "`platform`"),
+        (json!({ "platform": "linux/riscv64" }), "`platform`"),
         (
             json!({ "deploy": { "resources": { "reservations": { "devices": [{}] } } } }),
             "reservations.devices`",

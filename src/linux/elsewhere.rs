@@ -1,4 +1,4 @@
-//! The API on systems other than Linux on x86-64, where starting a program fails.
+//! The API on systems other than Linux on x86-64 or ARM64, where starting a program fails.
 #![allow(missing_docs)]
 
 use crate::Snapshot;
@@ -70,7 +70,7 @@ pub fn variable_for<T>(_: fn() -> T) -> (&'static str, String) {
 
 fn unsupported() -> io::Error {
     let needed = match std::env::consts::OS {
-        "linux" => "Linux on x86-64",
+        "linux" => "Linux on x86-64 or ARM64",
         "windows" => {
             "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide platforms` shows"
         }

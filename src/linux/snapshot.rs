@@ -22,7 +22,7 @@ pub struct Snapshot {
 }
 
 /// The snapshots of the processes of one boot that are about to die.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 #[derive(Default)]
 pub(crate) struct Dying {
     pub(crate) are_taken: bool,

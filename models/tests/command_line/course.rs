@@ -1,7 +1,7 @@
 //! Hand-outs for courses: what `netsplit course` writes, and that each test fails the mistake that it was made against.
 //!
 //! The solutions are in `examples/course/solutions` and, for the basics, in `examples/maelstrom`. They need Python and Node.js, without which their tests are skipped, but not in CI.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use crate::skip;
 use serde_json::{Value, json};

@@ -71,7 +71,7 @@ fn failures_are_reproduced_to_the_digest() {
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 fn a_renamed_key_can_be_set_by_either_name() {
     let models = netsplit_models::all();
     for (in_file, set) in [("time_out", "timeout"), ("timeout", "time_out"), ("time_out", "time_out")] {

@@ -101,7 +101,7 @@ impl Inspector for Shared {
     }
 
     #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
+        not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))),
         allow(unreachable_code, unused_variables)
     )]
     fn read(

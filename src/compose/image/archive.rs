@@ -9,6 +9,9 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Component, Path, PathBuf};
 
+/// The architecture of this machine, as images name it.
+pub(super) const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+
 /// The largest manifest or config.
 const MAX_JSON: u64 = 16 << 20;
 
@@ -187,8 +190,9 @@ impl Store {
         let manifest = self.json(&blob(descriptor), Some(digest))?;
         names.push(digest.into());
         let mut platforms = list(&manifest["manifests"]).to_vec();
-        platforms
-            .sort_by_key(|it| (it["platform"]["os"] != "linux", it["platform"]["architecture"] != "amd64"));
+        platforms.sort_by_key(|it| {
+            (it["platform"]["os"] != "linux", it["platform"]["architecture"] != ARCHITECTURE)
+        });
         platforms.iter().try_for_each(|platform| self.add_manifest(platform, names.clone(), images))?;
         if manifest["config"].is_object() {
             let layers = list(&manifest["layers"]).iter().map(blob).collect();

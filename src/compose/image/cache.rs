@@ -1,7 +1,7 @@
 //! The cache of unpacked images. Each is one file, named by its id: the contents of its files, a table, and the offset of that.
 
 use super::Image;
-use super::archive::{Hashed, Listed, Store, decompressed, texts};
+use super::archive::{ARCHITECTURE, Hashed, Listed, Store, decompressed, texts};
 use super::layers::Tree;
 use anyhow::{Context, Result, ensure};
 use netsplit_linux::RootFs;
@@ -71,8 +71,8 @@ pub(super) fn unpack(store: &Store, image: &Listed) -> Result<Image> {
     ensure!(config.is_object(), "its config {} is missing", image.config);
     let [os, architecture] = ["os", "architecture"].map(|key| config[key].as_str().unwrap_or("unknown"));
     ensure!(
-        (os, architecture) == ("linux", "amd64"),
-        "the image is for {os}/{architecture}, and netsplit runs only linux/amd64; pull or build it with --platform linux/amd64"
+        (os, architecture) == ("linux", ARCHITECTURE),
+        "the image is for {os}/{architecture}, and this machine runs only linux/{ARCHITECTURE}; pull or build it with --platform linux/{ARCHITECTURE}"
     );
     let digests = texts(&config["rootfs"]["diff_ids"]);
     ensure!(

@@ -1,5 +1,5 @@
 //! The code of the guide's page `binaries`, as the page shows it.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod skip;
 

@@ -1,7 +1,7 @@
 //! Nodes that speak Maelstrom's protocol, in four languages: the programs of `examples/maelstrom`, and the example `store`.
 //!
 //! They need Python 3.10 and Node.js. Where these are missing, their tests are skipped, but not in CI.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod skip;
 

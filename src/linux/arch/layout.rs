@@ -31,8 +31,8 @@ macro_rules! pod {
 }
 
 pod! {
-    u8, u16, i32, u32, i64, u64, super::Registers, Iovec, Msghdr, Mmsghdr, Sigevent, Siginfo, libc::timespec, libc::timeval,
-    libc::stat, libc::statx, libc::statfs, libc::pollfd, libc::epoll_event, libc::rusage, libc::sysinfo, libc::sembuf,
+    u8, u16, i32, u32, i64, u64, EpollEvent, Iovec, Msghdr, Mmsghdr, Sigevent, Siginfo, libc::timespec, libc::timeval,
+    libc::stat, libc::statx, libc::statfs, libc::pollfd, libc::rusage, libc::sysinfo, libc::sembuf,
     libc::flock, libc::sigaction, libc::sigset_t,
 }
 
@@ -66,6 +66,21 @@ pub(crate) struct Mmsghdr {
     pub(crate) header: Msghdr,
     pub(crate) length: u32,
     padding: u32,
+}
+
+/// Unlike the one of `libc`, this has no undefined bytes on ARM64.
+#[derive(Clone, Copy)]
+#[repr(C, packed)]
+pub(crate) struct EpollEvent {
+    pub(crate) events: u32,
+    padding: [u8; size_of::<libc::epoll_event>() - 12],
+    pub(crate) data: u64,
+}
+
+impl EpollEvent {
+    pub(crate) fn new(events: u32, data: u64) -> EpollEvent {
+        EpollEvent { events, padding: Pod::zeroed(), data }
+    }
 }
 
 /// The start of a `sigevent`.

@@ -245,8 +245,9 @@ impl Disk {
             return false;
         }
         self.unchecked = 0;
-        statfs(&self.volume)
-            .is_ok_and(|volume| (volume.f_blocks - volume.f_bfree) * content::PAGE > crate::limits::DISK)
+        statfs(&self.volume).is_ok_and(|volume| {
+            (volume.f_blocks - volume.f_bfree) * volume.f_bsize as u64 > crate::limits::DISK
+        })
     }
 
     /// Returns whether a file is on the node's own disk.
@@ -271,7 +272,7 @@ impl Disk {
     }
 
     /// Returns the number of links to a file that programs know.
-    pub(crate) fn links(&mut self, stat: &libc::stat) -> u64 {
+    pub(crate) fn links(&mut self, stat: &libc::stat) -> libc::nlink_t {
         let ino = self.ino(stat);
         stat.st_nlink.saturating_sub(self.tracked(ino).is_kept.into())
     }

@@ -43,6 +43,12 @@ pub(crate) fn obey_file_permissions() {
     }
 }
 
+/// Returns the size of a page of memory. On ARM64, it can also be 16 or 64 KiB.
+pub(crate) fn page_size() -> u64 {
+    // SAFETY: the call takes a number only.
+    unsafe { libc::sysconf(libc::_SC_PAGESIZE) as u64 }
+}
+
 /// Returns a value from a file such as `/proc/1/status`.
 pub(crate) fn field<'t>(text: &'t str, name: &str) -> Option<&'t str> {
     text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)

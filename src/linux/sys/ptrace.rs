@@ -99,26 +99,16 @@ impl RealThread {
     }
 
     pub(crate) fn registers(self) -> Registers {
-        self.get(libc::PTRACE_GETREGS, 0)
-    }
-
-    pub(crate) fn register_words(self) -> [u64; size_of::<Registers>() / 8] {
-        self.get(libc::PTRACE_GETREGS, 0)
-    }
-
-    pub(crate) fn float_registers(self) -> [u8; 512] {
-        self.get(libc::PTRACE_GETFPREGS, 0)
+        Registers::read(self.0)
     }
 
     pub(crate) fn set_registers(self, registers: &Registers) {
-        let _ = self.request(libc::PTRACE_SETREGS, 0, std::ptr::from_ref(registers) as u64);
+        registers.write(self.0);
     }
 
     /// Skips the syscall that the thread is entering.
     pub(crate) fn skip_syscall(self, result: i64) {
-        for (offset, value) in Registers::skip(result) {
-            let _ = self.request(libc::PTRACE_POKEUSER, offset as u64, value);
-        }
+        Registers::skip(self.0, result);
     }
 
     /// Returns the thread that a ptrace event is about.

@@ -196,7 +196,8 @@ impl Start {
                 libc::chdir(self.directory.as_ptr()),
                 libc::setsid(),
                 libc::sigprocmask(libc::SIG_SETMASK, &libc::sigset_t::zeroed(), std::ptr::null_mut()),
-                libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV, 0, 0, 0),
+                // On ARM64, `execve` would undo this.
+                if cfg!(target_arch = "x86_64") { libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV, 0, 0, 0) } else { 0 },
                 libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0),
             );
             let filter = libc::sock_fprog {

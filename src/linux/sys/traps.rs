@@ -8,7 +8,7 @@ use std::sync::{Once, OnceLock};
 static EARLIER: OnceLock<libc::sigaction> = OnceLock::new();
 
 /// Makes `rdtsc` and `cpuid` fault in this thread, and in the programs that it starts. If only programs trapped them, each switch to the
-/// tracer would change control registers, which takes microseconds in a virtual machine.
+/// tracer would change control registers, which takes microseconds in a virtual machine. On ARM64, this has no effect.
 pub(crate) fn trap_instructions() {
     static INSTALL: Once = Once::new();
     // SAFETY: an action is numbers, for which zero is a value, and the handler has the signature that `SA_SIGINFO` demands.
@@ -44,6 +44,7 @@ extern "C" fn on_fault(signal: c_int, information: *mut siginfo_t, context: *mut
 }
 
 #[cfg(test)]
+#[cfg(target_arch = "x86_64")]
 mod tests {
     use super::*;
 

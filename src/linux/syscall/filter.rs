@@ -1,6 +1,6 @@
 //! The seccomp filter, which is generated from the table. A syscall stops its thread unless the table says otherwise.
 
-use super::table::{Action, FAMILIES, IN_IMAGES, SHORTCUTS, Shortcut};
+use super::table::{self, Action, IN_IMAGES, SHORTCUTS, Shortcut};
 use crate::arch::AUDIT_ARCH;
 use libc::{BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JMP, BPF_LD, BPF_RET, BPF_W, sock_filter};
 use libc::{SECCOMP_RET_ALLOW, SECCOMP_RET_ERRNO, SECCOMP_RET_KILL_PROCESS, SECCOMP_RET_TRACE};
@@ -25,7 +25,7 @@ pub(crate) fn filter(has_image: bool) -> Vec<sock_filter> {
             load_number,
         ]);
     }
-    for syscall in FAMILIES.iter().flat_map(|(_, syscalls)| *syscalls) {
+    for syscall in table::all() {
         let verdict = match syscall.action {
             _ if has_image && IN_IMAGES.iter().any(|row| row.number == syscall.number) => continue,
             Action::Native => SECCOMP_RET_ALLOW,

@@ -2,12 +2,12 @@
 
 use super::args::{Ptr, TimePtr};
 use super::{Call, Reply};
-use crate::arch::layout::Time;
+use crate::arch::layout::{EpollEvent, Pod, Time};
 use crate::errno::{EBADF, EINTR, EINVAL, EPERM, ERESTARTNOHAND, Result, ensure};
 use crate::kernel::epoll::{ALWAYS, Epoll};
 use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
-use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, epoll_event, pollfd};
+use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, pollfd};
 
 fn milliseconds(timeout: i32) -> Option<u64> {
     u64::try_from(timeout).ok().map(|timeout| timeout * 1_000_000)
@@ -155,25 +155,21 @@ pub(super) fn epoll_ctl(
     epoll: Fd,
     operation: i32,
     fd: Fd,
-    event: Ptr<epoll_event>,
+    event: Ptr<EpollEvent>,
 ) -> Result<()> {
-    let event = if operation == libc::EPOLL_CTL_DEL {
-        epoll_event { events: 0, u64: 0 }
-    } else {
-        event.read(call)?
-    };
+    let event = if operation == libc::EPOLL_CTL_DEL { EpollEvent::zeroed() } else { event.read(call)? };
     let epoll = call.file_or(epoll, EINVAL);
     ensure(epoll != Err(EBADF), EBADF)?;
     let file = call.file_or(fd, EPERM)?;
     ensure(!matches!(call.kernel.object(file), Object::Disk(_) | Object::Random), EPERM)?;
     super::signal::refresh_signalfd(call, file);
-    call.kernel.epoll_control(epoll?, operation, (fd, file), event.events as i32, event.u64)
+    call.kernel.epoll_control(epoll?, operation, (fd, file), event.events as i32, event.data)
 }
 
 fn epoll_wait_for(
     call: &mut Call<'_>,
     fd: Fd,
-    to: Ptr<epoll_event>,
+    to: Ptr<EpollEvent>,
     max: i32,
     timeout: Option<u64>,
 ) -> Result<Reply> {
@@ -184,15 +180,15 @@ fn epoll_wait_for(
         call.hold(id);
         return call.block(Wait::Files(vec![id]), EINTR);
     }
-    let events: Vec<epoll_event> =
-        taken.into_iter().map(|(events, u64)| epoll_event { events: events as u32, u64 }).collect();
+    let events: Vec<EpollEvent> =
+        taken.into_iter().map(|(events, data)| EpollEvent::new(events as u32, data)).collect();
     to.write_many(call, &events).map(|()| events.len().into())
 }
 
 pub(super) fn epoll_wait(
     call: &mut Call<'_>,
     fd: Fd,
-    to: Ptr<epoll_event>,
+    to: Ptr<EpollEvent>,
     max: i32,
     timeout: i32,
 ) -> Result<Reply> {
@@ -202,7 +198,7 @@ pub(super) fn epoll_wait(
 pub(super) fn epoll_pwait(
     call: &mut Call<'_>,
     fd: Fd,
-    to: Ptr<epoll_event>,
+    to: Ptr<EpollEvent>,
     max: i32,
     timeout: i32,
     mask: Ptr<u64>,
@@ -215,7 +211,7 @@ pub(super) fn epoll_pwait(
 pub(super) fn epoll_pwait2(
     call: &mut Call<'_>,
     fd: Fd,
-    to: Ptr<epoll_event>,
+    to: Ptr<EpollEvent>,
     max: i32,
     timeout: TimePtr,
     mask: Ptr<u64>,

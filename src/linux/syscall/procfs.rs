@@ -8,9 +8,9 @@ use crate::kernel::Tid;
 use crate::kernel::process::Wait;
 use crate::net::netlink::interfaces;
 use crate::net::{EPHEMERAL_PORTS, SOMAXCONN};
-use crate::sys::field;
 use crate::sys::fs::path_of;
 use crate::sys::start::USER;
+use crate::sys::{field, page_size};
 use crate::{Note, SECOND, limits};
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -19,10 +19,7 @@ use std::os::unix::fs::FileExt;
 const CONSTANT: [(&str, &str); 28] = [
     ("cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"),
     ("cmdline", "\n"),
-    (
-        "cpuinfo",
-        "processor\t: 0\nvendor_id\t: GenuineIntel\nmodel name\t: netsplit\ncpu MHz\t\t: 2000.000\ncache size\t: 1024 KB\ncpu cores\t: 1\nflags\t\t: fpu sse sse2\n\n",
-    ),
+    ("cpuinfo", crate::arch::CPUINFO),
     ("diskstats", ""),
     ("filesystems", "nodev\tproc\n\text4\n"),
     ("loadavg", "0.00 0.00 0.00 1/10 1\n"),
@@ -142,7 +139,14 @@ fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
 fn process(call: &Call<'_>, tid: Tid, name: &str) -> Option<String> {
     let (major, minor) = (libc::major(stat::DISK), libc::minor(stat::DISK));
     Some(match name {
-        "statm" => format!("{} {1} 1024 256 0 {1} 0\n", VIRTUAL >> 12, RESIDENT >> 12),
+        "statm" => format!("{} {1} 1024 256 0 {1} 0\n", VIRTUAL / page_size(), RESIDENT / page_size()),
+        // Redis checks there for a bug of ARM64 kernels, and exits unless a page that it has written before `fork` is dirty.
+        "smaps" if cfg!(target_arch = "aarch64") => {
+            let maps = std::fs::read(call.tracees.real(tid).ok()?.proc("maps")).ok()?;
+            let dirty = |line: &str| if line.contains(" rw") { page_size() >> 10 } else { 0 };
+            let entry = |line: &str| format!("{}Shared_Dirty: {} kB\n", anonymous_mapping(line), dirty(line));
+            String::from_utf8_lossy(&maps).lines().map(entry).collect()
+        }
         "smaps" | "smaps_rollup" | "numa_maps" => String::new(),
         "io" => ["rchar", "wchar", "syscr", "syscw", "read_bytes", "write_bytes", "cancelled_write_bytes"]
             .map(|name| format!("{name}: 0\n"))
@@ -214,7 +218,7 @@ fn process_stat(call: &Call<'_>, tid: Tid, real: &str) -> String {
         18 => process.map_or(20, |process| 20 + process.nice).to_string(),
         19 => process.map_or(0, |process| process.nice).to_string(),
         23 => VIRTUAL.to_string(),
-        24 => (RESIDENT >> 12).to_string(),
+        24 => (RESIDENT / page_size()).to_string(),
         _ => "0".to_string(),
     });
     format!("{name}) {}\n", fields.collect::<Vec<_>>().join(" "))

@@ -40,7 +40,7 @@ pub(super) fn identify(call: &Call<'_>, id: FileId) -> (u32, u64, String) {
 fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
     let (mut stat, mut times, mut owner) =
         (libc::stat::zeroed(), Times::at(EPOCH), call.kernel.ids_of(call.pid));
-    (stat.st_dev, stat.st_nlink, stat.st_blksize) = (VIRTUAL, 1, BLOCK);
+    (stat.st_dev, stat.st_nlink, stat.st_blksize) = (VIRTUAL, 1, BLOCK as libc::blksize_t);
     match found {
         Found::Simulated(id) => (stat.st_mode, stat.st_ino, _) = identify(call, *id),
         Found::Real(real) => {
@@ -124,7 +124,7 @@ pub(super) fn statx(
 ) -> Result<()> {
     let (stat, mut statx) = (describe_at(call, from, path, flags)?, libc::statx::zeroed());
     (statx.stx_mask, statx.stx_blksize, statx.stx_nlink) =
-        (libc::STATX_BASIC_STATS, BLOCK as u32, stat.st_nlink as u32);
+        (libc::STATX_BASIC_STATS, BLOCK as u32, stat.st_nlink as _);
     (statx.stx_uid, statx.stx_gid, statx.stx_mode, statx.stx_ino) =
         (stat.st_uid, stat.st_gid, stat.st_mode as u16, stat.st_ino);
     (statx.stx_size, statx.stx_blocks) = (stat.st_size as u64, stat.st_blocks as u64);

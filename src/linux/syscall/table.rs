@@ -9,10 +9,12 @@ use super::{
     load,
     users::{self, GID, UID},
 };
+use crate::arch::numbers;
 use crate::errno::{ENOSYS, ENOTTY, EOPNOTSUPP, EPERM, Errno, Result};
 use std::sync::OnceLock;
 
 pub(super) struct Syscall {
+    /// Negative if this architecture does not have the syscall.
     pub(super) number: i64,
     /// With the prefix `SYS_`.
     constant: &'static str,
@@ -66,14 +68,14 @@ macro_rules! family {
     ($($name:ident => $handler:path,)* $([$action:expr] $($others:ident)*;)*) => {
         &[
             $(Syscall {
-                number: libc::$name,
+                number: numbers::$name,
                 constant: stringify!($name),
                 action: Action::Handle {
                     handler: |call| Handler::handle($handler, call),
                     describe: |call| Handler::describe($handler, call),
                 },
             },)*
-            $($(Syscall { number: libc::$others, constant: stringify!($others), action: $action },)*)*
+            $($(Syscall { number: numbers::$others, constant: stringify!($others), action: $action },)*)*
         ]
     };
 }
@@ -367,12 +369,17 @@ impl Syscall {
     }
 }
 
+/// Returns the syscalls of this architecture.
+pub(super) fn all() -> impl Iterator<Item = &'static Syscall> {
+    FAMILIES.iter().flat_map(|(_, syscalls)| *syscalls).filter(|syscall| syscall.number >= 0)
+}
+
 /// Returns the name and the action of a syscall.
 pub(super) fn find(number: i64) -> Option<(&'static str, &'static Action)> {
     static BY_NUMBER: OnceLock<[Option<&Syscall>; 512]> = OnceLock::new();
     let by_number = BY_NUMBER.get_or_init(|| {
         let mut by_number = [None; 512];
-        for syscall in FAMILIES.iter().flat_map(|(_, syscalls)| *syscalls) {
+        for syscall in all() {
             assert!(
                 by_number[syscall.number as usize].replace(syscall).is_none(),
                 "{} has two rows",

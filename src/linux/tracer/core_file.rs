@@ -1,5 +1,6 @@
-//! Writes a stopped process as a core file, in the format of elf(5) and `<sys/procfs.h>` for x86-64.
+//! Writes a stopped process as a core file, in the format of elf(5) and `<sys/procfs.h>`.
 
+use crate::arch::{ELF_MACHINE, Registers};
 use crate::kernel::{Pid, Tid};
 use crate::sys::ptrace::RealThread;
 use std::fs::{self, File};
@@ -20,7 +21,7 @@ pub(super) fn write(file: &File, pid: Pid, threads: &[(Tid, RealThread)], signal
     let (notes, mappings) = (notes(pid, threads, signal)?, mappings(real)?);
     let count = u16::try_from(mappings.len() + 1).map_err(io::Error::other)?;
     let mut head = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0".to_vec();
-    head.extend([libc::ET_CORE, libc::EM_X86_64, 1, 0].map(u16::to_le_bytes).concat());
+    head.extend([libc::ET_CORE, ELF_MACHINE, 1, 0].map(u16::to_le_bytes).concat());
     head.extend([0, u64::from(HEADER), 0].map(u64::to_le_bytes).concat());
     head.extend([0, 0, HEADER, SEGMENT, count, 0, 0, 0].map(u16::to_le_bytes).concat());
     let mut segment = |kind: u32, offset, address, size, alignment| {
@@ -81,16 +82,15 @@ fn notes(pid: Pid, threads: &[(Tid, RealThread)], signal: i32) -> io::Result<Vec
     add(libc::NT_PRPSINFO, &process);
     add(libc::NT_AUXV, &fs::read(threads[0].1.proc("auxv"))?);
     for (index, (tid, real)) in threads.iter().enumerate() {
-        let mut registers = real.register_words();
-        if let Some(place) = (index == 0).then(|| goroutine(*real, registers[libc::R14 as usize])).flatten() {
-            [registers[libc::RSP as usize], registers[libc::RIP as usize]] = place;
+        let (mut registers, [g, stack, instruction]) = (real.registers().words(), Registers::GO);
+        if let Some(place) = (index == 0).then(|| goroutine(*real, registers[g])).flatten() {
+            [registers[stack], registers[instruction]] = place;
         }
-        let mut status = [0; 336];
+        let mut status = [0; 112];
         status[12..14].copy_from_slice(&(signal as i16).to_le_bytes());
         status[32..36].copy_from_slice(&tid.to_le_bytes());
-        status[112..328].copy_from_slice(&registers.map(u64::to_le_bytes).concat());
-        add(libc::NT_PRSTATUS, &status);
-        add(libc::NT_PRFPREG, &real.float_registers());
+        add(libc::NT_PRSTATUS, &[&status[..], &registers.map(u64::to_le_bytes).concat(), &[0; 8]].concat());
+        add(libc::NT_PRFPREG, &Registers::read_floats(real.0));
     }
     Ok(notes)
 }

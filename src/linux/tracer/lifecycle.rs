@@ -3,7 +3,7 @@
 use super::Tracer;
 use super::run::{Next, Stop};
 use crate::Note;
-use crate::arch::clock;
+use crate::arch::{clock, cpu};
 use crate::errno::Result;
 use crate::kernel::process::Wait;
 use crate::kernel::{INIT, Kernel, Object, Pid, Tid};
@@ -81,12 +81,19 @@ impl Tracer {
             entries.find(|[found, _]| *found == key).map(|[_, value]| value).ok_or(io::ErrorKind::NotFound)
         };
         real.write(entry(libc::AT_RANDOM)?, &kernel.random.bytes(16))?;
+        hide_features(real, registers.stack())?;
 
-        let (vdso, patches) = (entry(libc::AT_SYSINFO_EHDR)?, clock::vdso_patches());
+        let vdso = entry(libc::AT_SYSINFO_EHDR)?;
+        let patches = clock::vdso_patches(vdso);
         let memory = File::options().write(true).open(real.proc("mem"))?;
-        patches.code.iter().try_for_each(|(offset, code)| memory.write_all_at(code, vdso + offset))?;
+        patches.bytes.iter().try_for_each(|(offset, bytes)| memory.write_all_at(bytes, vdso + offset))?;
         let mut site =
             Site { registers: registers.after_syscall_at(vdso + patches.syscall), is_at_exit: true };
+        for setting in cpu::AFTER_EXEC {
+            if self.tracees.syscall(real, &mut site, setting.call.0, setting.call.1).is_err() {
+                setting.warn();
+            }
+        }
         // The program may have no fd left.
         real.set_limit(libc::RLIMIT_NOFILE, u64::MAX);
         kernel.disk.with_clock(|path| -> Result<()> {
@@ -233,4 +240,25 @@ impl Tracer {
         kernel.signals.clear();
         self.update_watch(kernel);
     }
+}
+
+/// Removes features of the CPU from the auxiliary vector on the stack of a new program.
+fn hide_features(real: RealThread, stack: u64) -> Result<()> {
+    let word = |address: u64| {
+        let mut word = [0_u64];
+        real.read(address, &mut word).map(|()| word[0])
+    };
+    for (key, bits) in cpu::HIDDEN_FEATURES {
+        // The count of arguments comes first. Then come the arguments and the environment, which both end with a zero.
+        let mut at = stack + 8 * (word(stack)? + 2);
+        while word(at)? != 0 {
+            at += 8;
+        }
+        at += 8;
+        while ![key, libc::AT_NULL].contains(&word(at)?) {
+            at += 16;
+        }
+        real.write(at + 8, &[word(at + 8)? & !bits])?;
+    }
+    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use super::{Tracer, watch};
 use crate::arch::clock::READ_TIME;
-use crate::arch::cpu;
+use crate::arch::{Registers, cpu};
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
@@ -86,7 +86,7 @@ impl Tracer {
             Stop::Plain => self.resume(kernel, tid, real, 0),
             Stop::Fresh => {
                 let next = self.resume(kernel, tid, real, 0);
-                self.trap_cpuid(kernel, tid, real);
+                self.set_up_cpu(kernel, tid, real);
                 next
             }
             Stop::Signal(signal) => self.deliver(kernel, tid, real, signal),
@@ -94,18 +94,14 @@ impl Tracer {
         }
     }
 
-    /// Makes `cpuid` fault from a program's first syscall on. Before that, the C library asks hundreds of times for the sizes of caches.
-    fn trap_cpuid(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread) {
+    /// Makes the setting that waits for a program's first syscall.
+    fn set_up_cpu(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread) {
+        let Some(setting) = cpu::AT_FIRST_SYSCALL else { return };
         match self.stops.get_mut(&tid) {
             Some(Stop::Call(call)) => {
-                let (site, (number, arguments)) = (&mut call.0, cpu::TRAP_CPUID);
+                let (site, (number, arguments)) = (&mut call.0, setting.call);
                 if self.tracees.syscall(real, site, number, arguments).is_err() {
-                    static SAID: std::sync::Once = std::sync::Once::new();
-                    SAID.call_once(|| {
-                        eprintln!(
-                            "netsplit: this CPU cannot hide rdrand, so programs that use it do not repeat"
-                        )
-                    });
+                    setting.warn();
                 }
                 real.set_registers(&site.registers.rewound());
                 self.stops.insert(tid, Stop::Plain);
@@ -229,18 +225,22 @@ impl Tracer {
 
     /// Makes a syscall return `result`.
     fn finish(&mut self, real: RealThread, site: &mut Site, progress: &Progress, result: Result<i64, Errno>) {
-        match progress.mask.filter(|_| progress.is_interrupted && result.is_err()) {
+        let [first, ..] = site.registers.arguments();
+        let may_restart = matches!(result, Err(ERESTARTSYS | ERESTARTNOINTR | ERESTARTNOHAND));
+        let last_call = match progress.mask.filter(|_| progress.is_interrupted && result.is_err()) {
             // The real kernel keeps the call's mask while it delivers the signal, and restores the old one afterwards.
-            Some((address, _)) => {
-                _ = self.tracees.syscall(real, site, libc::SYS_rt_sigsuspend, [address, 8, 0, 0, 0, 0])
+            Some((mask, _)) if may_restart && Registers::RESTORES_FIRST_ARGUMENT => {
+                Some((libc::SYS_ppoll, [first, 0, 0, mask, 8, 0]))
             }
+            Some((mask, _)) => Some((libc::SYS_rt_sigsuspend, [mask, 8, 0, 0, 0, 0])),
             // The real kernel restarts only a call that it has made.
-            None if !site.is_at_exit
-                && matches!(result, Err(ERESTARTSYS | ERESTARTNOINTR | ERESTARTNOHAND)) =>
-            {
-                let _ = self.tracees.syscall(real, site, libc::SYS_getpid, [0; 6]);
+            None if may_restart && (!site.is_at_exit || Registers::RESTORES_FIRST_ARGUMENT) => {
+                Some((libc::SYS_getpid, [first, 0, 0, 0, 0, 0]))
             }
-            None => {}
+            None => None,
+        };
+        if let Some((number, arguments)) = last_call {
+            let _ = self.tracees.syscall(real, site, number, arguments);
         }
         match site.is_at_exit {
             true => real.set_registers(&site.registers.with_result(Errno::encode(result))),
@@ -290,7 +290,7 @@ impl Tracer {
 
 /// Emulates the instruction at which a thread has faulted, if it is one that faults on purpose.
 fn emulate(kernel: &mut Kernel, real: RealThread) -> bool {
-    let (registers, mut code) = (real.registers(), [0; 3]);
+    let (registers, mut code) = (real.registers(), cpu::Code::default());
     let is_fault =
         real.siginfo().code == libc::SI_KERNEL && real.read(registers.instruction(), &mut code).is_ok();
     let after = is_fault.then(|| cpu::emulate(registers, code, kernel.now + READ_TIME)).flatten();

@@ -8,7 +8,7 @@
 //!
 //! `NETSPLIT_NATIVE=N` compares N more native runs with the first one instead, to find flaky cases.
 //! `common.h` explains how to write a case.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod diff;
 mod run;

@@ -321,7 +321,7 @@ static void do_ftruncate(void) {
 
 static void do_fstat(void) {
     struct stat status = status_of(target->fd);
-    printf("fstat(%s) = size %ld, %lu links", label(target), status.st_size, status.st_nlink);
+    printf("fstat(%s) = size %ld, %lu links", label(target), status.st_size, (unsigned long)status.st_nlink);
 }
 
 static const struct action {

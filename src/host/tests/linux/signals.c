@@ -187,6 +187,21 @@ CASE(stop_and_continue) {
     REAP(child);
 }
 
+// On ARM64, the result overwrites the first argument, which the kernel must restore.
+CASE(restart_with_a_mask) {
+    sigset_t set = set_of(SIGUSR1);
+    int fd = MUST(eventfd(0, 0));
+    struct pollfd entry = {fd, POLLIN, 0};
+    pid_t child = CHILD(SHOW(ppoll(&entry, 1, &MS(5000), &set)); SHOW(entry.revents));
+    sleep_ms(20);
+    MUST(kill(child, SIGSTOP));
+    MUST(waitpid(child, NULL, WUNTRACED));
+    MUST(kill(child, SIGCONT));
+    sleep_ms(20);
+    MUST(eventfd_write(fd, 1));
+    REAP(child);
+}
+
 CASE(kill_while_stopped) {
     pid_t child = CHILD(raise(SIGSTOP));
     SHOW(waitpid(child, NULL, WUNTRACED) == child);

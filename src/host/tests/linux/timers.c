@@ -34,11 +34,41 @@ CASE(clocks) {
     }
     SHOW(clock_gettime(100, &time));
     SHOW(syscall(SYS_clock_gettime, CLOCK_MONOTONIC, unmapped));
+#ifdef SYS_time
     SHOW(labs(syscall(SYS_time, NULL) - from_now(CLOCK_REALTIME, 0).tv_sec) < 30);
+#endif
     struct tms used;
     memset(&used, 0x7f, sizeof used);
     OK(times(&used));
     SHOW(used.tms_utime < 1000 && used.tms_cutime == 0);
+}
+
+static long microseconds_by_syscall(clockid_t clock) {
+    struct timespec time;
+    MUST(syscall(SYS_clock_gettime, clock, &time));
+    return time.tv_sec * 1000000 + time.tv_nsec / 1000;
+}
+
+CASE(vdso_agrees_with_syscalls) {
+    struct timespec time;
+    struct timeval day;
+    sleep_ms(1234);
+    for (clockid_t clock = CLOCK_REALTIME; clock <= CLOCK_BOOTTIME; clock++) {
+        long before = microseconds_by_syscall(clock);
+        MUST(clock_gettime(clock, &time));
+        long read = time.tv_sec * 1000000 + time.tv_nsec / 1000;
+        SHOW(before <= read && read <= microseconds_by_syscall(clock) && time.tv_nsec < 1000000000);
+        SHOW(clock_getres(clock, &time));
+    }
+    long before = microseconds_by_syscall(CLOCK_REALTIME);
+    MUST(gettimeofday(&day, NULL));
+    long read = day.tv_sec * 1000000 + day.tv_usec;
+    SHOW(before <= read && read <= microseconds_by_syscall(CLOCK_REALTIME));
+}
+
+CASE(spinning_on_the_clock) {
+    for (long end = now_ms() + 300, last = 0, now; (now = now_ms()) < end; last = now)
+        MUST(now < last ? -1 : 0);
 }
 
 CASE(sleep_arguments) {

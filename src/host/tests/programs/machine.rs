@@ -13,6 +13,7 @@ fn what_differs_between_real_runs_comes_from_the_seed() {
 }
 
 #[test]
+#[cfg(target_arch = "x86_64")]
 fn cpuid_hides_the_random_number_generator() {
     need_namespaces!();
     if !std::fs::read_to_string("/proc/cpuinfo").is_ok_and(|cpus| cpus.contains("cpuid_fault")) {
@@ -22,6 +23,23 @@ fn cpuid_hides_the_random_number_generator() {
         println!("{} {}", is_x86_feature_detected!("rdrand"), is_x86_feature_detected!("sse2"))
     });
     assert_eq!(run(host).0, lines("false true"));
+}
+
+#[test]
+#[cfg(target_arch = "aarch64")]
+fn the_cpu_has_no_random_numbers_and_counts_simulated_time() {
+    need_namespaces!();
+    let (source, program) =
+        (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/programs/arm.c"), folder("arm").join("arm"));
+    let compiled = std::process::Command::new("cc").arg("-o").arg(&program).arg(source).status();
+    assert!(compiled.is_ok_and(|status| status.success()), "cannot compile {source}");
+    let (printed, _) = run(Host::program(program.display().to_string()));
+    assert_eq!(printed[..2], ["pointer 1000", "fp 1, rng 0"]);
+    let release = std::fs::read_to_string("/proc/sys/kernel/osrelease").expect("Linux has the file");
+    if release.split('.').take(2).flat_map(str::parse::<u32>).lt([6, 12]) {
+        return skip::announce("this kernel cannot trap the counter");
+    }
+    assert_eq!(printed[2..], ["3000 ms at 1000000000 Hz"]);
 }
 
 #[test]
@@ -53,7 +71,7 @@ open('/proc/interrupts')";
         "family 40",
         "option 999 of SOL_SOCKET",
         "ioctl 0x1234",
-        "pipe2 with flags 0x4000",
+        if cfg!(target_arch = "x86_64") { "pipe2 with flags 0x4000" } else { "pipe2 with flags 0x10000" },
         "chroot",
         "/proc/interrupts",
     ] {

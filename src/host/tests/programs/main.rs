@@ -1,5 +1,5 @@
 //! Unchanged programs as nodes: the example `counter`, and what every system has.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use netsplit::distribution::uniform;
 use netsplit::fault::Edit;

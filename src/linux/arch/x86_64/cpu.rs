@@ -1,12 +1,23 @@
 //! Instructions that would tell a program something real. They are made to fault, and emulated.
 
-use super::Registers;
+use super::registers::Registers;
+use crate::arch::setting::Setting;
 use std::arch::x86_64::__cpuid_count;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-/// The syscall with which a thread makes `cpuid` fault, until its next `execve`. Some CPUs cannot do that.
-pub(crate) const TRAP_CPUID: (i64, [u64; 6]) = (libc::SYS_arch_prctl, [ARCH_SET_CPUID, 0, 0, 0, 0, 0]);
+/// The trap for `rdtsc` survives `execve`.
+pub(crate) const AFTER_EXEC: [Setting; 0] = [];
+/// Makes `cpuid` fault. Before its first syscall, the C library asks hundreds of times for the sizes of caches.
+pub(crate) const AT_FIRST_SYSCALL: Option<Setting> = Some(Setting {
+    call: (libc::SYS_arch_prctl, [ARCH_SET_CPUID, 0, 0, 0, 0, 0]),
+    warning: Some("this CPU cannot hide rdrand, so programs that use it do not repeat"),
+});
+/// The entries of the auxiliary vector, with the bits that are cleared.
+pub(crate) const HIDDEN_FEATURES: [(u64, u64); 0] = [];
+/// The bytes that [`emulate`] needs.
+pub(crate) type Code = [u8; 3];
+
 const ARCH_GET_CPUID: u64 = 0x1011;
 const ARCH_SET_CPUID: u64 = 0x1012;
 
@@ -25,7 +36,7 @@ pub(crate) fn set_traps(on: bool) -> bool {
 }
 
 /// Emulates the instruction `code` if it is one that faults on purpose, and returns the registers after it.
-pub(crate) fn emulate(Registers(mut registers): Registers, code: [u8; 3], clock: u64) -> Option<Registers> {
+pub(crate) fn emulate(Registers(mut registers): Registers, code: Code, clock: u64) -> Option<Registers> {
     let counter = (clock & 0xffff_ffff, clock >> 32);
     registers.rip += match code {
         // rdtsc
