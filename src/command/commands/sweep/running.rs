@@ -65,15 +65,15 @@ impl Log {
         self.failing += 1;
     }
 
-    /// Prints the lines that are due.
-    fn tick(&mut self) {
+    /// Prints the lines that are due. `remark` says why the number of runs does not grow.
+    fn tick(&mut self, remark: &str) {
         let (elapsed, runs, failing) = (self.began.elapsed(), self.runs, self.failing);
         if let Some(first) = self.first.take_if(|_| elapsed > SHORT) {
             say_aside(&first);
         }
         if elapsed > self.due && !std::io::stderr().is_terminal() {
             self.due = elapsed + LOG_EVERY;
-            say_aside(&format!("netsplit: {runs} runs in {}s, {failing} failing", elapsed.as_secs()));
+            say_aside(&format!("netsplit: {runs} runs in {}s, {failing} failing{remark}", elapsed.as_secs()));
         }
     }
 }
@@ -108,7 +108,7 @@ pub(super) fn run(
     let ending = loop {
         let goes_on = || {
             bar.tick();
-            lock(&log).tick();
+            lock(&log).tick("; searching beyond the seeds");
             !interrupt::happened() && !is_late()
         };
         for (row, rounds) in rows.iter_mut().zip(&mut rounds).filter(|(row, _)| row.found.is_none()) {
@@ -137,7 +137,7 @@ pub(super) fn run(
         let turns = left.start..end.map_or(left.end, |end| (end * count).min(left.end));
         let is_due = || is_late() || last_save.elapsed() >= SAVE_EVERY;
         let goes_on = || {
-            lock(&log).tick();
+            lock(&log).tick("");
             !interrupt::happened() && (is_last || !is_due())
         };
         progress.finished += run_seeds(rows, seeds, turns, threads, &goes_on, &log, &|| bar.inc(1))?;
