@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
 
+/// The name of the check that all assertions share.
+pub const CHECK: &str = "no assertion fails";
+
 /// The assertions by their kind and their message. The order in which runs are added does not matter.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Assertions(BTreeMap<String, BTreeMap<String, Seeds>>);

@@ -375,7 +375,12 @@ fn print_verdicts(finished: &Finished) {
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
         say_fitted(&format!("  {:<9} {}: {}{reason}", verdict(check), check.when, check.name));
     }
-    crate::results::assertions::print(&finished.assertions, 1, "");
+    crate::results::assertions::print(
+        &finished.assertions,
+        1,
+        "",
+        finished.checks.iter().map(|check| &check.name),
+    );
 }
 
 /// Describes how available a system was on both sides of a partition.

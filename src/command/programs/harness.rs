@@ -5,7 +5,7 @@ use netsplit::property::Property;
 use netsplit::world::World;
 use netsplit_host::Host;
 use netsplit_host::harness::Harness;
-use netsplit_scenario::assertions::{Assertions, Seeds};
+use netsplit_scenario::assertions::{Assertions, CHECK, Seeds};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::NodeEntry;
 use std::path::Path;
@@ -58,7 +58,7 @@ pub(super) fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
     if !nodes().any(is_member) {
         return Vec::new();
     }
-    let mut properties = vec![check("no assertion fails", Harness::failed_assertion)];
+    let mut properties = vec![check(CHECK, Harness::failed_assertion)];
     if nodes().any(|node| node.test_commands.is_some()) {
         properties.push(check("no test command fails", Harness::failed_command));
     }

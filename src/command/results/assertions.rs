@@ -1,11 +1,19 @@
 //! The list of the assertions that programs have reported.
 
 use crate::system::terminal::{say, say_fitted};
-use netsplit_scenario::assertions::Assertions;
+use netsplit_scenario::assertions::{Assertions, CHECK};
 
-/// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep.
-pub(crate) fn print(assertions: &Assertions, runs: u64, setting: &str) {
+/// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep, and `checks` are the names of its checks.
+pub(crate) fn print<'c>(
+    assertions: &Assertions,
+    runs: u64,
+    setting: &str,
+    mut checks: impl Iterator<Item = &'c String>,
+) {
     if assertions.is_empty() {
+        if checks.any(|name| name == CHECK) {
+            say("  No program has reported an assertion.");
+        }
         return;
     }
     say(format!("\n  assertions {setting}").trim_end());

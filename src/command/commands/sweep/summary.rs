@@ -251,7 +251,8 @@ pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
     for row in rows {
         print_checks(sweep, row);
         let values: Vec<String> = row.values.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        crate::results::assertions::print(&row.tally.assertions, row.tally.seeds, &values.join(" "));
+        let checks = row.tally.checks.iter().map(|check| &check.name);
+        crate::results::assertions::print(&row.tally.assertions, row.tally.seeds, &values.join(" "), checks);
     }
     let is_complete = sweep.is_complete();
     let has_checks = rows.iter().any(|row| !row.tally.checks.is_empty());
