@@ -32,6 +32,7 @@ enum kind {
 static struct file {
     enum kind kind;
     int writes;
+    bool was_shut_down;
 } files[2 * STEPS];
 static int file_count;
 
@@ -232,7 +233,11 @@ static void do_write(void) {
         return do_read();
     const char *text = random_text();
     int before = caught[SIGPIPE];
-    report(put(target->fd, text), "write(%s, \"%s\")", label(target), text);
+    long result = put(target->fd, text);
+    // For a datagram socket that is shut down and has lost its peer, Linux 6.12 says ENOTCONN, and later versions EPIPE.
+    if (result == -1 && errno == ENOTCONN && target->file->kind == UNIX && target->file->was_shut_down)
+        errno = EPIPE;
+    report(result, "write(%s, \"%s\")", label(target), text);
     if (caught[SIGPIPE] != before)
         printf(" SIGPIPE");
 }
@@ -249,6 +254,7 @@ static void do_connect(void) {
 }
 
 static void do_shutdown(void) {
+    target->file->was_shut_down = true;
     int how = ONE_OF(SHUT_RD, SHUT_WR, SHUT_WR, SHUT_RDWR);
     report(shutdown(target->fd, how), "shutdown(%s, %d)", label(target), how);
 }
