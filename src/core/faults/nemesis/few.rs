@@ -84,8 +84,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
 fn add_distance(action: &Action, whole: u64, stream: &mut Stream<'_>, drawn: &mut Drawn) {
     let Some(Fault::SlowLinks { links, .. }) = action.faults(stream, &[]).pop() else { return };
     let by = Duration::from_nanos(magnitude(stream, DISTANCES.0, DISTANCES.1));
-    let (at, until) = (Time::from_nanoseconds(1), Time::from_nanoseconds(whole));
-    drawn.add(at, until, &Fault::SlowLinks { links, by }, action);
+    drawn.add(Time::ZERO, Time::from_nanoseconds(whole), &Fault::SlowLinks { links, by }, action);
 }
 
 fn victims(action: &Action) -> &[NodeId] {

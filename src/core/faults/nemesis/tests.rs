@@ -284,7 +284,7 @@ fn programs_get_few_faults_and_often_a_distant_node() {
         let drawn = nemesis.draw(&Random::new(*seed), &all);
         assert!((2..=7).contains(&drawn.origins.len()), "seed {seed}: {}", drawn.plan);
         assert!(drawn.plan.iter().all(|fault| fault.at <= Time::ZERO + whole));
-        drawn.origins.iter().any(|it| it.name == "slow_links" && it.at == Time::from_nanoseconds(1))
+        drawn.origins.iter().any(|it| it.name == "slow_links" && it.at == Time::ZERO)
     };
     assert_eq!((0..30).filter(has_distant_node).count(), 20);
 }

@@ -81,7 +81,7 @@ function faultCaptions(run) {
   return spells.flatMap(({ from, to, begin, end }) => {
     const weight = violation?.causes.has(from) || isCalm ? 5 : 1;
     const fault = { at: begin, step: from, text: textAt(from), weight };
-    return to < 0 ? [fault] : [fault, { at: end, step: to, text: textAt(to), weight: weight - 2 }];
+    return to < 0 || to === from ? [fault] : [fault, { at: end, step: to, text: textAt(to), weight: weight - 2 }];
   });
 }
 
