@@ -123,6 +123,11 @@ fn a_sentence_says_what_contradicts_a_response() {
                 "client 1 acquired the mutex at event 8, but client 0 had not released it",
             ),
             (
+                "mutex",
+                "acquire = nil; 1 acquire; release = nil; acquire = nil; 1 = nil",
+                "client 1 acquired the mutex at event 8, but client 0 had not released it",
+            ),
+            (
                 "set",
                 "add 1 = 1; add 2 = 2; read = [1]",
                 "client 0 read a set without 2 at event 6, but it had been added and acknowledged by event 4",

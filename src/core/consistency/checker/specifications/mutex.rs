@@ -88,11 +88,13 @@ impl Specification for Mutex {
         let acquires = |entry: &EntryOf<'_, Self>| {
             *entry.operation == Acquire && entry.response.is_some_and(|response| *response != Refused)
         };
-        let [one, other] = history else { return None };
-        if !acquires(one) || !acquires(other) {
-            return None;
-        }
-        let (entry, holder) = if impossible == 0 { (one, other) } else { (other, one) };
+        let entry = Some(&history[impossible]).filter(|entry| acquires(entry))?;
+        let is_released = |holder: &EntryOf<'_, Self>| {
+            history
+                .iter()
+                .any(|other| matches!(other.operation, Release(_)) && other.invoked > holder.invoked)
+        };
+        let holder = history.iter().find(|it| it.index != entry.index && acquires(it) && !is_released(it))?;
         let [client, holder] = [entry.client, holder.client];
         Some(format!(
             "client {client} acquired the mutex{}, but client {holder} had not released it",
