@@ -92,10 +92,8 @@ pub(crate) fn account(runner: &Runner, trial: &Trial<'_>, check: &str) -> Option
 /// Returns the violation of a shrunk failure, and the drawing of what led to it.
 pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
     if let Some(account) = account(runner, &Trial::case(&shrunk.case), &shrunk.failure.property) {
-        return Some(format!(
-            "`{}` is violated. The smallest run that shows it:\n{account}",
-            shrunk.failure.property
-        ));
+        let run = if shrunk.is_minimal { "The smallest run" } else { "A partly shrunk run" };
+        return Some(format!("`{}` is violated. {run} that shows it:\n{account}", shrunk.failure.property));
     }
     let scene = scene(runner, shrunk)?;
     let how = runner.names.clients(&shrunk.failure.how);

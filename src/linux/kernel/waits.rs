@@ -33,7 +33,7 @@ impl Kernel {
             .filter(|id| is_connection(id) && !watched.contains(id))
             .collect();
         if !unwatched.is_empty() {
-            sentences.push(format!("no thread waits for {}", self.describe_files(&unwatched)));
+            sentences.push(format!("open, but watched by no thread: {}", self.describe_files(&unwatched)));
         }
         sentences
     }
@@ -54,9 +54,9 @@ impl Kernel {
             Some(Wait::Files(_)) => {
                 let has_socket = files.iter().any(|id| matches!(self.object(*id), Object::Inet(_)));
                 format!(
-                    "for {}{}",
+                    "on {}{}",
                     self.describe_files(files),
-                    if has_socket { "" } else { " (no connection)" }
+                    if has_socket { "" } else { " (not on the network)" }
                 )
             }
             Some(Wait::Futex { .. }) => "on a futex (a lock or a condition)".to_string(),

@@ -19,6 +19,8 @@ use std::collections::BTreeMap;
 
 /// The lines of an account. With the heading of a report, they fill a screen of 25.
 const LINES: usize = 20;
+/// Requests and lines of output each get this many rows, even if the faults fill the account.
+const MIN_ROWS: usize = 2;
 /// The most rows of each sort.
 const MAX_OPERATIONS: usize = 10;
 const MAX_REQUESTS: usize = 4;
@@ -32,8 +34,8 @@ struct Account<'a> {
     /// The reason of the violation, and its time.
     how: String,
     end: Time,
-    /// Zero without faults. Slow links count only if there is no other fault, since they often last from the start.
-    first_fault: Time,
+    /// The times at which faults begin. Slow links count only if there is no other fault, since they often last from the start.
+    strikes: Vec<Time>,
     /// The nodes that the violation names.
     subjects: Vec<NodeId>,
 }
@@ -57,21 +59,24 @@ pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &st
     let subjects =
         Vec::from_iter(words.filter_map(|word| world.ids().find(|node| world.name(*node) == word)).take(1));
     let faults = events.faults.iter().filter(|(at, fault)| *at <= breach.at && fault.kind().is_some());
-    let first = faults.min_by_key(|(at, fault)| (matches!(fault, Fault::SlowLinks { .. }), *at));
-    let first_fault = first.map_or(Time::ZERO, |(at, _)| *at);
-    let account = Account { events, world, names, how, end: breach.at, first_fault, subjects };
+    let (slow, others): (Vec<_>, Vec<_>) =
+        faults.partition(|(_, fault)| matches!(fault, Fault::SlowLinks { .. }));
+    let strikes = if others.is_empty() { slow } else { others }.into_iter().map(|(at, _)| *at).collect();
+    let account = Account { events, world, names, how, end: breach.at, strikes, subjects };
 
     let mut entries = account.faults();
     let mut last =
         Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATES `{check}`: {}", account.how));
     entries.extend(account.operations(&breach.moments));
-    entries.extend(account.requests());
     entries.extend(account.failures());
     if violated.must_hold(When::EventuallyAfterHeal) {
         entries.extend(account.silence());
     }
-    let used: usize = entries.iter().map(|entry| 1 + entry.details.len()).sum();
-    let lines = account.new_lines((LINES - 1).saturating_sub(used).max(2));
+    let room = |entries: &[Entry]| {
+        (LINES - 1).saturating_sub(entries.iter().map(|entry| 1 + entry.details.len()).sum())
+    };
+    entries.extend(account.requests(room(&entries).saturating_sub(MIN_ROWS).clamp(MIN_ROWS, MAX_REQUESTS)));
+    let lines = account.new_lines(room(&entries).max(MIN_ROWS));
     let is_shown =
         |line: &Entry| entries.iter().any(|it| it.at == line.at && it.text.starts_with("prints its last"));
     let lines: Vec<Entry> = lines.into_iter().filter(|line| !is_shown(line)).collect();
@@ -93,6 +98,11 @@ pub(super) fn last_lines(world: &World) -> Vec<String> {
 }
 
 impl Account<'_> {
+    /// Zero without faults.
+    fn first_fault(&self) -> Time {
+        self.strikes.first().copied().unwrap_or(Time::ZERO)
+    }
+
     fn event(&self, at: Time, node: NodeId, text: String) -> Entry {
         Entry::new(at, EntryKind::Event, self.world.name(node), text)
     }
@@ -107,38 +117,35 @@ impl Account<'_> {
         all.into_iter().map(|(_, it)| self.event(it.at, it.node, it.text.clone())).collect()
     }
 
-    /// Returns the last message of each kind that the subject has sent to each peer: its very last one, those that the faults stopped,
-    /// and the most frequent ones.
-    /// They show when it stopped doing something, or turned to another node.
-    fn requests(&self) -> Vec<Entry> {
+    /// Returns the last message of each kind that the subject has sent to each peer: its very last one, those that a fault stopped,
+    /// and the most frequent ones. They show when it stopped doing something, or turned to another node.
+    fn requests(&self, room: usize) -> Vec<Entry> {
         let mut kinds = BTreeMap::<_, Vec<&Message>>::new();
-        let own = self
-            .events
-            .sent
-            .iter()
-            .filter(|it| it.has_data && it.at <= self.end && self.subjects.contains(&it.from));
+        let requests = self.events.sent.iter().filter(|it| it.has_data && it.kind != "Body");
+        let own = requests.filter(|it| it.at <= self.end && self.subjects.contains(&it.from));
         own.for_each(|message| kinds.entry((message.to, &message.kind)).or_default().push(message));
         let mut kinds: Vec<_> = kinds.into_values().filter_map(|all| Some((*all.last()?, all))).collect();
         let latest = kinds.iter().map(|(last, _)| last.at).max();
+        let next_fault = |last: &Message| self.strikes.iter().copied().find(|at| last.at < *at);
         kinds.sort_by_key(|(last, all)| {
-            let has_stopped =
-                last.at < self.first_fault && last.at.since(all[0].at) > self.first_fault.since(last.at);
+            let has_stopped = next_fault(last).is_some_and(|at| last.at.since(all[0].at) > at.since(last.at));
             Reverse((Some(last.at) == latest, has_stopped, all.len(), last.at))
         });
         let entry = |(last, all): (&Message, Vec<&Message>)| {
-            let (to, count) = (self.world.name(last.to), all.len());
-            let before = all.iter().filter(|message| message.at < self.first_fault).count();
-            let after = count - before;
-            let counts = match count {
-                1 => String::new(),
-                _ if self.first_fault == Time::ZERO => format!("  [{count} of this kind]"),
-                _ if after == 0 => format!("  [{count} of this kind before the first fault, NONE after]"),
-                _ => format!("  [{before} of this kind before the first fault, {after} after]"),
+            let (to, count, first) = (self.world.name(last.to), all.len(), self.first_fault());
+            let before = all.iter().filter(|message| message.at < first).count();
+            let counts = match next_fault(last) {
+                Some(at) => format!("  [{count} of this kind before the fault at {}, NONE after]", clock(at)),
+                None if count == 1 => String::new(),
+                None if before == 0 => format!("  [{count} of this kind]"),
+                None => {
+                    format!("  [{before} of this kind before {}, {} after]", clock(first), count - before)
+                }
             };
             let verb = if count == 1 { "sends" } else { "last sends" };
             self.event(last.at, last.from, format!("{verb} to {to}: {}{counts}", last.text))
         };
-        kinds.into_iter().take(MAX_REQUESTS).map(entry).collect()
+        kinds.into_iter().take(room).map(entry).collect()
     }
 
     /// Returns the most frequent reasons for which requests of the subject have failed, each at its last time.
@@ -179,7 +186,7 @@ impl Account<'_> {
                 entry.text = format!("is still running (waits left out: {others}):");
             }
             let sent = self.events.sent.iter().rfind(|it| it.from == node).map(|it| it.at);
-            if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault) / 2) {
+            if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault()) / 2) {
                 entry
                     .details
                     .insert(0, format!("has sent nothing, and tried no connection, since {}", clock(at)));

@@ -25,7 +25,7 @@ impl Account<'_> {
     /// Returns at most `room` rows. Lines that differ only in their numbers share a row.
     pub(super) fn new_lines(&self, room: usize) -> Vec<Entry> {
         let lines = self.events.lines.iter().filter(|line| line.at <= self.end && is_output(line));
-        let (old, new): (Vec<_>, Vec<_>) = lines.partition(|line| line.at < self.first_fault);
+        let (old, new): (Vec<_>, Vec<_>) = lines.partition(|line| line.at < self.first_fault());
         let known: BTreeSet<_> = old.into_iter().map(|line| (line.node, shape(&line.text))).collect();
         let (mut places, mut groups) = (BTreeMap::new(), Vec::<Group<'_>>::new());
         for line in new.into_iter().filter(|line| !self.how.contains(&line.text)) {

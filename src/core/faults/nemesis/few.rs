@@ -75,7 +75,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
     }
     let is_slow =
         |action: &&&Action| action.kind == AnyKind::Listed(Kind::SlowLinks) && action.lasting.is_none();
-    if let Some(action) = turns.iter().find(is_slow).filter(|_| random.seed() % 3 != 0) {
+    if let Some(action) = turns.iter().find(is_slow).filter(|_| !random.seed().is_multiple_of(3)) {
         add_distance(action, whole, stream, drawn);
     }
 }

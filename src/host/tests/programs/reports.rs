@@ -36,7 +36,8 @@ fn equal_waits_are_folded() {
     sim.run_for(seconds(3));
     let waits = sim[node].waits();
     assert!(
-        waits[0].starts_with("2 threads wait for pipe (no connection) with no timeout, the last since 2.0"),
+        waits[0]
+            .starts_with("2 threads wait on pipe (not on the network) with no timeout, the last since 2.0"),
         "{waits:?}"
     );
     assert!(waits[1].starts_with("1 thread waits in a sleep until 7.0") && waits.len() == 2, "{waits:?}");

@@ -152,7 +152,10 @@ function violationOf(run) {
   const step = stepAt(recording, check.at);
   const named = (check.moments ?? []).flatMap(([node, time]) => operationAt(operations, node, time));
   const answered = check.when === "history" ? answeredAt(operations, check.at) : -1;
-  const operation = answered < 0 ? Math.max(-1, ...named) : answered;
+  // Several responses can have the time of the violation. Its reason begins with the name of the right client.
+  const isBlamed = (/** @type {number} */ index) =>
+    operations.end[index] === check.at && check.how.split(/[ :]/)[0] === recording.nodes[operations.node[index]].name;
+  const operation = answered < 0 ? Math.max(-1, ...named) : (named.find(isBlamed) ?? answered);
   const missed = operation < 0 ? -1 : missedBy(recording, operations, operation);
   const involved = missed < 0 ? named.filter((index) => index !== operation) : [];
   const lastStep = (/** @type {number} */ index) =>
