@@ -148,7 +148,7 @@ pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
 
 /// Returns a progress bar for a number of runs.
 pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
-    progress_bar(Some(runs), "{bar:40} {pos} of {len} runs, {per_sec}, {eta} left")
+    progress_bar(Some(runs), "{bar:40} {pos} of {len} runs, {per_sec}, {eta} left{msg}")
 }
 
 #[cfg(test)]

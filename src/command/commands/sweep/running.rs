@@ -45,6 +45,9 @@ pub(super) enum Ending {
     Failure,
 }
 
+/// The count of runs stands still during a search, which for programs can take minutes.
+const SEARCHING: &str = "; searching beyond the seeds";
+
 /// The progress log of a running sweep, on stderr.
 struct Log {
     began: Instant,
@@ -65,15 +68,15 @@ impl Log {
         self.failing += 1;
     }
 
-    /// Prints the lines that are due. `remark` says why the number of runs does not grow.
-    fn tick(&mut self, remark: &str) {
+    /// Prints the lines that are due. `doing` ends a line of progress.
+    fn tick(&mut self, doing: &str) {
         let (elapsed, runs, failing) = (self.began.elapsed(), self.runs, self.failing);
         if let Some(first) = self.first.take_if(|_| elapsed > SHORT) {
             say_aside(&first);
         }
         if elapsed > self.due && !std::io::stderr().is_terminal() {
             self.due = elapsed + LOG_EVERY;
-            say_aside(&format!("netsplit: {runs} runs in {}s, {failing} failing{remark}", elapsed.as_secs()));
+            say_aside(&format!("netsplit: {runs} runs in {}s, {failing} failing{doing}", elapsed.as_secs()));
         }
     }
 }
@@ -95,7 +98,7 @@ pub(super) fn run(
     let time = options.time;
     let is_late = || time.is_some_and(|limit| began.elapsed() > limit);
     let bar = match time {
-        Some(_) => progress_bar(None, "{spinner} {pos} runs, {elapsed}"),
+        Some(_) => progress_bar(None, "{spinner} {pos} runs, {elapsed}{msg}"),
         None => runs_bar(progress.left().end - progress.left().start),
     };
     let runners: Vec<Rc<Runner>> = rows.iter().map(|row| row.runner.clone()).collect();
@@ -107,8 +110,8 @@ pub(super) fn run(
     let (count, mut last_save) = (rows.len() as u64, began);
     let ending = loop {
         let goes_on = || {
-            bar.tick();
-            lock(&log).tick("; searching beyond the seeds");
+            bar.set_message(SEARCHING);
+            lock(&log).tick(SEARCHING);
             !interrupt::happened() && !is_late()
         };
         for (row, rounds) in rows.iter_mut().zip(&mut rounds).filter(|(row, _)| row.found.is_none()) {
@@ -117,6 +120,7 @@ pub(super) fn run(
                 lock(&log).fail(&row.values, &format!("`{}`, found {}", found.violated.name, found.way));
             }
         }
+        bar.set_message("");
         let (left, done) = (progress.left(), progress.left().start / count);
         if left.is_empty() || interrupt::happened() {
             break Ending::Usual;
