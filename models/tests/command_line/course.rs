@@ -267,8 +267,8 @@ fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
         ["solutions", "hidden/two-phase-commit"].map(|name| course.join(name).display().to_string());
     let grade = ["grade", &solutions, "--tests", &tests, "--only", "1", "--hint", "3"];
     let said = printed(&netsplit(&folder, &[&grade[..], &["--", "two_phase_commit", "no-locks"]].concat()));
-    // The test has the clients 4 to 11.
-    let client = |line: &str| line.strip_prefix("client ")?.split([' ', '.']).next()?.parse::<u32>().ok();
+    // The test has the clients c4 to c11.
+    let client = |line: &str| line.strip_prefix('c')?.split([' ', '.']).next()?.parse::<u32>().ok();
     let clients: Vec<u32> = said.lines().filter_map(client).collect();
     assert!(!clients.is_empty() && clients.iter().all(|client| (4..12).contains(client)), "{said}");
     assert!(said.contains("is not shrunk") && said.contains('!'), "{said}");
