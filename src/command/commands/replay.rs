@@ -2,7 +2,7 @@
 
 use crate::Exit;
 use crate::inspection::{gdb, keep, say_logs};
-use crate::results::failure::account;
+use crate::results::failure::{account, drawn};
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
@@ -70,7 +70,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     say_caveats([&finished.caveats]);
     let story = match (&saved.case, saved.violated(&finished)) {
         _ if account.is_some() => String::new(),
-        (Some(case), Some(violated)) => saved.runner.scene(case, violated).to_string(),
+        (Some(case), Some(violated)) => drawn(&saved.runner, &saved.runner.scene(case, violated)),
         _ => finished.story.clone(),
     };
     if !story.is_empty() {

@@ -7,6 +7,7 @@ use anyhow::Result;
 use netsplit::check::experiment::{Stop, Trial};
 use netsplit::check::scene::Scene;
 use netsplit::check::shrink::{Base, Options as Search, Progress, Shrunk, Size};
+use netsplit::node::NodeId;
 use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::failure::{Counterexample, Reduction, Violation};
 use netsplit_scenario::runner::{Observe, Runner};
@@ -77,6 +78,25 @@ pub(crate) fn scene(runner: &Runner, Shrunk { case, failure, .. }: &Shrunk) -> O
     Some(runner.scene(case, finished.violation_of(&failure.property)?))
 }
 
+/// Draws a scene. If the model hides ids, the heading `n9 c9` and the address `n9>n0#1` keep only names. The columns stay in place.
+pub(crate) fn drawn(runner: &Runner, scene: &Scene) -> String {
+    let (names, text) = (&runner.names, scene.to_string());
+    if names.is_empty() {
+        return text;
+    }
+    let mut words: Vec<String> = text.split(' ').map(String::from).collect();
+    for index in 1..words.len() {
+        let (before, word) = (&words[index - 1], words[index].trim_end_matches('\n'));
+        if before.parse::<NodeId>().is_ok() && names.nodes(before) == word {
+            let rest = " ".repeat(before.len()) + &words[index][word.len()..];
+            (words[index - 1], words[index]) = (word.to_string(), rest);
+        } else if word.contains('>') && word.contains('#') {
+            words[index] = names.nodes(&words[index]);
+        }
+    }
+    words.join(" ")
+}
+
 /// Returns the account of a trial that violates `check`, as a table, if the model gives one.
 pub(crate) fn account(runner: &Runner, trial: &Trial<'_>, check: &str) -> Option<String> {
     let entries = runner.account(trial, check);
@@ -95,7 +115,7 @@ pub(crate) fn cause(runner: &Runner, shrunk: &Shrunk) -> Option<String> {
         let run = if shrunk.is_minimal { "The smallest run" } else { "A partly shrunk run" };
         return Some(format!("`{}` is violated. {run} that shows it:\n{account}", shrunk.failure.property));
     }
-    let scene = scene(runner, shrunk)?;
+    let scene = drawn(runner, &scene(runner, shrunk)?);
     let how = runner.names.clients(&shrunk.failure.how);
     Some(format!("`{}` is violated: {how}\n{scene}", shrunk.failure.property))
 }

@@ -2,7 +2,7 @@
 
 use super::Options;
 use crate::commands::maelstrom::write;
-use crate::results::failure::{describe_size, reduce};
+use crate::results::failure::{describe_size, drawn, reduce};
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, say_fitted};
 use anyhow::{Context, Result};
@@ -58,7 +58,8 @@ pub(super) fn explain(test: &Test, shown: usize, options: &Options) -> Result<()
         if shown >= last {
             if search.runs == 0 {
                 let drawing = check.breach.as_ref().map(|breach| breach.drawing.as_str()).unwrap_or_default();
-                say_fitted(&format!("\n{drawing}\n{}", test.runner.scene(&finished.case(seed), check)));
+                let scene = drawn(&test.runner, &test.runner.scene(&finished.case(seed), check));
+                say_fitted(&format!("\n{drawing}\n{scene}"));
             }
             let directory = Directory::for_page(Path::new(&format!("netsplit-failures/{name}-seed-{seed}")))?;
             report(write(&test.runner, seed, search, directory, options.line(name, last)));
