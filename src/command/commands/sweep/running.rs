@@ -110,7 +110,7 @@ pub(super) fn run(
     let (count, mut last_save) = (rows.len() as u64, began);
     let ending = loop {
         let goes_on = || {
-            bar.set_message(SEARCHING);
+            bar.set_message(SEARCHING.to_string());
             lock(&log).tick(SEARCHING);
             !interrupt::happened() && !is_late()
         };
@@ -120,7 +120,7 @@ pub(super) fn run(
                 lock(&log).fail(&row.values, &format!("`{}`, found {}", found.violated.name, found.way));
             }
         }
-        bar.set_message("");
+        bar.set_message(String::new());
         let (left, done) = (progress.left(), progress.left().start / count);
         if left.is_empty() || interrupt::happened() {
             break Ending::Usual;
