@@ -12,7 +12,7 @@ use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, Parameter};
 use netsplit::promise::Promise;
-use netsplit::property::Property;
+use netsplit::property::{Property, When};
 use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::maelstrom::Maelstrom;
@@ -223,26 +223,33 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
     }))
 }
 
-fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
-    let expected: Vec<(String, i32)> =
-        nodes.iter().filter_map(|(role, node)| Some((role.to_string(), node.exit_status?))).collect();
-    let exempt: Vec<String> =
-        nodes.iter().filter(|(_, node)| node.may_fail).map(|(role, _)| role.to_string()).collect();
-    let mut properties = vec![Property::always("no program fails", move |world: &World| {
-        let is_expected = |node: NodeId, status: i32| {
-            status == 0
-                || exempt.iter().any(|role| world.role(role).any(|other| other == node))
-                || expected
-                    .iter()
-                    .any(|(role, of)| *of == status && world.role(role).any(|other| other == node))
+/// Returns the check that no program ends with an unexpected status.
+///
+/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
+fn no_program_fails(nodes: &[(&str, &NodeEntry)]) -> Property<'static> {
+    let is_harness = nodes.iter().any(|(_, node)| node.test_commands.is_some());
+    let nodes: Vec<(String, NodeEntry)> =
+        nodes.iter().map(|(role, node)| (role.to_string(), (*node).clone())).collect();
+    Property::remembering(When::Always, "no program fails", false, move |was_struck: &mut bool, world| {
+        *was_struck = is_harness && world.ready_at().is_none() && (*was_struck || !world.is_whole());
+        let is_expected = |id: NodeId, status: i32| {
+            let own = nodes.iter().find(|(role, _)| world.role(role).any(|other| other == id));
+            own.is_some_and(|(_, node)| {
+                let restarts = node.restart.as_ref().is_some_and(|policy| policy.get_ref() != "no");
+                node.may_fail || node.exit_status == Some(status) || *was_struck && restarts
+            })
         };
         let failed = world.ids().find_map(|node| {
             let host = world.get::<Host>(node)?;
-            host.exit_status().filter(|status| !is_expected(node, *status))?;
+            host.exit_status().filter(|status| *status != 0 && !is_expected(node, *status))?;
             Some(format!("{} {}", world.name(node), host.ending()?))
         });
         failed.map_or(Ok(()), Err)
-    })];
+    })
+}
+
+fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
+    let mut properties = vec![no_program_fails(&nodes)];
     properties.extend(of_harness);
     for (role, node) in nodes {
         let role = role.to_string();

@@ -171,3 +171,16 @@ fn faults_can_wait_for_the_set_up_without_test_commands() {
         assert_eq!((status, said.contains("waiting for setup_complete")), (0, is_reported), "{said}");
     }
 }
+
+#[test]
+fn a_set_up_may_rely_on_its_restart_policy_only_under_faults() {
+    let Some(place) = Place::new("struck-set-up") else { return };
+    templates(&place, &[("parallel_driver_a", "true")]);
+    let script = format!("sleep 3; test -e once || {{ touch once; exit 1; }}; {SET_UP}");
+    let keys = "test_commands = \"v1\"\nrestart = \"always\"\n[nodes.server]\ncommand = [\"sleep\", \"99\"]\n\
+                [nemesis]\nkinds = [\"pauses\"]\nevery = \"100ms\"";
+    scenario(&place, &script, keys);
+    // Only the last of eight seeds strikes the start-up.
+    expect(place.netsplit("run s.toml --seed 6 --no-shrink"), 1, "node ended with status 1");
+    expect(place.netsplit("run s.toml --seed 7 --no-shrink"), 0, "always: no program fails");
+}
