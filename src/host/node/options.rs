@@ -21,8 +21,8 @@ impl Host {
 
     /// Sets the directory to which the paths among the arguments are relative. The default is the current directory.
     #[must_use]
-    pub fn in_directory(self, folder: impl Into<PathBuf>) -> Host {
-        self.with(|program| program.directory = folder.into())
+    pub fn in_directory(self, directory: impl Into<PathBuf>) -> Host {
+        self.with(|program| program.directory = directory.into())
     }
 
     /// Adds arguments. Files and directories that they name are copied in, under the same path.

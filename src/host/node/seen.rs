@@ -1,4 +1,4 @@
-//! What checks and reports can ask a host about its program.
+//! The output and the state of a program, for checks and reports.
 
 use super::Host;
 use crate::harness::Harness;
@@ -9,7 +9,7 @@ use netsplit::time::Time;
 use netsplit_linux::internal::Running;
 use std::io;
 
-/// What can be seen of the program from outside.
+/// The output and the exit status of the program since its last start.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Seen {
     /// The true time of its last restart.

@@ -4,8 +4,8 @@
 //! The first word of the page is the monotonic clock in nanoseconds, and the second one the offset of the wall clock. The third one counts
 //! down the reads; at zero, the thread stops in `sched_yield`.
 
-use super::native::clock::content;
 pub(crate) use super::native::clock::{ADDRESS, vdso_patches};
+use super::page::content;
 use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;

@@ -1,5 +1,6 @@
 //! The code in the page with the clocks. The symbols of the vDSO point there: its functions can be too short for a jump.
 
+use crate::arch::page::offset_of;
 use crate::arch::vdso::{Patches, SYMBOLS};
 use std::arch::global_asm;
 
@@ -78,21 +79,10 @@ global_asm!(
 );
 
 unsafe extern "C" {
-    static netsplit_page: u8;
     static netsplit_clock_gettime: u8;
     static netsplit_gettimeofday: u8;
     static netsplit_clock_getres: u8;
     static netsplit_getrandom: u8;
-    static netsplit_end: u8;
-}
-
-/// Returns the start and the length of the page's initial content.
-pub(crate) fn content() -> (*const u8, usize) {
-    (&raw const netsplit_page, offset_of(&raw const netsplit_end) as usize)
-}
-
-fn offset_of(symbol: *const u8) -> u64 {
-    symbol as u64 - &raw const netsplit_page as u64
 }
 
 pub(crate) fn vdso_patches(vdso: u64) -> Patches {
