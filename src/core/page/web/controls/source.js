@@ -86,7 +86,9 @@ function readFromFolder(address) {
     script.src = `${address}.js`;
     script.onload = () => {
       const { netsplitEngine } = /** @type {{netsplitEngine: string}} */ (/** @type {unknown} */ (globalThis));
-      resolve(Uint8Array.from(atob(netsplitEngine), (letter) => letter.charCodeAt(0)));
+      const text = atob(netsplitEngine);
+      // `Uint8Array.from` first collects all characters in an array, which crashes the tab for a large engine.
+      resolve(new Uint8Array(text.length).map((_, index) => text.charCodeAt(index)));
     };
     script.onerror = () => reject(new Error(`${script.src} is missing: publish the simulator with the pages.`));
     document.head.append(script);
