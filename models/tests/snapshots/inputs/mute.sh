@@ -1,0 +1,3 @@
+#!/bin/sh
+# A Maelstrom node that never answers.
+exec cat > /dev/null
