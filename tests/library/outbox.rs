@@ -3,7 +3,7 @@
 pub mod model;
 
 use model::{Bug, all_are_charged, charged_at_most_once, outbox};
-use netsplit::check::terminal::fit;
+use netsplit::check::report::terminal::fit;
 use netsplit::check::{Sweep, Violation};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;

@@ -3,7 +3,7 @@
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use netsplit::check::terminal;
+use netsplit::check::report::terminal;
 use netsplit::simulation::Caveats;
 use netsplit::time::format_span;
 use netsplit_scenario::file::Scenario;

@@ -7,45 +7,40 @@
 //! failure, so the report is the same for any number of threads.
 
 mod coverage;
-#[cfg(feature = "explorer")]
-mod exhaustive;
 #[doc(hidden)]
 pub mod experiment;
 pub mod explain;
 pub mod faults;
-mod habits;
 #[doc(hidden)]
 pub mod kept;
-#[doc(hidden)]
-pub mod opening;
 mod page;
-mod printed;
 mod progress;
 #[cfg(feature = "checker")]
 mod promises;
 mod regressions;
+mod released;
 mod replay;
-mod report;
+#[doc(hidden)]
+pub mod report;
 pub mod scene;
+mod search;
 #[doc(hidden)]
 pub mod seeds;
 pub mod shrink;
 mod small;
-#[doc(hidden)]
-pub mod spread;
 #[cfg(feature = "proptest")]
 pub mod strategies;
-#[doc(hidden)]
-pub mod terminal;
 #[cfg(feature = "explorer")]
 pub mod timed;
 pub mod twice;
-mod walks;
 
 #[doc(hidden)]
 pub use crate::base::caught::catch_abort;
-use report::planned;
-pub use report::{Report, Violation, Way};
+use released::planned;
+pub use released::{Report, Violation, Way};
+#[doc(hidden)]
+pub use released::{opening, spread};
+use report::terminal;
 pub use scene::Scene;
 pub use small::Small;
 

@@ -4,11 +4,11 @@
 //! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted
 //! in events, never in time, so the result is the same on every machine and for any number of threads.
 
-use super::Way;
-use super::experiment::{Experiment, NO_PANIC, PANICS, Stop, Trial};
-use super::shrink::Case;
-use super::spread::Spread;
+use super::perturbation::Spread;
 use super::walks::Walks;
+use crate::check::Way;
+use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Stop, Trial};
+use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
 use crate::judging::property::When;
 use crate::simulation::Engine;
@@ -82,7 +82,7 @@ impl<'e> Rounds<'e> {
     }
 
     /// Leaves out the exhaustive search, which is the same in all parts of a sweep.
-    pub(super) fn skip_exhaustive(&mut self) {
+    pub(crate) fn skip_exhaustive(&mut self) {
         #[cfg(feature = "explorer")]
         self.exhaustive.take();
     }
@@ -94,7 +94,7 @@ impl<'e> Rounds<'e> {
     }
 
     /// Returns why it has no walks or no delay perturbation, if it searches at all.
-    pub(super) fn left_out(&self) -> Option<&'static str> {
+    pub(crate) fn left_out(&self) -> Option<&'static str> {
         match (&self.walks, &self.spread) {
             (Some(_), Some(_)) => None,
             (Some(_), None) => Some("no delay perturbation, because the nemesis has no `slow_links`"),
@@ -198,7 +198,7 @@ impl Experiment<'_> {
     }
 
     /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
-    pub(super) fn is_unsafe(&self, check: &Checked) -> bool {
+    pub(crate) fn is_unsafe(&self, check: &Checked) -> bool {
         let name = check.name.strip_suffix(PANICS).unwrap_or(&check.name);
         !check.holds()
             && (name == NO_PANIC
@@ -207,7 +207,7 @@ impl Experiment<'_> {
     }
 
     /// Returns the verdict on the property called `name`, if a run of this case violates it.
-    pub(super) fn violated_by(&self, case: &Case, name: &str) -> Option<Checked> {
+    pub(crate) fn violated_by(&self, case: &Case, name: &str) -> Option<Checked> {
         let trial = Trial { stop: Stop::At(name), ..Trial::case(case) };
         let run = self.run(&trial, &mut Engine::detach_all).ok()?;
         run.checks.into_iter().find(|check| !check.holds() && check.name == name)

@@ -178,3 +178,13 @@ pub(super) fn planned(plan: &FaultPlan, end: Time) -> String {
     }
     if happened.is_empty() { "no faults".to_string() } else { happened.to_string() }
 }
+
+/// The released path of these items.
+pub mod opening {
+    pub use crate::check::search::rounds::{Found, Rounds};
+}
+
+/// The released path of this item.
+pub mod spread {
+    pub use crate::check::search::perturbation::Spread;
+}

@@ -2,11 +2,11 @@
 //!
 //! A finding fails the sweep only if a timed run with its faults and delays shows it. Other findings are described in a remark.
 
-use super::experiment::{Experiment, NO_PANIC, READS_CLOCK};
-use super::shrink::{Base, Case};
-use super::timed::{self, Obstacle};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
+use crate::check::experiment::{Experiment, NO_PANIC, READS_CLOCK};
+use crate::check::shrink::{Base, Case};
+use crate::check::timed::{self, Obstacle};
 use crate::explorer::{Counterexample, Exploration, Explored, Verdict};
 use crate::faults::fault::{Change, Edit, Fault, FaultKind};
 use crate::judging::judge::Checked;
@@ -42,7 +42,7 @@ const MAX_TIMERS: u32 = 32;
 const MAX_STATES: u64 = 2_000_000;
 
 /// The exhaustive searches of a sweep. Each begins anew, with at least twice the states of the last.
-pub(super) struct Exhaustive<'e> {
+pub(crate) struct Exhaustive<'e> {
     experiment: &'e Experiment<'e>,
     /// The states of the first search, until it has run.
     first: Option<usize>,
@@ -57,7 +57,7 @@ pub(super) struct Exhaustive<'e> {
 }
 
 impl<'e> Exhaustive<'e> {
-    pub(super) fn new(experiment: &'e Experiment<'e>, states: usize) -> Self {
+    pub(crate) fn new(experiment: &'e Experiment<'e>, states: usize) -> Self {
         let (first, last) = (Some(states), states as u64);
         Exhaustive {
             experiment,
@@ -71,7 +71,7 @@ impl<'e> Exhaustive<'e> {
     }
 
     /// Runs the searches that are due after seeds with so many `events` in all.
-    pub(super) fn search(
+    pub(crate) fn search(
         &mut self,
         events: u64,
         threads: usize,

@@ -4,14 +4,14 @@
 //! each timeout, and most follow rare events. Most walks also lose or delay single messages, as far as the nemesis
 //! could; see [`Mishaps`]. A walk is an ordinary timed run, so its faults and edits are the case that shows a violation.
 
-use super::experiment::{Experiment, Stop, Trial};
-use super::habits::Habits;
-use super::seeds::first_failing;
-use super::shrink::{Case, Spell};
+use super::profile::Habits;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Time, nanoseconds_of};
+use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::seeds::first_failing;
+use crate::check::shrink::{Case, Spell};
 use crate::faults::fault::FaultKind;
 use crate::faults::nemesis::{Mishaps, Nemesis, Occasion, Reactive, magnitude};
 use crate::judging::judge::{Checked, Judge};
@@ -79,7 +79,7 @@ impl Observer for Occasions {
 }
 
 /// The walks of a scenario.
-pub(super) struct Walks<'e> {
+pub(crate) struct Walks<'e> {
     experiment: &'e Experiment<'e>,
     nemesis: &'e Nemesis,
     /// The durations that a walk may take for the timeout of the protocol, in nanoseconds, in ascending order.
@@ -106,7 +106,7 @@ impl Experiment<'_> {
 
 impl<'e> Walks<'e> {
     /// Returns `None` without a nemesis, and for programs, which take too long to start.
-    pub(super) fn new(experiment: &'e Experiment<'e>, habits: &Habits) -> Option<Self> {
+    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: &Habits) -> Option<Self> {
         let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !habits.has_programs)?;
         let end = nanoseconds_of(nemesis.end());
         let mut timeouts: Vec<u64> = habits.timers.values().copied().filter(|it| *it > end / 1_000).collect();
@@ -122,12 +122,12 @@ impl<'e> Walks<'e> {
         Some(Walks { experiment, nemesis, timeouts, may_be_late, events: AtomicU64::new(0) })
     }
 
-    pub(super) fn events(&self) -> u64 {
+    pub(crate) fn events(&self) -> u64 {
         self.events.load(Ordering::Relaxed)
     }
 
     /// Takes these walks, and returns the first that violates a check.
-    pub(super) fn search(
+    pub(crate) fn search(
         &self,
         mut walks: Range<u64>,
         threads: usize,

@@ -29,13 +29,13 @@ pub fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
 }
 
 /// Prints a report to stderr.
-pub(super) fn say(report: &str) {
+pub(crate) fn say(report: &str) {
     eprintln!("{}", width(stderr()).map_or_else(|| report.to_string(), |width| fit(report, width)));
 }
 
 /// Panics with a report, which a terminal shows fitted to its width.
 #[track_caller]
-pub(super) fn fail(report: String) -> ! {
+pub(crate) fn fail(report: String) -> ! {
     let Some(width) = width(stderr()) else { panic!("{report}") };
     eprintln!("\n{}", fit(&format!("failed at {}:\n{report}", Location::caller()), width));
     // Unlike `panic!`, this does not print the message again.

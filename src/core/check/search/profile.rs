@@ -1,10 +1,10 @@
 //! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
-use super::experiment::{Experiment, Trial};
-use super::shrink::Case;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, nanoseconds_of};
+use crate::check::experiment::{Experiment, Trial};
+use crate::check::shrink::Case;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::LONGEST_TIMEOUT;
 use crate::observe::record::{Observer, Record, What};
@@ -13,19 +13,19 @@ use std::time::Duration;
 
 /// The observations of one run.
 #[derive(Clone, Default)]
-pub(super) struct Habits {
+pub(crate) struct Habits {
     /// Longer timers are not timeouts that can expire several times during the faults.
     limit: Duration,
     /// The nodes that are not clients.
-    pub(super) nodes: Vec<NodeId>,
+    pub(crate) nodes: Vec<NodeId>,
     /// The longest timer of these nodes.
-    pub(super) timeout: Option<Duration>,
+    pub(crate) timeout: Option<Duration>,
     /// The longest timer of each order of magnitude, with those of clients, in nanoseconds.
-    pub(super) timers: BTreeMap<u32, u64>,
+    pub(crate) timers: BTreeMap<u32, u64>,
     /// The most messages on one link.
-    pub(super) messages: u64,
-    pub(super) reads_clock: bool,
-    pub(super) has_programs: bool,
+    pub(crate) messages: u64,
+    pub(crate) reads_clock: bool,
+    pub(crate) has_programs: bool,
 }
 
 impl Observer for Habits {
@@ -52,7 +52,7 @@ impl Observer for Habits {
 impl Experiment<'_> {
     /// Runs a seed without faults until the nemesis ends, and observes its timers up to `limit`. Returns `None` without a nemesis,
     /// or if the scenario cannot be set up.
-    pub(super) fn habits(&self, seed: u64, limit: Duration) -> Option<Habits> {
+    pub(crate) fn habits(&self, seed: u64, limit: Duration) -> Option<Habits> {
         let end = self.faults.nemesis.as_ref()?.end();
         let sim = caught(|| (self.scenario)(seed)).ok()?;
         let nodes: Vec<NodeId> = sim.world().ids().filter(|node| !sim.world().is_client(*node)).collect();

@@ -4,15 +4,15 @@
 //! Under a seed, messages mostly take far less than a timeout, and a partition loses them. Hard bugs need a message that outlives
 //! an election. These runs have time, so they also serve processes that read their clock.
 
-use super::experiment::{Experiment, NO_PANIC, Stop, Trial};
-use super::habits::Habits;
-use super::seeds::first_failing;
-use super::shrink::{Case, Listener, Spell};
+use super::profile::Habits;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
+use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
+use crate::check::seeds::first_failing;
+use crate::check::shrink::{Case, Listener, Spell};
 use crate::faults::fault::{Change, Edit, Fault, FaultKind};
 use crate::faults::nemesis::{SLOWEST, magnitude};
 use crate::judging::judge::Checked;
@@ -64,7 +64,7 @@ impl Experiment<'_> {
     }
 
     /// Returns the properties that must hold in every state, without those that read the time.
-    pub(super) fn timeless(&self, sim: &Engine) -> Vec<&Property<'_>> {
+    pub(crate) fn timeless(&self, sim: &Engine) -> Vec<&Property<'_>> {
         let mut world = sim.world().clone();
         world.forget_time();
         let always = self.properties.iter().filter(|property| property.when == When::Always);
@@ -74,7 +74,7 @@ impl Experiment<'_> {
 
 impl<'e> Spread<'e> {
     /// Returns `None` unless the nemesis makes links slow.
-    pub(super) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
+    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
         let Habits { nodes, timeout, messages, reads_clock, .. } = habits;
         let nemesis = experiment.faults.nemesis.as_ref();
         let end = nemesis.filter(|it| it.fault_kinds().any(|kind| kind == FaultKind::SlowLinks))?.end();
@@ -100,7 +100,7 @@ impl<'e> Spread<'e> {
 
     /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
     /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
-    pub(super) fn earliest(
+    pub(crate) fn earliest(
         &self,
         mut found: (Case, Checked),
         end: u64,

@@ -3,15 +3,15 @@
 //! The test runs the same check with the faults and edits of the case. Functions are printed by name. Closures
 //! have none, so the test leaves a `todo!` for them.
 
-use super::experiment::PANICS;
-use super::{Sweep, regressions};
+use crate::check::experiment::PANICS;
 use crate::check::shrink::{Case, Failure, commands, span, test};
+use crate::check::{Sweep, regressions};
 use crate::judging::property::{Property, When};
 use crate::judging::source::function;
 
 impl Sweep<'_> {
     /// Returns the test as source code.
-    pub(super) fn as_test(&self, case: &Case, failure: &Failure) -> String {
+    pub(crate) fn as_test(&self, case: &Case, failure: &Failure) -> String {
         let Failure { property, how, .. } = failure;
         let calls = commands(case);
         let mut lines = Vec::new();

@@ -1,0 +1,4 @@
+//! Renders findings as text.
+
+mod rust_test;
+pub mod terminal;
