@@ -8,7 +8,8 @@
 //!
 //! | file or directory | holds |
 //! |---|---|
-//! | `node.rs` | a host as a node of the simulation |
+//! | `node` | a host as a node of the simulation, its default checks, and the account of a failure |
+//! | `notes.rs` | the lines that a host adds to the trace |
 //! | `names.rs` | the addresses and names of the nodes |
 //! | `restart.rs` | restart policies |
 //! | `startup.rs` | the order of starts, and readiness |
@@ -32,6 +33,7 @@ pub mod maelstrom;
 mod message;
 mod names;
 mod node;
+mod notes;
 mod operations;
 mod packet;
 mod restart;
@@ -42,11 +44,13 @@ mod wire;
 
 pub use history::{ClientEvent, consistent};
 pub use names::{AddressBook, Identity, address};
-pub use node::{DISCARDED, Host, Line, Runs};
+pub use node::{Host, Line, Runs};
+#[doc(hidden)]
+pub use node::{checks, last_lines};
+pub use notes::DISCARDED;
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
 pub use startup::{Probe, Ready, Stage, Startup};
-pub use wire::UNANSWERED;
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///

@@ -7,6 +7,12 @@ use netsplit::process::{Context, Mark, Outcome, Process};
 use netsplit::time::Time;
 use std::collections::BTreeMap;
 
+/// The fact that a derived operation has failed.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct FailedRequest {
+    pub(crate) reason: String,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Operations {
     /// Whether derived operations are recorded.
@@ -59,9 +65,13 @@ impl Operations {
                 self.derived.insert(id, self.count);
                 ctx.invoke(self.count, Label::minor(text));
             }
-            Derived::Respond(id, is_ok, text) => {
+            Derived::Respond(id, is_ok, response) => {
                 let Some(operation) = self.derived.remove(&id) else { return };
-                ctx.respond(operation, if is_ok { Outcome::Ok } else { Outcome::Failed }, Label::minor(text));
+                let outcome = if is_ok { Outcome::Ok } else { Outcome::Failed };
+                ctx.respond(operation, outcome, Label::minor(response.to_string()));
+                if !is_ok {
+                    ctx.report_fact(FailedRequest { reason: response.text });
+                }
             }
             Derived::Served | Derived::Invoke(..) => {}
         }

@@ -51,16 +51,33 @@ pub struct Segment {
     pub data: Vec<u8>,
 }
 
+/// The purpose of a segment. Traces print it as the kind of the message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Unreachable,
+    Reset,
+    Connect,
+    Accept,
+    Data,
+    Close,
+    Received,
+}
+
 impl Segment {
-    fn kind(&self) -> &'static str {
+    /// Returns whether it refuses a connection. Only the answer to a SYN has no sequence number.
+    pub(crate) fn is_refusal(&self) -> bool {
+        self.purpose() == Purpose::Reset && self.number == 0
+    }
+
+    pub(crate) fn purpose(&self) -> Purpose {
         match self {
-            Segment { reset: true, open: true, .. } => "Unreachable",
-            Segment { reset: true, .. } => "Reset",
-            Segment { open: true, expected: None, .. } => "Connect",
-            Segment { open: true, .. } => "Accept",
-            Segment { data, .. } if !data.is_empty() => "Data",
-            Segment { finish: true, .. } => "Close",
-            _ => "Received",
+            Segment { reset: true, open: true, .. } => Purpose::Unreachable,
+            Segment { reset: true, .. } => Purpose::Reset,
+            Segment { open: true, expected: None, .. } => Purpose::Connect,
+            Segment { open: true, .. } => Purpose::Accept,
+            Segment { data, .. } if !data.is_empty() => Purpose::Data,
+            Segment { finish: true, .. } => Purpose::Close,
+            _ => Purpose::Received,
         }
     }
 }
@@ -70,6 +87,13 @@ impl Packet {
     pub(crate) fn line(line: String) -> Packet {
         let nowhere = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
         Packet { from: nowhere, to: nowhere, content: Content::Line(line) }
+    }
+
+    pub(crate) fn segment(&self) -> Option<&Segment> {
+        match &self.content {
+            Content::Segment(segment) => Some(segment),
+            Content::Datagram(_) | Content::Line(_) => None,
+        }
     }
 
     /// Returns `None` for IPv6, which never leaves a node.
@@ -123,20 +147,23 @@ impl Packet {
 /// In the records of a run, a segment with data prints as the requests or responses that begin in it.
 impl Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (kind, data) = match &self.content {
-            Content::Segment(segment) => (segment.kind(), &segment.data),
-            Content::Datagram(data) => ("Datagram", data),
+        let (kind, data): (&dyn Debug, _) = match &self.content {
+            Content::Segment(segment) => (&segment.purpose(), &segment.data),
+            Content::Datagram(data) => (&format_args!("Datagram"), data),
             Content::Line(line) => return message::print(line, f),
         };
-        if f.sign_minus() && matches!(kind, "Connect" | "Accept" | "Close" | "Received") {
+        let purpose = self.segment().map(Segment::purpose);
+        if f.sign_minus()
+            && matches!(
+                purpose,
+                Some(Purpose::Connect | Purpose::Accept | Purpose::Close | Purpose::Received)
+            )
+        {
             return Ok(());
         }
-        write!(f, "{kind} {}>{}", self.from.port(), self.to.port())?;
-        match self.content {
-            // Only the answer to a SYN has no sequence number.
-            Content::Segment(Segment { reset: true, open: false, number: 0, .. }) => {
-                f.write_str(" (connection refused)")
-            }
+        write!(f, "{kind:?} {}>{}", self.from.port(), self.to.port())?;
+        match self.segment() {
+            Some(segment) if segment.is_refusal() => f.write_str(" (connection refused)"),
             _ if data.is_empty() => Ok(()),
             _ => write!(f, " {}", describe(data)),
         }

@@ -1,5 +1,6 @@
 //! The order in which programs start, and how a node knows that its program is ready.
 
+use crate::notes::Note;
 use netsplit::node::NodeId;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
@@ -32,6 +33,12 @@ pub enum Stage {
 pub struct Startup(Arc<Mutex<BTreeSet<(NodeId, Stage)>>>);
 
 impl Startup {
+    /// Returns whether a node has neither become ready nor exited.
+    #[doc(hidden)]
+    pub fn waits_for(&self, node: NodeId) -> bool {
+        !self.has_reached(node, Stage::Ready) && !self.has_reached(node, Stage::Exited)
+    }
+
     /// Returns whether a node has ever reached a stage.
     pub fn has_reached(&self, node: NodeId, stage: Stage) -> bool {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(&(node, stage))
@@ -192,7 +199,7 @@ impl Readiness {
 
     fn succeed(&mut self, ctx: &mut Context<impl Process>) {
         if self.life.seen.replace(ctx.true_time()).is_none() && self.sign.is_some() {
-            ctx.note("is ready");
+            Note::Ready.record(ctx);
         }
         self.life.was_ready = true;
         self.startup.reach(ctx.id(), Stage::Ready);
@@ -205,7 +212,7 @@ impl Readiness {
         life.failures = if status == 0 { 0 } else { life.failures + 1 };
         life.failure = format!(" (status {status}{}{printed})", if printed.is_empty() { "" } else { ": " });
         if life.failures >= probe.retries.max(1) && life.seen.take().is_some() {
-            ctx.note(format_args!("is no longer ready{}", life.failure));
+            Note::NoLongerReady(life.failure.clone()).record(ctx);
         }
         self.plan_probe(ctx.monotonic());
     }

@@ -8,8 +8,6 @@ pub mod model;
 pub mod parameters;
 
 #[doc(hidden)]
-pub mod assertions;
-#[doc(hidden)]
 pub mod did_you_mean;
 #[doc(hidden)]
 pub mod executables;

@@ -8,10 +8,9 @@ use crate::model::{Count, DEFAULT_LATENCY, Model};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
-use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::client::ClientOptions;
 use netsplit::explorer::Exploration;
-use netsplit::page::{Entry, Parameter};
+use netsplit::page::Parameter;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Target};
@@ -82,10 +81,6 @@ pub trait AnyModel: Send + Sync {
     fn counts(&self) -> Vec<Count> {
         Vec::new()
     }
-    /// Returns the assertions that programs have reported in a finished run.
-    fn assertions(&self, _: &netsplit::world::World) -> crate::assertions::Assertions {
-        crate::assertions::Assertions::default()
-    }
     fn prices(&self) -> Vec<&'static str> {
         Vec::new()
     }
@@ -103,10 +98,6 @@ pub trait AnyModel: Send + Sync {
     /// Returns whether reports call its nodes only by their names, and never `n0`.
     fn hides_ids(&self) -> bool {
         false
-    }
-    /// Returns the account of a run that violates a check. If it is empty, reports draw the last messages instead.
-    fn account(&self, _: &Experiment<'_>, _: &Trial<'_>, _check: &str) -> Vec<Entry> {
-        Vec::new()
     }
     /// Returns a line about the output of each node, which shows that a run has tested something.
     fn printed(&self, _: &World) -> Vec<String> {

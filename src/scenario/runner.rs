@@ -1,6 +1,5 @@
 //! Runs a scenario under any seed, for all commands.
 
-use crate::assertions::Assertions;
 use crate::did_you_mean::unknown;
 use crate::file::faults::{FileFault, ends};
 use crate::file::{Scenario, roles_of};
@@ -8,6 +7,7 @@ use crate::model::Count;
 use crate::models::{AnyModel, Models};
 use crate::names::Names;
 use anyhow::{Result, anyhow, bail};
+use netsplit::check::assertions::Assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::scene::Scene;
@@ -18,7 +18,7 @@ use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::{Band, Metrics};
 use netsplit::nemesis::Origin;
 use netsplit::node::NodeId;
-use netsplit::page::{Entry, Recording};
+use netsplit::page::{Entry, EntryKind, Recording};
 use netsplit::promise::Promise;
 use netsplit::property::{Property, When};
 use netsplit::simulation::{Caveats, Engine, Observed};
@@ -273,7 +273,7 @@ impl Runner {
             unsynced,
             inert: Self::inert(&entries, &plan, &impact),
             impact,
-            assertions: self.model.assertions(sim.world()),
+            assertions: sim.assertions(),
             caveats: sim.caveats().clone(),
             plan,
             checks,
@@ -304,9 +304,18 @@ impl Runner {
         self.experiment.scene(&Trial::case(case), violated)
     }
 
-    /// Returns the [account](AnyModel::account) of a trial that violates `check`.
+    /// Returns the [account](Experiment::account) of a trial that violates `check`.
     pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-        self.model.account(&self.experiment, trial, check)
+        let mut entries = self.experiment.account(trial, check);
+        let is_promise = self.experiment.promises.iter().any(|promise| promise.name() == check);
+        for entry in &mut entries {
+            match entry.kind {
+                EntryKind::Fault => entry.text = self.names.nodes(&entry.text),
+                EntryKind::Violation if is_promise => entry.text = self.names.clients(&entry.text),
+                _ => {}
+            }
+        }
+        entries
     }
 
     /// Returns whether a check is violated in a trial.

@@ -278,7 +278,7 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
         json["metrics"]["processing_latency"] = json!(latencies_json(&processing));
     }
     if !finished.assertions.is_empty() {
-        json["assertions"] = finished.assertions.json();
+        json["assertions"] = crate::results::assertions::json(&finished.assertions);
     }
     if !finished.caveats.is_empty() {
         json["caveats"] = json!(finished.caveats);

@@ -2,10 +2,8 @@
 
 use anyhow::Result;
 use netsplit::property::Property;
-use netsplit::world::World;
-use netsplit_host::Host;
 use netsplit_host::harness::Harness;
-use netsplit_scenario::assertions::{Assertions, CHECK, Seeds};
+use netsplit_host::{Host, checks};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::NodeEntry;
 use std::path::Path;
@@ -39,46 +37,18 @@ pub(super) fn quiet(scenario: &Scenario) -> Result<Option<Duration>> {
     Ok(Some(scenario.nemesis_end()?.unwrap_or(scenario.content.duration / 2)))
 }
 
-fn harness(world: &World) -> Option<&Harness> {
-    world.each::<Host>().find_map(Host::harness)
-}
-
-fn check(
-    name: &str,
-    failure: impl Fn(&Harness, &World) -> Option<String> + Send + Sync + 'static,
-) -> Property<'static> {
-    Property::always(name, move |world: &World| {
-        harness(world).and_then(|harness| failure(harness, world)).map_or(Ok(()), Err)
-    })
-}
-
 /// Returns the checks of all assertions and of all test commands, and those of single ones that the key `checks` names.
 pub(super) fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
     let nodes = || scenario.content.nodes.values();
     if !nodes().any(is_member) {
         return Vec::new();
     }
-    let mut properties = vec![check(CHECK, Harness::failed_assertion)];
+    let mut properties = vec![checks::no_assertion_fails()];
     if nodes().any(|node| node.test_commands.is_some()) {
-        properties.push(check("no test command fails", Harness::failed_command));
+        properties.push(checks::no_test_command_fails());
     }
     for name in scenario.content.checks.iter().flatten().map(|name| name.get_ref()) {
-        let Some(message) = name.strip_prefix("assertion ").map(str::to_string) else { continue };
-        properties.push(check(name, move |harness, world| harness.failure_of(&message, world)));
+        properties.extend(name.strip_prefix("assertion ").map(checks::assertion));
     }
     properties
-}
-
-/// Returns the assertions of a finished run.
-pub(super) fn assertions(world: &World) -> Assertions {
-    let mut assertions = Assertions::default();
-    for ((kind, message), results) in harness(world).map(Harness::results).unwrap_or_default() {
-        let seeds = Seeds {
-            passed: results.has_passed.into(),
-            failed: results.has_failed.into(),
-            must_pass: kind.must_pass(),
-        };
-        assertions.add(kind.word(), &message, seeds);
-    }
-    assertions
 }

@@ -1,6 +1,5 @@
 //! The model `programs`: the unchanged programs that the sections `nodes` and `files` of a scenario describe.
 
-mod account;
 mod harness;
 mod images;
 mod names;
@@ -8,18 +7,16 @@ mod printed;
 mod readiness;
 
 use anyhow::{Context, Result};
-use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::node::NodeId;
-use netsplit::page::{Entry, Parameter};
+use netsplit::page::Parameter;
 use netsplit::promise::Promise;
-use netsplit::property::{Property, When};
+use netsplit::property::Property;
 use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::executable::{check_platform, reads};
 use netsplit_course::maelstrom::Maelstrom;
 use netsplit_host::harness::{Harness, TestCommands};
-use netsplit_host::{Host, KERNEL, Packet, Restart};
-use netsplit_scenario::assertions::Assertions;
+use netsplit_host::{Host, KERNEL, Packet, Restart, checks};
 use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
@@ -79,20 +76,14 @@ impl AnyModel for Programs {
             nodes.filter_map(|(_, node)| Some(node.history.as_ref()?.get_ref().as_str())).collect();
         types.into_iter().map(netsplit_host::consistent).collect()
     }
-    fn assertions(&self, world: &World) -> Assertions {
-        harness::assertions(world)
-    }
     fn runs_programs(&self) -> bool {
         true
     }
     fn hides_ids(&self) -> bool {
         true
     }
-    fn account(&self, experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-        account::account(experiment, trial, check)
-    }
     fn printed(&self, world: &World) -> Vec<String> {
-        account::last_lines(world)
+        netsplit_host::last_lines(world)
     }
     fn reads(&self, scenario: &Scenario) -> Result<BTreeSet<Resource>> {
         check_platform()?;
@@ -178,6 +169,10 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
     host = harness::with_templates(host, node);
+    host = node.exit_status.into_iter().fold(host, Host::expect_exit_status);
+    if node.may_fail {
+        host = host.may_fail();
+    }
     if node.client && node.history.is_none() {
         host = host.derive_operations();
     }
@@ -238,47 +233,14 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
     }))
 }
 
-/// Returns the check that no program ends with an unexpected status.
-///
-/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
-fn no_program_fails(nodes: &[(&str, &NodeEntry)]) -> Property<'static> {
-    let is_harness = nodes.iter().any(|(_, node)| node.test_commands.is_some());
-    let nodes: Vec<(String, NodeEntry)> =
-        nodes.iter().map(|(role, node)| (role.to_string(), (*node).clone())).collect();
-    Property::remembering(When::Always, "no program fails", false, move |was_struck: &mut bool, world| {
-        *was_struck = is_harness && world.ready_at().is_none() && (*was_struck || !world.is_whole());
-        let is_expected = |id: NodeId, status: i32| {
-            let own = nodes.iter().find(|(role, _)| world.role(role).any(|other| other == id));
-            own.is_some_and(|(_, node)| {
-                let restarts = node.restart.as_ref().is_some_and(|policy| policy.get_ref() != "no");
-                node.may_fail || node.exit_status == Some(status) || *was_struck && restarts
-            })
-        };
-        let failed = world.ids().find_map(|node| {
-            let host = world.get::<Host>(node)?;
-            host.exit_status().filter(|status| *status != 0 && !is_expected(node, *status))?;
-            Some(format!("{} {}", world.name(node), host.ending()?))
-        });
-        failed.map_or(Ok(()), Err)
-    })
-}
-
 fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
-    let mut properties = vec![no_program_fails(&nodes)];
+    let mut properties = vec![checks::no_program_fails()];
     properties.extend(of_harness);
     for (role, node) in nodes {
         let role = role.to_string();
         properties.extend(node.never_prints.clone().map(|text| never_prints(role.clone(), text)));
         properties.extend(node.prints.clone().map(|text| prints(role.clone(), text)));
-        if let Some(status) = node.exit_status {
-            let name = format!("{role} ends with status {status}");
-            let holds = move |world: &World| {
-                let mut hosts =
-                    world.role(&role).map(|node| world.get::<Host>(node).and_then(Host::exit_status));
-                hosts.all(|ended| ended == Some(status))
-            };
-            properties.push(Property::eventually_after_heal(&name, holds));
-        }
+        properties.extend(node.exit_status.map(|status| checks::ends_with_status(&role, status)));
     }
     properties
 }

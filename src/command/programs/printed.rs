@@ -12,7 +12,7 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
     let name = format!("{role} never prints \"{text}\"");
     // The number of lines of each node that were read.
     let start = (BTreeMap::<NodeId, usize>::new(), Checkpoint::default());
-    Property::always_remembering(&name, start, move |(read, seen), world| {
+    Property::blaming(When::Always, &name, start, move |(read, seen), world| {
         let changed = world.changed::<Host>(seen).map(|node| node.id());
         for node in changed.filter(|node| world.role(&role).any(|other| other == *node)) {
             let Some(host) = world.get::<Host>(node) else {
@@ -23,7 +23,7 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
             let first = read.insert(node, host.lines().len()).unwrap_or(0);
             let lines = host.lines().iter().skip(first).map(|line| line.text.as_str());
             if let Some(line) = lines.chain(host.unfinished_lines()).find(|line| line.contains(&text)) {
-                return Err(format!("{} printed: {line}", world.name(node)));
+                return Err((node, format!("{} printed: {line}", world.name(node))));
             }
         }
         Ok(())
@@ -36,11 +36,11 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
 pub(super) fn prints(role: String, text: String) -> Property<'static> {
     let name = format!("{role} prints \"{text}\"");
     let start = (BTreeMap::<NodeId, Search>::new(), None);
-    Property::remembering(When::EventuallyAfterHeal, &name, start, move |(searches, last_fault), world| {
+    Property::blaming(When::EventuallyAfterHeal, &name, start, move |(searches, last_fault), world| {
         if *last_fault != world.last_fault() {
             (*searches, *last_fault) = (BTreeMap::new(), world.last_fault());
         }
-        world.role(&role).try_for_each(|node| {
+        let mut has_printed = |node: NodeId| {
             let name = world.name(node);
             let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
             match (searches.entry(node).or_default().latest(host, &text), *last_fault, host.restarted()) {
@@ -56,7 +56,8 @@ pub(super) fn prints(role: String, text: String) -> Property<'static> {
                 }
                 (None, _, None) => Err(format!("{name} never printed it")),
             }
-        })
+        };
+        world.role(&role).try_for_each(|node| has_printed(node).map_err(|reason| (node, reason)))
     })
 }
 

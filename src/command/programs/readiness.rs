@@ -81,9 +81,7 @@ fn sign(entry: &ReadyEntry) -> Ready {
 
 /// Names a node that is not ready and waits for no other, or else one that waits.
 fn all_are_ready(world: &World, nodes: &[NodeId], startup: &Startup) -> Result<(), String> {
-    let is_late = |node: &&NodeId| {
-        ![Stage::Ready, Stage::Exited].iter().any(|stage| startup.has_reached(**node, *stage))
-    };
+    let is_late = |node: &&NodeId| startup.waits_for(**node);
     let late = nodes.iter().filter(is_late).map(|node| (world.name(*node), world.get::<Host>(*node)));
     let Some((name, host)) = late.min_by_key(|(_, host)| host.and_then(Host::awaited).is_some()) else {
         return Ok(());
@@ -103,38 +101,34 @@ pub(super) fn recovers(role: &str, node: &NodeEntry, duration: Duration) -> Opti
     let progress = node.recovers.clone().filter(|progress| !matches!(progress, Progress::Any(false)))?;
     let (name, role, ready) =
         (format!("{role} recovers"), role.to_string(), node.ready.clone().filter(|_| !node.client));
-    Some(Property::remembering(
-        When::EventuallyAfterHeal,
-        &name,
-        None,
-        move |quiet: &mut Option<Time>, world| {
-            let quiet = *quiet.get_or_insert(world.now());
-            let end = world.ready_at().unwrap_or(quiet) + duration;
-            let late = quiet + end.since(quiet) / 2;
-            world.role(&role).try_for_each(|node| {
-                let name = world.name(node);
-                let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
-                let (last, from, what) = match (&progress, &ready) {
-                    (Progress::Line(text), _) => {
-                        let line = host.lines().iter().rfind(|line| line.text.contains(text));
-                        (line.map(|line| line.true_time), late, format!("printed {text:?}"))
-                    }
-                    (_, None) => (host.last_success(), late, "completed an operation".to_string()),
-                    (_, Some(ready)) => {
-                        let last = host.last_ready().map_err(|missing| format!("{name} {missing}"))?;
-                        (
-                            Some(last),
-                            ready.command.as_ref().map_or(Time::ZERO, |_| quiet),
-                            "passed its health check".to_string(),
-                        )
-                    }
-                };
-                match last {
-                    Some(last) if last >= from => Ok(()),
-                    Some(last) => Err(format!("{name} last {what} at {last}")),
-                    None => Err(format!("{name} never {what}")),
+    Some(Property::blaming(When::EventuallyAfterHeal, &name, None, move |quiet: &mut Option<Time>, world| {
+        let quiet = *quiet.get_or_insert(world.now());
+        let end = world.ready_at().unwrap_or(quiet) + duration;
+        let late = quiet + end.since(quiet) / 2;
+        let has_recovered = |node: NodeId| {
+            let name = world.name(node);
+            let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
+            let (last, from, what) = match (&progress, &ready) {
+                (Progress::Line(text), _) => {
+                    let line = host.lines().iter().rfind(|line| line.text.contains(text));
+                    (line.map(|line| line.true_time), late, format!("printed {text:?}"))
                 }
-            })
-        },
-    ))
+                (_, None) => (host.last_success(), late, "completed an operation".to_string()),
+                (_, Some(ready)) => {
+                    let last = host.last_ready().map_err(|missing| format!("{name} {missing}"))?;
+                    (
+                        Some(last),
+                        ready.command.as_ref().map_or(Time::ZERO, |_| quiet),
+                        "passed its health check".to_string(),
+                    )
+                }
+            };
+            match last {
+                Some(last) if last >= from => Ok(()),
+                Some(last) => Err(format!("{name} last {what} at {last}")),
+                None => Err(format!("{name} never {what}")),
+            }
+        };
+        world.role(&role).try_for_each(|node| has_recovered(node).map_err(|reason| (node, reason)))
+    }))
 }

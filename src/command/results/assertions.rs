@@ -1,7 +1,8 @@
 //! The list of the assertions that programs have reported.
 
 use crate::system::terminal::{say, say_fitted};
-use netsplit_scenario::assertions::{Assertions, CHECK};
+use netsplit::check::assertions::{Assertions, CHECK, Seeds};
+use serde_json::{Value as Json, json};
 
 /// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep, and `checks` are the names of its checks.
 pub(crate) fn print<'c>(
@@ -35,4 +36,17 @@ pub(crate) fn print<'c>(
     if assertions.iter().filter(|(.., seeds)| seeds.failed > 0).count() > 1 {
         say_fitted("  To shrink a particular one, add --set 'checks=[\"assertion MESSAGE\"]'.");
     }
+}
+
+pub(crate) fn json(assertions: &Assertions) -> Json {
+    let one = |(kind, message, seeds): (&str, &str, Seeds)| {
+        json!({
+            "kind": kind,
+            "message": message,
+            "verdict": seeds.verdict(),
+            "passed_seeds": seeds.passed,
+            "failed_seeds": seeds.failed,
+        })
+    };
+    assertions.iter().map(one).collect()
 }

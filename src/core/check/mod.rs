@@ -14,6 +14,8 @@ pub mod faults;
 #[doc(hidden)]
 pub mod kept;
 mod page;
+#[doc(hidden)]
+pub mod programs;
 mod progress;
 #[cfg(feature = "checker")]
 mod promises;
@@ -36,6 +38,8 @@ pub mod twice;
 
 #[doc(hidden)]
 pub use crate::base::caught::catch_abort;
+#[doc(hidden)]
+pub use crate::judging::assertions;
 use released::planned;
 pub use released::{Report, Violation, Way};
 #[doc(hidden)]
@@ -123,7 +127,8 @@ pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sw
 impl<'a> Sweep<'a> {
     fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
         // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets } = caught(|| scenario(0).checks()).unwrap_or_default();
+        let Checks { properties, promises, targets } =
+            caught(|| scenario(0).checks_with_defaults()).unwrap_or_default();
         let experiment = Experiment {
             scenario,
             faults: FaultSchedule { targets, ..FaultSchedule::default() },
@@ -346,7 +351,7 @@ impl<'a> Sweep<'a> {
     /// Adds properties.
     #[must_use]
     pub fn properties(mut self, properties: impl IntoIterator<Item = Property<'a>>) -> Self {
-        self.experiment.properties.extend(properties);
+        properties.into_iter().for_each(|property| self.experiment.add_property(property));
         self
     }
 

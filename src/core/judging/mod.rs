@@ -1,5 +1,8 @@
 //! Properties and promises, which must hold in a run, and the judge that evaluates them.
 
+#[doc(hidden)]
+pub mod assertions;
+pub(crate) mod blame;
 #[cfg(feature = "checker")]
 mod histories;
 pub(crate) mod involved;

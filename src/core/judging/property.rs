@@ -1,5 +1,6 @@
 //! Properties: named conditions on the state of a simulation.
 
+use super::blame::blame;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
@@ -81,6 +82,8 @@ pub struct Property<'a> {
     start: Memory,
     /// Whether it only remembers what it could also read from the state, to save time.
     pub(crate) is_cache: bool,
+    /// Whether a sweep has it without being asked. A property of the same name replaces it.
+    pub(crate) is_default: bool,
     holds: Condition<'a>,
     /// The types that it has looked up in all runs so far. `None` if they may be absent.
     lookups: Option<Mutex<Lookups>>,
@@ -114,7 +117,16 @@ impl<'a> Property<'a> {
         let condition = std::any::type_name_of_val(&holds);
         let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
         let (start, lookups) = (Memory::default(), Some(Mutex::default()));
-        Property { name: name.to_string(), when, condition, start, is_cache: false, holds, lookups }
+        Property {
+            name: name.to_string(),
+            when,
+            condition,
+            start,
+            is_cache: false,
+            is_default: false,
+            holds,
+            lookups,
+        }
     }
 
     /// Creates a property that must hold after every event.
@@ -144,7 +156,33 @@ impl<'a> Property<'a> {
         let holds =
             Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
         let (start, lookups) = (Memory(Some(Arc::new(start))), Some(Mutex::default()));
-        Property { name: name.to_string(), when, condition, start, is_cache: false, holds, lookups }
+        Property {
+            name: name.to_string(),
+            when,
+            condition,
+            start,
+            is_cache: false,
+            is_default: false,
+            holds,
+            lookups,
+        }
+    }
+
+    /// Like [`remembering`](Self::remembering), where a violation has the node that is at fault beside its reason.
+    #[doc(hidden)]
+    pub fn blaming<T: Value>(
+        when: When,
+        name: &str,
+        start: T,
+        holds: impl Fn(&mut T, &World) -> Result<(), (NodeId, String)> + Send + Sync + 'a,
+    ) -> Self {
+        let own_name = name.to_string();
+        Property::remembering(when, name, start, move |memory, world| {
+            holds(memory, world).map_err(|(node, reason)| {
+                blame(&own_name, node);
+                reason
+            })
+        })
     }
 
     /// Creates a property that must hold for each process of type `P` after every event. Only processes that have changed are

@@ -158,6 +158,11 @@ pub trait Observer: Any {
     #[allow(unused_variables)]
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {}
 
+    /// Called for each [fact](crate::process::Context::report_fact). Not part of the digest.
+    #[doc(hidden)]
+    #[allow(unused_variables)]
+    fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {}
+
     /// Returns whether the observer wants [`What::State`] and [`What::Set`], which take time to produce.
     fn wants_states(&self) -> bool {
         false

@@ -212,6 +212,7 @@ impl<P: Process> Driver<P> {
                     Some(Effect::Respond { operation, outcome, value })
                 }
                 Other::Note(_)
+                | Other::Fact(_)
                 | Other::Gauge { .. }
                 | Other::Disk(_)
                 | Other::Caveat(..)

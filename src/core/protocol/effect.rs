@@ -53,6 +53,8 @@ pub enum Caveat {
     NotSimulated,
     /// A process used something that may differ between runs or machines.
     MayDiffer,
+    /// A process wrote a record for a check, such as an assertion, that cannot be read. It may have been a violation.
+    Unreadable,
 }
 
 impl fmt::Display for Caveat {
@@ -60,6 +62,7 @@ impl fmt::Display for Caveat {
         f.write_str(match self {
             Caveat::NotSimulated => "not simulated",
             Caveat::MayDiffer => "may differ between runs or machines",
+            Caveat::Unreadable => "unreadable",
         })
     }
 }
@@ -90,6 +93,7 @@ pub(crate) enum Effect {
 pub(crate) enum Other {
     Write(Write),
     Note(String),
+    Fact(Arc<dyn AnyValue>),
     Invoke {
         operation: u64,
         value: Arc<dyn AnyValue>,

@@ -93,6 +93,12 @@ pub trait Process: Value {
         &mut []
     }
 
+    /// Returns what this type of process brings into the layers above, which know its type: see `check::programs`.
+    #[doc(hidden)]
+    fn extension() -> Option<&'static dyn std::any::Any> {
+        None
+    }
+
     /// Returns a line for each place where tasks of an async node wait.
     #[doc(hidden)]
     fn waiting_tasks(&self) -> Vec<String> {
@@ -318,6 +324,14 @@ impl<P: Process> Context<'_, P> {
     pub fn note(&mut self, text: impl Display) {
         if self.core.environment.observed() {
             self.core.request(Other::Note(text.to_string()));
+        }
+    }
+
+    /// Hands a value to the observers that know its type. It is neither in the trace nor part of the digest.
+    #[doc(hidden)]
+    pub fn report_fact(&mut self, fact: impl Value) {
+        if self.core.environment.observed() {
+            self.core.request(Other::Fact(Arc::new(fact)));
         }
     }
 

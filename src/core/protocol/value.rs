@@ -56,6 +56,12 @@ impl dyn AnyValue {
         (self as &dyn Any).downcast_ref().or_else(|| (self.unlabelled() as &dyn Any).downcast_ref())
     }
 
+    /// Returns the label with which a message was sent, if it is of type `T`.
+    #[doc(hidden)]
+    pub fn label<T: 'static>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref::<Labelled>()?.label.downcast_ref()
+    }
+
     /// Returns the value without its [label](Labelled).
     pub(crate) fn unlabelled(&self) -> &dyn AnyValue {
         (self as &dyn Any).downcast_ref::<Labelled>().map_or(self, |labelled| &*labelled.message)

@@ -28,6 +28,11 @@ impl Caveats {
         texts.map(|(what, nodes)| (what.as_str(), nodes.iter().map(String::as_str).collect()))
     }
 
+    /// Describes each [unreadable](Caveat::Unreadable) record: its node, and the cause.
+    pub fn unreadable(&self) -> impl Iterator<Item = String> {
+        self.of(Caveat::Unreadable).map(|(what, nodes)| format!("{}: {what}", nodes.join(", ")))
+    }
+
     /// Adds the caveats of another run.
     pub fn merge(&mut self, other: &Caveats) {
         for &kind in other.0.keys() {

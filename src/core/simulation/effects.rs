@@ -102,6 +102,11 @@ impl Engine {
                 Other::Resume => unreachable!("the world resumes processes"),
                 Other::Disk(event) => self.record_disk(node, event),
                 Other::Note(text) => self.record(What::Noted { node, text: &text }),
+                Other::Fact(fact) => {
+                    self.observers
+                        .iter_mut()
+                        .for_each(|observer| observer.observe_fact(self.now, node, &*fact));
+                }
                 Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
                 Other::Mark(operation, mark) => {
                     self.observers

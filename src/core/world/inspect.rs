@@ -113,6 +113,11 @@ impl World {
         self.roster.types()
     }
 
+    /// Returns the [extensions](Process::extension) of the types of processes that nodes run.
+    pub(crate) fn extensions(&self) -> impl Iterator<Item = &'static dyn std::any::Any> {
+        self.roster.extensions()
+    }
+
     /// Returns the state of the process as it was added.
     pub(crate) fn initial_state(&self, node: NodeId) -> String {
         format!("{:?}", self.roster.process(node.index()).process())

@@ -5,7 +5,7 @@ use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::{AnyMessage, Process};
-use std::any::TypeId;
+use std::any::{Any, TypeId};
 use std::fmt::{Debug, Write};
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -16,6 +16,7 @@ pub(crate) trait InitialProcesses: Debug + Send + Sync {
     /// Returns the type of the processes.
     fn runs(&self) -> TypeId;
     fn type_name(&self) -> &'static str;
+    fn extension(&self) -> Option<&'static dyn Any>;
     fn process(&self, index: usize) -> Box<dyn AnyProcess>;
     /// Returns the answer to a message for a killed process of this type.
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter>;
@@ -37,6 +38,10 @@ impl<P: Process> InitialProcesses for Vec<P> {
 
     fn type_name(&self) -> &'static str {
         std::any::type_name::<P>()
+    }
+
+    fn extension(&self) -> Option<&'static dyn Any> {
+        P::extension()
     }
 
     fn process(&self, index: usize) -> Box<dyn AnyProcess> {
@@ -204,6 +209,11 @@ impl Roster {
     pub(super) fn types(&self) -> impl Iterator<Item = &'static str> {
         let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
         groups.map(|placed| placed.group.initial_processes.type_name())
+    }
+
+    pub(super) fn extensions(&self) -> impl Iterator<Item = &'static dyn Any> {
+        let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
+        groups.filter_map(|placed| placed.group.initial_processes.extension())
     }
 
     /// Returns whether the node runs a process of type `P`.

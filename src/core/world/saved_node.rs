@@ -81,6 +81,6 @@ fn feed_other(other: &Other, hasher: &mut Fingerprinter) {
         Other::Gauge { name, value } => (name, value).hash(hasher),
         Other::Caveat(kind, what) => (kind, what).hash(hasher),
         Other::Disk(event) => event.hash(hasher),
-        Other::Resume | Other::Mark(..) => {}
+        Other::Resume | Other::Mark(..) | Other::Fact(_) => {}
     }
 }

@@ -2,6 +2,7 @@
 
 use super::assertion::Kind;
 use super::state::{Harness, Order, State, TICK};
+use crate::notes::Note;
 use crate::packet::Packet;
 use netsplit::client::NextOperation;
 use netsplit::prelude::*;
@@ -192,7 +193,7 @@ impl TestCommands {
             Some(operation) => ctx.invoke(operation, Named(command.path.clone())),
             None => {
                 state.shelter(id, Time::MAX);
-                ctx.note(format_args!("starts {}", command.path));
+                Note::StartsCommand(command.path.clone()).record(ctx);
             }
         }
         self.running.insert(id, command);

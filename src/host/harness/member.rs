@@ -3,6 +3,7 @@
 use super::assertion::{Assertion, Kind, Record};
 use super::state::{Harness, Order, State, TICK};
 use crate::message::shortened;
+use crate::notes::Note;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use netsplit_linux::RECORDS;
@@ -23,6 +24,10 @@ pub(crate) struct Member {
 impl Member {
     pub(crate) fn new(harness: Harness, templates: Option<String>) -> Member {
         Member { harness, templates, running: BTreeMap::new(), has_ended: false }
+    }
+
+    pub(crate) fn has_templates(&self) -> bool {
+        self.templates.is_some()
     }
 
     /// Gives a program the variables and the script through which it reports.
@@ -94,7 +99,7 @@ impl Member {
                 state.record(
                     Kind::Command,
                     &path,
-                    Some(if status == 0 { Ok(()) } else { Err(failure()) }),
+                    Some(if status == 0 { Ok(()) } else { Err((ctx.id(), failure())) }),
                     Some(id),
                 );
             }
@@ -115,9 +120,9 @@ const KILLED: i32 = 137;
 fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, ctx: &mut Context<P>) {
     match Record::parse(line) {
         Ok(Record::Ignored) => {}
-        Ok(Record::Event(event)) => ctx.note(format_args!("event {event}")),
+        Ok(Record::Event(event)) => Note::Event(event).record(ctx),
         Ok(Record::SetupComplete) => {
-            ctx.note("the set-up is complete");
+            Note::SetupComplete.record(ctx);
             let is_late = state.ready_at.is_some_and(|ready| ctx.true_time() > ready + seconds(1));
             if !std::mem::replace(&mut state.is_set_up, true) && is_late {
                 let advice =
@@ -136,15 +141,16 @@ fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, 
             let result = result.map(|result| {
                 result.map_err(|circumstances| {
                     let (word, node) = (kind.word(), ctx.name(ctx.id()));
-                    ctx.note(format_args!("{word} \"{message}\" fails{circumstances}"));
-                    format!("{word} \"{message}\" fails on {node}{circumstances}")
+                    let reason = format!("{word} \"{message}\" fails on {node}{circumstances}");
+                    Note::AssertionFails { kind: word, message: message.clone(), circumstances }.record(ctx);
+                    (ctx.id(), reason)
                 })
             });
             state.record(kind, &message, result, process);
         }
         Err(_) if line.is_empty() => {}
         Err(error) => {
-            ctx.caveat(Caveat::NotSimulated, format_args!("the SDK's record `{}`: {error}", shortened(line)));
+            ctx.caveat(Caveat::Unreadable, format_args!("the SDK's record `{}`: {error}", shortened(line)));
         }
     }
 }

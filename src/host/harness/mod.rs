@@ -8,4 +8,5 @@ mod state;
 pub use assertion::Kind;
 pub use commands::{TestCommands, Tick};
 pub(crate) use member::Member;
+pub(crate) use state::Selection;
 pub use state::{Harness, Results};

@@ -29,8 +29,8 @@ pub struct Results {
 #[derive(Default)]
 pub(super) struct State {
     pub(super) results: BTreeMap<(Kind, String), Results>,
-    /// The first failure of each assertion and test command, in their order: its kind, its name and the reason.
-    failures: Vec<(Kind, String, String)>,
+    /// The first failure of each assertion and test command, in their order, with its kind and its name.
+    failures: Vec<(Kind, String, Failure)>,
     /// The names that have a check of their own.
     checked: BTreeSet<String>,
     /// When the run's start-up has ended.
@@ -52,6 +52,17 @@ pub(super) struct State {
     sheltered: BTreeMap<u64, Time>,
     /// The commands that have met a fault all the same, so their failures prove nothing.
     disturbed: BTreeSet<u64>,
+}
+
+/// The node on which an assertion or a test command has failed, and the reason.
+type Failure = (NodeId, String);
+
+/// The assertions or test commands that a check is about.
+pub(crate) enum Selection {
+    Assertions,
+    Commands,
+    /// The assertion with this message, or the test command with this path.
+    Named(String),
 }
 
 pub(super) enum Order {
@@ -77,7 +88,7 @@ impl State {
         &mut self,
         kind: Kind,
         name: &str,
-        result: Option<Result<(), String>>,
+        result: Option<Result<(), Failure>>,
         process: Option<u64>,
     ) {
         let results = self.results.entry((kind, name.to_string())).or_default();
@@ -85,9 +96,9 @@ impl State {
             None => {}
             Some(Ok(())) => results.has_passed = true,
             Some(Err(_)) if results.has_failed || process.is_some_and(|id| self.disturbed.contains(&id)) => {}
-            Some(Err(reason)) => {
+            Some(Err(failure)) => {
                 results.has_failed = true;
-                self.failures.push((kind, name.to_string(), reason));
+                self.failures.push((kind, name.to_string(), failure));
             }
         }
     }
@@ -140,28 +151,36 @@ impl Harness {
 
     /// Returns the first failure of an assertion. Call it after each event, since it also watches the faults of `world`.
     pub fn failed_assertion(&self, world: &World) -> Option<String> {
-        self.first_failure(world, |kind, _| kind != Kind::Command)
+        self.first_failure(&Selection::Assertions, world).map(|(_, reason)| reason)
     }
 
     /// Like [`Harness::failed_assertion`], for test commands.
     pub fn failed_command(&self, world: &World) -> Option<String> {
-        self.first_failure(world, |kind, _| kind == Kind::Command)
+        self.first_failure(&Selection::Commands, world).map(|(_, reason)| reason)
     }
 
     /// Like [`Harness::failed_assertion`], for the assertion with this message, or the test command with this path. A sweep misses
     /// a name that no run knows.
     pub fn failure_of(&self, name: &str, world: &World) -> Option<String> {
-        self.lock().checked.insert(name.to_string());
-        self.first_failure(world, |_, other| other == name)
+        self.first_failure(&Selection::Named(name.to_string()), world).map(|(_, reason)| reason)
     }
 
-    fn first_failure(&self, world: &World, is_meant: impl Fn(Kind, &str) -> bool) -> Option<String> {
+    pub(crate) fn first_failure(&self, selection: &Selection, world: &World) -> Option<Failure> {
         let state = &mut *self.lock();
         state.ready_at = world.ready_at();
         if !world.is_whole() {
             let sheltered = state.sheltered.iter().filter(|(_, until)| world.now() < **until);
             state.disturbed.extend(sheltered.map(|(command, _)| *command));
         }
-        state.failures.iter().find(|(kind, name, _)| is_meant(*kind, name)).map(|(.., reason)| reason.clone())
+        if let Selection::Named(name) = selection {
+            state.checked.insert(name.clone());
+        }
+
+        let first = state.failures.iter().find(|(kind, name, _)| match selection {
+            Selection::Assertions => *kind != Kind::Command,
+            Selection::Commands => *kind == Kind::Command,
+            Selection::Named(selected) => name == selected,
+        });
+        first.map(|(.., failure)| failure.clone())
     }
 }

@@ -1,14 +1,19 @@
 //! A host as a node of the simulation: its state, its starts, and its handlers.
 
+mod account;
+#[doc(hidden)]
+pub mod checks;
 mod options;
 mod seen;
 mod turn;
 
+pub use account::last_lines;
 pub use seen::Line;
 
 use crate::harness::Member;
 use crate::message::readable;
 use crate::names::AddressBook;
+use crate::notes::Note;
 use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
 use crate::restart::Supervisor;
@@ -16,20 +21,21 @@ use crate::shaper::Shaper;
 use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
+use netsplit::check::programs::Programs;
 use netsplit::prelude::*;
 use netsplit::process::{Notice, Status};
 use netsplit_linux::internal::{Event, Machine, Program, Running};
 use netsplit_linux::variable_for;
 use seen::Seen;
+use std::any::Any;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::process::Termination;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The beginning of the notes with which a host lists, at its restart, the changes of files that a crash has discarded.
-pub const DISCARDED: &str = "the crash has discarded ";
 const SIGTERM: i32 = 15;
+
 /// A node that runs an unchanged program.
 pub struct Host {
     program: Arc<Program>,
@@ -41,6 +47,8 @@ pub struct Host {
     /// Its part in a harness of assertions and test commands.
     member: Option<Member>,
     aborts_loops: bool,
+    may_fail: bool,
+    expected_status: Option<i32>,
     book: Arc<AddressBook>,
     supervisor: Supervisor,
     seen: Seen,
@@ -85,6 +93,8 @@ impl Host {
             streams: None,
             member: None,
             aborts_loops: false,
+            may_fail: false,
+            expected_status: None,
             book: Arc::default(),
             supervisor: Supervisor::default(),
             seen: Seen::default(),
@@ -127,7 +137,7 @@ impl Host {
         }
         self.seen = Seen { restarted, ..Seen::default() };
         for loss in self.running.iter().flat_map(Running::losses) {
-            ctx.note(format_args!("{DISCARDED}{loss}"));
+            Note::Discarded(loss.to_string()).record(ctx);
         }
         self.operations.restart();
         self.readiness.start(ctx);
@@ -139,7 +149,7 @@ impl Host {
 
     /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
     fn start_again(&mut self, ctx: &mut Context<Self>) {
-        ctx.note("restarts");
+        Note::Restarts.record(ctx);
         self.turn(Event::Kill, ctx);
         self.running = None;
         let earlier = std::mem::take(&mut self.seen.lines);
@@ -237,6 +247,15 @@ impl Process for Host {
         self.running.is_none()
     }
 
+    fn extension() -> Option<&'static dyn Any> {
+        Some(&Programs {
+            checks: checks::defaults,
+            assertions: checks::assertions,
+            observer: account::observer,
+            account: account::account,
+        })
+    }
+
     fn status(&self) -> Option<Status> {
         self.seen.ended.map(|status| Status::new(format_args!("has ended with status {status}"), 0))
     }
@@ -252,6 +271,8 @@ impl Clone for Host {
             streams: self.streams.clone(),
             member: self.member.clone(),
             aborts_loops: self.aborts_loops,
+            may_fail: self.may_fail,
+            expected_status: self.expected_status,
             book: self.book.clone(),
             supervisor: self.supervisor.clone(),
             seen: self.seen.clone(),

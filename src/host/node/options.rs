@@ -188,6 +188,19 @@ impl Host {
         Host { book, ..self }
     }
 
+    /// Exempts the program from the check "no program fails", which every [sweep](netsplit::check()) of programs has.
+    #[must_use]
+    pub fn may_fail(self) -> Host {
+        Host { may_fail: true, ..self }
+    }
+
+    /// Expects the program to end with `status`. That is no failure, and a [sweep](netsplit::check()) checks that the program has
+    /// ended so after everything has healed.
+    #[must_use]
+    pub fn expect_exit_status(self, status: i32) -> Host {
+        Host { expected_status: Some(status), ..self }
+    }
+
     /// Sets when the program starts again after it has exited. By default, it starts only with its node.
     #[must_use]
     pub fn restart(mut self, policy: Restart) -> Host {

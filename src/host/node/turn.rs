@@ -2,6 +2,7 @@
 
 use super::{Host, Line, Runs, SIGTERM};
 use crate::message::receiver;
+use crate::notes::{Note, Printed};
 use crate::packet::Packet;
 use crate::wire::Label;
 use crate::{history, inspection};
@@ -9,14 +10,10 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent};
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::internal::{Event, Input, Turn};
-use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH, Note};
+use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH};
 use std::net::SocketAddr;
 use std::sync::Once;
 
-/// The characters of a line that pages show.
-const NOTE: usize = 500;
-/// The warning for a run in which a thread was preempted by real CPU time.
-const GUESS: &str = "the run may not repeat: a thread computed for seconds without a system call, and had to make way for another";
 /// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
 const BUSY: u64 = 300_000;
 
@@ -82,7 +79,7 @@ impl Host {
             }
             match history::event(&line.text).filter(|_| !line.is_error) {
                 Some(event) => self.operations.record_printed(event, ctx),
-                None => ctx.note(line.text.chars().take(NOTE).collect::<String>()),
+                None => Printed::record(&line.text, ctx),
             }
             self.seen.lines.push(Line {
                 time: now,
@@ -96,15 +93,15 @@ impl Host {
         }
         for note in notes {
             match note {
-                Note::Unsupported(what) => {
-                    ctx.note(format_args!("not simulated: {what}"));
+                netsplit_linux::Note::Unsupported(what) => {
+                    Note::NotSimulated(what.to_string()).record(ctx);
                     ctx.caveat(Caveat::NotSimulated, what);
                 }
-                Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
+                netsplit_linux::Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
             }
         }
         if let Some(status) = exit_status {
-            ctx.note(format_args!("exits with status {status}"));
+            Note::Exits(status).record(ctx);
         }
         // Any way of obeying SIGTERM is a part of the fault. Another fatal signal is not.
         if let Some(status) =
@@ -116,10 +113,10 @@ impl Host {
         self.seen.heard = received;
         self.seen.guesses += guesses;
         if guesses > 0 {
-            ctx.note(GUESS);
+            Note::Preempted.record(ctx);
             ctx.caveat(Caveat::MayDiffer, "a thread computes for seconds without a system call");
             static SAID: Once = Once::new();
-            SAID.call_once(|| eprintln!("netsplit: {GUESS}"));
+            SAID.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
         }
         self.transmit(packets, closed, wake, ctx);
         let look = self.member.as_ref().and_then(|member| member.patience(ctx.id())).map(|span| now + span);

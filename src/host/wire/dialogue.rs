@@ -3,9 +3,10 @@
 //! An operation cannot be dated back, so one begins with the SYN, and the first request takes it over. A client that cannot connect thus
 //! has operations that fail at the right time, and the latency of `curl` includes its handshakes.
 
-use super::label::Label;
+use super::label::{Label, Topic};
 use netsplit::record::is_minor;
 use std::collections::VecDeque;
+use std::fmt;
 
 /// The number of a connection, and that of an operation in it.
 pub(crate) type Id = (u64, u64);
@@ -37,9 +38,26 @@ pub(super) enum Role {
 pub(crate) enum Derived {
     Invoke(Id, String),
     /// The outcome, with whether it is a success.
-    Respond(Id, bool, String),
+    Respond(Id, bool, Response),
     /// A server has served a request. A connection that is only accepted proves nothing about the program behind it.
     Served,
+}
+
+/// A response, or the reason why there is none.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Response {
+    /// The request, if the operation began before it, with the SYN.
+    request: Option<String>,
+    pub(crate) text: String,
+}
+
+impl fmt::Display for Response {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.request {
+            Some(request) => write!(f, "{request}: {}", self.text),
+            None => f.write_str(&self.text),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -78,14 +96,14 @@ impl Dialogue {
         self.label = self.label.take().into_iter().chain([label]).reduce(Label::and);
     }
 
-    /// Adds a detail to the last message, or shows it as a message of this kind if that was in an earlier segment.
-    pub(super) fn show_detail(&mut self, kind: &str, detail: &str) {
+    /// Adds a body to the last message, or shows it alone if that was in an earlier segment.
+    pub(super) fn show_body(&mut self, body: &str) {
         self.label = Some(
             self.label
                 .take()
                 .filter(|label| !is_minor(label))
-                .unwrap_or_else(|| Label::new(kind))
-                .with(detail),
+                .unwrap_or_else(|| Label::new("Body").about(Topic::Body))
+                .with(body),
         );
     }
 
@@ -130,8 +148,8 @@ impl Dialogue {
             self.derived.push(Derived::Served);
         }
         if let Some(id) = id {
-            let request = self.first_request.take().map(|request| format!("{request}: ")).unwrap_or_default();
-            self.derived.push(Derived::Respond(id, is_ok, format!("{request}{text}")));
+            let response = Response { request: self.first_request.take(), text: text.to_string() };
+            self.derived.push(Derived::Respond(id, is_ok, response));
         }
     }
 
@@ -162,7 +180,13 @@ impl Dialogue {
     }
 
     fn finish_connecting(&mut self, is_ok: bool, text: &str) {
-        self.derived.extend(self.connecting.take().map(|id| Derived::Respond(id, is_ok, text.to_string())));
+        if let Some(id) = self.connecting.take() {
+            self.derived.push(Derived::Respond(
+                id,
+                is_ok,
+                Response { request: None, text: text.to_string() },
+            ));
+        }
     }
 
     /// Fails all operations. A connection that was closed in good order without a request has succeeded.

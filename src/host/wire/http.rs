@@ -174,7 +174,7 @@ impl Message {
         let taken = advance(bytes, &mut left);
         // Each chunk may be an event of a stream.
         if !std::mem::replace(&mut self.is_body_shown, left > 0) {
-            dialogue.show_detail("Body", &first_line(taken).unwrap_or_else(|| format!("({})", size(length))));
+            dialogue.show_body(&first_line(taken).unwrap_or_else(|| format!("({})", size(length))));
         }
         match (self.part, left) {
             (Part::UntilClose, _) => Part::UntilClose,

@@ -1,27 +1,49 @@
 //! The text on an arrow. Its first word is the kind of the message.
 
 use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
 
 /// Further messages of a segment are only counted once its label has this many bytes.
 const FULL: usize = 100;
 
 /// The messages that begin in a segment.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Label {
     text: String,
     left_out: usize,
     is_minor: bool,
-    is_retransmitted: bool,
+    pub(crate) is_retransmitted: bool,
+    pub(crate) topic: Topic,
+}
+
+/// The content with which a segment begins.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Topic {
+    Message,
+    /// The body of a message that began in an earlier segment.
+    Body,
+    /// A server closes the connection without a response to this request.
+    Unanswered(String),
 }
 
 impl Label {
     pub(super) fn new(text: impl Into<String>) -> Label {
-        Label { text: text.into(), left_out: 0, is_minor: false, is_retransmitted: false }
+        Label {
+            text: text.into(),
+            left_out: 0,
+            is_minor: false,
+            is_retransmitted: false,
+            topic: Topic::Message,
+        }
     }
 
     /// Returns a label that drawings [fold away](netsplit::record::is_minor).
     pub(crate) fn minor(text: impl Into<String>) -> Label {
         Label { is_minor: true, ..Label::new(text) }
+    }
+
+    pub(super) fn about(self, topic: Topic) -> Label {
+        Label { topic, ..self }
     }
 
     pub(super) fn retransmitted(self) -> Label {
@@ -45,6 +67,13 @@ impl Label {
             self.text = format!("{} {detail}", self.text);
         }
         self
+    }
+}
+
+/// The labels of operations are part of digests. The topic only repeats the text, and stays out of them.
+impl Hash for Label {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.text, self.left_out, self.is_minor, self.is_retransmitted).hash(state);
     }
 }
 

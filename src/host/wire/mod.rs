@@ -15,7 +15,7 @@ mod tests;
 mod text;
 
 pub(crate) use dialogue::{Derived, Id};
-pub(crate) use label::Label;
+pub(crate) use label::{Label, Topic};
 pub(crate) use text::describe;
 
 use decoder::Decoder;
@@ -24,10 +24,6 @@ use netsplit_linux::{Closed, Packet, Payload, Segment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use stream::Stream;
-
-/// The beginning of the label with which a server closes a connection on a request. The request follows.
-#[doc(hidden)]
-pub const UNANSWERED: &str = "Disconnect without a response to ";
 
 /// The local and the remote address of a connection.
 type Key = (SocketAddr, SocketAddr);
@@ -200,7 +196,10 @@ impl Connection {
             (Side::Client, Some(request), false) if !self.has_received => {
                 format!("Disconnect before the response to {request}")
             }
-            (Side::Server, Some(request), false) => format!("{UNANSWERED}{request}"),
+            (Side::Server, Some(request), false) => {
+                let label = Label::new(format!("Disconnect without a response to {request}"));
+                return Some(label.about(Topic::Unanswered(request.to_string())));
+            }
             (Side::Server, None, false) => "Disconnect of an idle connection".to_string(),
             _ => return None,
         };

@@ -109,7 +109,7 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
         },
     });
     if !tally.assertions.is_empty() {
-        json["assertions"] = tally.assertions.json();
+        json["assertions"] = crate::results::assertions::json(&tally.assertions);
     }
     if !tally.caveats.is_empty() {
         json["caveats"] = json!(tally.caveats);

@@ -1,18 +1,18 @@
 //! The assertions that programs report, over one run or many.
 
-use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
 
 /// The name of the check that all assertions share.
 pub const CHECK: &str = "no assertion fails";
 
 /// The assertions by their kind and their message. The order in which runs are added does not matter.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Assertions(BTreeMap<String, BTreeMap<String, Seeds>>);
 
 /// The runs in which an assertion has passed, and those in which it has failed.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Seeds {
     pub passed: u64,
     pub failed: u64,
@@ -59,10 +59,5 @@ impl Assertions {
 
     pub fn has_missed(&self) -> bool {
         self.iter().any(|(.., seeds)| seeds.is_missed())
-    }
-
-    pub fn json(&self) -> Json {
-        let one = |(kind, message, seeds): (&str, &str, Seeds)| json!({"kind": kind, "message": message, "verdict": seeds.verdict(), "passed_seeds": seeds.passed, "failed_seeds": seeds.failed});
-        self.iter().map(one).collect()
     }
 }

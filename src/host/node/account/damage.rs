@@ -1,14 +1,15 @@
 //! The faults of an account, each with its damage.
 
-use super::events::{CLOSING, Message};
-use super::{Account, clock};
+use super::events::{LONGEST, Message, closes};
+use super::{Account, clock, shortened};
+use crate::packet::Purpose;
+use crate::wire::Topic;
 use netsplit::fault::Fault;
 use netsplit::links::Links;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::record::DropReason;
 use netsplit::time::Time;
-use netsplit_host::{DISCARDED, UNANSWERED};
 use std::collections::BTreeSet;
 
 /// The most faults that get a row.
@@ -16,32 +17,40 @@ const MAX_FAULTS: usize = 5;
 /// The lines of damage that all faults share.
 const DETAILS: usize = 6;
 
+/// The row of a fault.
+struct Row {
+    entry: Entry,
+    /// The number of files whose changes it discards. They are its first details.
+    files: usize,
+}
+
 impl Account<'_> {
     /// Returns a row for each fault. Of many, those that discarded data come first, then those with other damage, then the earliest.
     pub(super) fn faults(&self) -> Vec<Entry> {
         let faults = self.events.faults.iter().enumerate();
         let faults = faults.filter(|(_, (at, fault))| *at <= self.end && fault.kind().is_some());
-        let mut entries: Vec<Entry> =
-            faults.map(|(index, (at, fault))| self.fault(index, *at, fault)).collect();
-        let discards = |entry: &Entry| entry.details.iter().any(|detail| detail.starts_with("discards"));
-        entries.sort_by_key(|entry| (!discards(entry), entry.details.is_empty(), entry.at));
-        let others = entries.split_off(entries.len().min(MAX_FAULTS));
-        let room = (DETAILS / entries.len().max(1)).max(1);
-        for entry in &mut entries {
-            let more = entry.details.split_off(entry.details.len().min(room));
-            let files = more.iter().filter(|detail| detail.starts_with("discards")).count();
-            if let Some(last) = entry.details.last_mut().filter(|_| files > 0) {
-                *last += &format!(" (and changes of {files} more files)");
+        let mut rows: Vec<Row> = faults.map(|(index, (at, fault))| self.fault(index, *at, fault)).collect();
+        rows.sort_by_key(|Row { entry, files }| (*files == 0, entry.details.is_empty(), entry.at));
+        let others = rows.split_off(rows.len().min(MAX_FAULTS));
+
+        let room = (DETAILS / rows.len().max(1)).max(1);
+        let mut entries = Vec::new();
+        for Row { mut entry, files } in rows {
+            entry.details.truncate(room);
+            if let Some(last) = entry.details.last_mut().filter(|_| files > room) {
+                *last += &format!(" (and changes of {} more files)", files - room);
             }
+            entries.push(entry);
         }
-        if let Some(first) = others.iter().map(|entry| entry.at).min() {
+
+        if let Some(first) = others.iter().map(|row| row.entry.at).min() {
             let text = format!("further faults from here on, which are left out: {}", others.len());
             entries.push(Entry::new(first, EntryKind::Fault, "", text));
         }
         entries
     }
 
-    fn fault(&self, index: usize, at: Time, fault: &Fault) -> Entry {
+    fn fault(&self, index: usize, at: Time, fault: &Fault) -> Row {
         let is_repair = |other: &Fault| {
             fault.repair().as_ref() == Some(other)
                 || *other == Fault::Heal && matches!(fault, Fault::Partition(_))
@@ -57,9 +66,11 @@ impl Account<'_> {
             let all = self.events.dropped.iter().filter(|(why, message)| *why == reason && is_hit(message));
             self.summary("drops", all.map(|(_, message)| message).filter(|it| (at..=until).contains(&it.at)))
         };
+        let mut files = 0;
         let (text, details) = match fault {
             Fault::Crash(node) => {
                 let mut details = self.discarded(*node, repaired);
+                files = details.len();
                 details.extend(dropped(DropReason::Crash, &|message| message.to == *node));
                 (format!("CRASH (power failure); {}", lasting("restarts")), details)
             }
@@ -97,9 +108,7 @@ impl Account<'_> {
                     Vec::new(),
                 )
             }
-            _ => {
-                (format!("FAULT: {}; {}", self.names.nodes(&fault.to_string()), lasting("ends")), Vec::new())
-            }
+            _ => (format!("FAULT: {fault}; {}", lasting("ends")), Vec::new()),
         };
         let nodes = match fault {
             Fault::Partition(links) if links.to.len() < links.from.len() => links.to.clone(),
@@ -109,21 +118,27 @@ impl Account<'_> {
         let node = if let [node] = nodes[..] { self.world.name(node) } else { "" };
         let mut entry = Entry::new(at, EntryKind::Fault, node, text);
         entry.details = details;
-        entry
+        Row { entry, files }
     }
 
     /// A host learns the damage of a crash when it restarts, and notes it.
     fn discarded(&self, node: NodeId, restart: Option<Time>) -> Vec<String> {
-        let notes = self.events.lines.iter().filter(|line| line.node == node && Some(line.at) == restart);
-        notes.filter_map(|line| Some(format!("discards {}", line.text.strip_prefix(DISCARDED)?))).collect()
+        let losses =
+            self.events.discarded.iter().filter(|line| line.node == node && Some(line.at) == restart);
+        losses.map(|loss| format!("discards {}", loss.text)).collect()
     }
 
     fn disconnected(&self, node: NodeId, at: Time, until: Time) -> Vec<String> {
         let own = || self.events.sent.iter().filter(|it| it.from == node && (at..until).contains(&it.at));
-        let closed: Vec<_> = own().filter(|it| it.at == at && CLOSING.contains(&&*it.kind)).collect();
-        let refused: Vec<_> = own().filter(|it| it.text.ends_with("(connection refused)")).collect();
-        let unanswered: Vec<_> =
-            closed.iter().filter_map(|it| Some((it.to, it.text.strip_prefix(UNANSWERED)?))).collect();
+        let closed: Vec<_> = own().filter(|it| it.at == at && closes(it.purpose)).collect();
+        let refused: Vec<_> = own().filter(|it| it.is_refusal).collect();
+        let unanswered: Vec<_> = closed
+            .iter()
+            .filter_map(|it| match &it.topic {
+                Topic::Unanswered(request) => Some((it.to, shortened(request, LONGEST))),
+                Topic::Message | Topic::Body => None,
+            })
+            .collect();
         let parts = [("closes", closed), ("refuses", refused)].map(|(verb, all)| {
             let (count, peers) = (all.len(), self.list(all.iter().map(|message| message.to)));
             (count > 0)
@@ -145,7 +160,8 @@ impl Account<'_> {
     /// Returns `drops 3 messages, first client > server: GET x`.
     fn summary<'m>(&self, verb: &str, messages: impl Iterator<Item = &'m Message>) -> Option<String> {
         let (data, others): (Vec<_>, Vec<_>) = messages.partition(|message| message.has_data);
-        let attempts: Vec<_> = others.into_iter().filter(|message| message.kind == "Connect").collect();
+        let attempts: Vec<_> =
+            others.into_iter().filter(|message| message.purpose == Some(Purpose::Connect)).collect();
         let (all, noun) = if data.is_empty() { (attempts, "connection attempt") } else { (data, "message") };
         let Message { from, to, text, .. } = all.first()?;
         let (from, to, count) = (self.world.name(*from), self.world.name(*to), all.len());

@@ -3,7 +3,7 @@
 use super::Account;
 use super::events::Line;
 use netsplit::page::Entry;
-use netsplit_host::DISCARDED;
+use netsplit::time::Time;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,26 +14,30 @@ const SIGNS: [&str; 26] = [
     "truncat", "missing", "invalid", "expire", "timeout", "timed out", "refused", "cannot", "could not",
     "down", "leader", "elect", "promot", "switch", "master", "primary", "recover",
 ];
-/// The beginnings of the notes of hosts.
-const NOTES: [&str; 4] = [DISCARDED, "exits with status", "not simulated: ", "is no longer ready"];
 /// The most lines without any of them.
 const MAX_PLAIN: usize = 4;
 /// The most characters of a line.
 const LONGEST: usize = 130;
 
 impl Account<'_> {
-    /// Returns at most `room` rows. Lines that differ only in their numbers share a row.
-    pub(super) fn new_lines(&self, room: usize) -> Vec<Entry> {
-        let lines = self.events.lines.iter().filter(|line| line.at <= self.end && is_output(line));
-        let (old, new): (Vec<_>, Vec<_>) = lines.partition(|line| line.at < self.first_fault());
-        let known: BTreeSet<_> = old.into_iter().map(|line| (line.node, shape(&line.text))).collect();
+    /// Returns at most `room` rows. Lines that differ only in their numbers share a row. The subject's line at `shown` has one
+    /// already.
+    pub(super) fn new_lines(&self, room: usize, shown: Option<Time>) -> Vec<Entry> {
+        let printed = self.events.lines.iter().filter(|line| is_output(line)).map(|line| (line, true));
+        let lines = printed.chain(self.events.harness.iter().map(|line| (line, false)));
+        let mut lines: Vec<_> = lines.filter(|(line, _)| line.at <= self.end).collect();
+        lines.sort_by_key(|(line, _)| line.at);
+
+        let (old, new): (Vec<_>, Vec<_>) =
+            lines.into_iter().partition(|(line, _)| line.at < self.first_fault());
+        let known: BTreeSet<_> = old.into_iter().map(|(line, _)| (line.node, shape(&line.text))).collect();
         let (mut places, mut groups) = (BTreeMap::new(), Vec::<Group<'_>>::new());
-        for line in new.into_iter().filter(|line| !self.how.contains(&line.text)) {
+        for (line, is_printed) in new.into_iter().filter(|(line, _)| !self.how.contains(&line.text)) {
             let shape = shape(&line.text);
             if !known.contains(&(line.node, shape.clone())) {
                 let place = *places.entry(shape).or_insert_with_key(|shape| {
                     let signs = SIGNS.iter().filter(|sign| shape.contains(**sign)).count().min(2);
-                    groups.push(Group { place: groups.len(), first: line, count: 0, signs });
+                    groups.push(Group { place: groups.len(), first: line, is_printed, count: 0, signs });
                     groups.len() - 1
                 });
                 groups[place].count += 1;
@@ -46,17 +50,21 @@ impl Account<'_> {
             let weight = |group: &Group<'_>| {
                 let own = chosen.iter().filter(|it| it.first.node == group.first.node);
                 let taken: usize = own.map(|it| if it.first.at == group.first.at { 3 } else { 1 }).sum();
-                let weight = 3 * group.signs + 2 * usize::from(self.subjects.contains(&group.first.node));
+                let weight = 3 * group.signs + 2 * usize::from(self.subject == Some(group.first.node));
                 (weight as isize - taken as isize, Reverse(group.place))
             };
             let allowed = (0..groups.len()).filter(|index| has_plain_room || groups[*index].signs > 0);
             let Some(best) = allowed.max_by_key(|index| weight(&groups[*index])) else { break };
             chosen.push(groups.remove(best));
         }
+
+        chosen.retain(|group| Some(group.first.at) != shown);
         chosen.sort_by_key(|group| group.place);
-        let entry = |Group { first, count, .. }| {
+        let entry = |Group { first, is_printed, count, .. }| {
             let times = if count > 1 { format!(" (first of {count})") } else { String::new() };
-            self.event(first.at, first.node, format!("prints{times}: {}", quote(&first.text)))
+            let text = quote(&first.text);
+            let text = if is_printed { format!("prints{times}: {text}") } else { format!("{text}{times}") };
+            self.event(first.at, first.node, text)
         };
         chosen.into_iter().map(entry).collect()
     }
@@ -67,16 +75,15 @@ struct Group<'l> {
     /// Its position among all groups, by their first lines.
     place: usize,
     first: &'l Line,
+    /// False for the notes of a harness.
+    is_printed: bool,
     count: usize,
     signs: usize,
 }
 
-/// Returns whether a line is a program's own, and not a part of a stack trace.
+/// Returns whether a line has words, and is not a part of a stack trace.
 pub(super) fn is_output(Line { text, .. }: &Line) -> bool {
-    let is_note =
-        NOTES.iter().any(|note| text.starts_with(note)) || ["restarts", "is ready"].contains(&&**text);
-    !is_note
-        && !text.starts_with(char::is_whitespace)
+    !text.starts_with(char::is_whitespace)
         && text.contains(char::is_alphabetic)
         && !text.starts_with("Traceback")
 }

@@ -4,16 +4,19 @@ mod damage;
 mod events;
 mod output;
 
+use super::Host;
+use super::checks::hosts;
+use crate::wire::Topic;
 use events::{Events, Line, Message};
-use netsplit::check::experiment::{Experiment, Stop, Trial};
+use netsplit::check::experiment::BECOMES_READY;
+use netsplit::check::programs::Violated;
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::property::When;
+use netsplit::record::Observer;
 use netsplit::time::Time;
 use netsplit::world::World;
-use netsplit_host::Host;
-use netsplit_scenario::names::Names;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -30,65 +33,66 @@ const MAX_WAITS: usize = 4;
 struct Account<'a> {
     events: &'a Events,
     world: &'a World,
-    names: Names,
     /// The reason of the violation, and its time.
-    how: String,
+    how: &'a str,
     end: Time,
     /// The times at which faults begin. Slow links count only if there is no other fault, since they often last from the start.
     strikes: Vec<Time>,
-    /// The nodes that the violation names.
-    subjects: Vec<NodeId>,
+    /// The node that the violation is about.
+    subject: Option<NodeId>,
 }
 
-/// Repeats a run that violates `check`, and returns its account in the order of time. It is empty if the check holds this time.
-pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-    let mut events = None;
-    let run = experiment.run(&Trial { stop: Stop::At(check), ..*trial }, &mut |sim| {
-        sim.detach_all();
-        events = Some(sim.observe(Events::default()));
-    });
-    let (Ok(run), Some(events)) = (run, events) else { return Vec::new() };
-    let violated =
-        run.checks.iter().filter(|it| it.name == check).find_map(|it| Some((it, it.breach.as_ref()?)));
-    let Some((violated, breach)) = violated else { return Vec::new() };
-    let (events, world) = (run.sim.observer(events), run.sim.world());
-    let names = Names::of(world);
-    let how = if breach.moments.is_empty() { breach.how.clone() } else { names.clients(&breach.how) };
-    // A reason begins with its node, after the checker's own words. A quoted line may name others.
-    let words = how.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
-    let subjects =
-        Vec::from_iter(words.filter_map(|word| world.ids().find(|node| world.name(*node) == word)).take(1));
+/// Returns the observer for an account. Programs that exchange messages over stdin and stdout get a diagram instead.
+pub(super) fn observer(world: &World) -> Option<Box<dyn Observer>> {
+    world.each::<Host>().all(|host| host.streams.is_none()).then(|| Box::new(Events::default()) as _)
+}
+
+/// Returns the account of a violation, in the order of time.
+pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violated<'_>) -> Vec<Entry> {
+    let events: &Events = observer.downcast_ref().expect("it is the observer of this module");
+    let breach = check.breach.as_ref().expect("the check is violated");
+    let subject = if check.name == BECOMES_READY { unready(world) } else { subject };
+
     let faults = events.faults.iter().filter(|(at, fault)| *at <= breach.at && fault.kind().is_some());
     let (slow, others): (Vec<_>, Vec<_>) =
         faults.partition(|(_, fault)| matches!(fault, Fault::SlowLinks { .. }));
     let strikes = if others.is_empty() { slow } else { others }.into_iter().map(|(at, _)| *at).collect();
-    let account = Account { events, world, names, how, end: breach.at, strikes, subjects };
+    let account = Account { events, world, how: &breach.how, end: breach.at, strikes, subject };
 
     let mut entries = account.faults();
-    let mut last =
-        Entry::new(account.end, EntryKind::Violation, "", format!("VIOLATES `{check}`: {}", account.how));
+    let mut last = Entry::new(
+        account.end,
+        EntryKind::Violation,
+        "",
+        format!("VIOLATES `{}`: {}", check.name, account.how),
+    );
     entries.extend(account.operations(&breach.moments));
     entries.extend(account.failures());
-    if violated.must_hold(When::EventuallyAfterHeal) {
-        entries.extend(account.silence());
-    }
+    let silent = subject.filter(|_| check.must_hold(When::EventuallyAfterHeal));
+    let last_line = silent.and_then(|node| account.last_line(node));
+    entries.extend(last_line.clone());
+    entries.extend(silent.and_then(|node| account.waits(node)));
+
     let room = |entries: &[Entry]| {
         (LINES - 1).saturating_sub(entries.iter().map(|entry| 1 + entry.details.len()).sum())
     };
     entries.extend(account.requests(room(&entries).saturating_sub(MIN_ROWS).clamp(MIN_ROWS, MAX_REQUESTS)));
-    let lines = account.new_lines(room(&entries).max(MIN_ROWS));
-    let is_shown =
-        |line: &Entry| entries.iter().any(|it| it.at == line.at && it.text.starts_with("prints its last"));
-    let lines: Vec<Entry> = lines.into_iter().filter(|line| !is_shown(line)).collect();
-    entries.extend(lines);
+    entries.extend(account.new_lines(room(&entries).max(MIN_ROWS), last_line.map(|line| line.at)));
+
     entries.sort_by_key(|entry| entry.at);
-    last.node = account.subjects.first().map(|node| world.name(*node).to_string()).unwrap_or_default();
+    last.node = subject.map(|node| world.name(node).to_string()).unwrap_or_default();
     entries.push(last);
     entries
 }
 
+/// Returns a node that holds up the start-up, if possible one that waits for no other.
+fn unready(world: &World) -> Option<NodeId> {
+    let late = hosts(world).filter(|(node, host)| host.readiness.startup.waits_for(*node));
+    late.min_by_key(|(node, host)| (host.awaited().is_some(), world.name(*node))).map(|(node, _)| node)
+}
+
 /// Returns the number of lines that each node has printed since its last start, and the last of them.
-pub(super) fn last_lines(world: &World) -> Vec<String> {
+pub fn last_lines(world: &World) -> Vec<String> {
     let describe = |node: NodeId| {
         let (name, lines) = (world.name(node), world.get::<Host>(node)?.lines());
         let last = shortened(&output::quote(&lines.last()?.text), 70);
@@ -121,8 +125,8 @@ impl Account<'_> {
     /// and the most frequent ones. They show when it stopped doing something, or turned to another node.
     fn requests(&self, room: usize) -> Vec<Entry> {
         let mut kinds = BTreeMap::<_, Vec<&Message>>::new();
-        let requests = self.events.sent.iter().filter(|it| it.has_data && it.kind != "Body");
-        let own = requests.filter(|it| it.at <= self.end && self.subjects.contains(&it.from));
+        let requests = self.events.sent.iter().filter(|it| it.has_data && it.topic != Topic::Body);
+        let own = requests.filter(|it| it.at <= self.end && self.subject == Some(it.from));
         own.for_each(|message| kinds.entry((message.to, &message.kind)).or_default().push(message));
         let mut kinds: Vec<_> = kinds.into_values().filter_map(|all| Some((*all.last()?, all))).collect();
         let latest = kinds.iter().map(|(last, _)| last.at).max();
@@ -151,8 +155,7 @@ impl Account<'_> {
     /// Returns the most frequent reasons for which requests of the subject have failed, each at its last time.
     fn failures(&self) -> Vec<Entry> {
         let mut reasons = BTreeMap::<_, Vec<&Line>>::new();
-        let own =
-            self.events.failures.iter().filter(|it| it.at <= self.end && self.subjects.contains(&it.node));
+        let own = self.events.failures.iter().filter(|it| it.at <= self.end && self.subject == Some(it.node));
         own.for_each(|failure| reasons.entry(&failure.text).or_default().push(failure));
         let mut reasons: Vec<_> = reasons.into_values().collect();
         reasons.sort_by_key(|all| Reverse(all.len()));
@@ -167,33 +170,30 @@ impl Account<'_> {
         reasons.into_iter().take(MAX_FAILURES).map(entry).collect()
     }
 
-    /// Returns the last line of a subject that hangs, and the waits of its threads.
-    fn silence(&self) -> Vec<Entry> {
-        let mut entries = Vec::new();
-        for &node in &self.subjects {
-            let line = self.events.lines.iter().rfind(|line| line.node == node && output::is_output(line));
-            entries.extend(line.map(|it| {
-                self.event(it.at, node, format!("prints its last line: {}", output::quote(&it.text)))
-            }));
-            let Some(host) = self.world.get::<Host>(node) else { continue };
-            let mut entry = self.event(self.end, node, "is still running:".to_string());
-            entry.details = host.waits();
-            if let Some(status) = host.exit_status() {
-                (entry.text, entry.details) = (format!("has ended with status {status}"), Vec::new());
-            }
-            if entry.details.len() > MAX_WAITS {
-                let others = entry.details.drain(MAX_WAITS - 1..entry.details.len() - 1).count();
-                entry.text = format!("is still running (waits left out: {others}):");
-            }
-            let sent = self.events.sent.iter().rfind(|it| it.from == node).map(|it| it.at);
-            if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault()) / 2) {
-                entry
-                    .details
-                    .insert(0, format!("has sent nothing, and tried no connection, since {}", clock(at)));
-            }
-            entries.push(entry);
+    fn last_line(&self, node: NodeId) -> Option<Entry> {
+        let line = self.events.lines.iter().rfind(|line| line.node == node && output::is_output(line))?;
+        Some(self.event(line.at, node, format!("prints its last line: {}", output::quote(&line.text))))
+    }
+
+    /// Returns the waits of the threads of a program that hangs.
+    fn waits(&self, node: NodeId) -> Option<Entry> {
+        let host = self.world.get::<Host>(node)?;
+        let mut entry = self.event(self.end, node, "is still running:".to_string());
+        entry.details = host.waits();
+        if let Some(status) = host.exit_status() {
+            (entry.text, entry.details) = (format!("has ended with status {status}"), Vec::new());
         }
-        entries
+        if entry.details.len() > MAX_WAITS {
+            let others = entry.details.drain(MAX_WAITS - 1..entry.details.len() - 1).count();
+            entry.text = format!("is still running (waits left out: {others}):");
+        }
+        let sent = self.events.sent.iter().rfind(|it| it.from == node).map(|it| it.at);
+        if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault()) / 2) {
+            entry
+                .details
+                .insert(0, format!("has sent nothing, and tried no connection, since {}", clock(at)));
+        }
+        Some(entry)
     }
 }
 

@@ -1,0 +1,124 @@
+//! The observer that keeps the events from which an account is chosen.
+
+use crate::notes::{Note, Printed};
+use crate::operations::FailedRequest;
+use crate::packet::{Packet, Purpose, Segment};
+use crate::wire::{Label, Topic};
+use netsplit::fault::Fault;
+use netsplit::node::NodeId;
+use netsplit::process::AnyValue;
+use netsplit::record::{DropReason, Observer, Record, What, is_minor, kind_of, text_up_to};
+use netsplit::time::Time;
+
+/// Messages and operations are kept up to this length.
+pub(super) const LONGEST: usize = 70;
+
+#[derive(Default)]
+pub(super) struct Events {
+    pub(super) faults: Vec<(Time, Fault)>,
+    /// The lines that programs have printed.
+    pub(super) lines: Vec<Line>,
+    /// The events, test commands and failed assertions of a harness.
+    pub(super) harness: Vec<Line>,
+    /// The changes of files that crashes have discarded, each at the restart of its node.
+    pub(super) discarded: Vec<Line>,
+    /// The beginnings and ends of the operations that clients have printed.
+    pub(super) operations: Vec<Line>,
+    /// The reasons for which operations that are derived from traffic have failed.
+    pub(super) failures: Vec<Line>,
+    pub(super) sent: Vec<Message>,
+    pub(super) delivered: Vec<Message>,
+    pub(super) dropped: Vec<(DropReason, Message)>,
+}
+
+pub(super) struct Line {
+    pub(super) at: Time,
+    pub(super) node: NodeId,
+    pub(super) text: String,
+}
+
+pub(super) struct Message {
+    pub(super) at: Time,
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    /// The first word, such as `GET` or `Close`.
+    pub(super) kind: String,
+    pub(super) text: String,
+    /// Whether it is a new request or response, and not a handshake, a reset or a retransmission.
+    pub(super) has_data: bool,
+    /// `None` unless it is a TCP segment.
+    pub(super) purpose: Option<Purpose>,
+    pub(super) is_refusal: bool,
+    pub(super) topic: Topic,
+}
+
+impl Message {
+    /// Returns `None` for a plain ACK.
+    fn new(at: Time, from: NodeId, to: NodeId, message: &dyn AnyValue) -> Option<Message> {
+        let segment = message.downcast_ref().and_then(Packet::segment);
+        let (purpose, label) = (segment.map(Segment::purpose), message.label::<Label>());
+        let is_new = label.is_none_or(|label| !label.is_retransmitted);
+
+        (purpose != Some(Purpose::Received)).then(|| Message {
+            at,
+            from,
+            to,
+            kind: kind_of(message),
+            text: super::shortened(&format!("{message:?}"), LONGEST),
+            has_data: is_new && !is_minor(message) && !closes(purpose),
+            purpose,
+            is_refusal: segment.is_some_and(Segment::is_refusal),
+            topic: label.map_or(Topic::Message, |label| label.topic.clone()),
+        })
+    }
+}
+
+/// Returns whether a message with this purpose ends its connection.
+pub(super) fn closes(purpose: Option<Purpose>) -> bool {
+    matches!(purpose, Some(Purpose::Close | Purpose::Reset))
+}
+
+impl Observer for Events {
+    fn observe(&mut self, Record { time: at, what }: Record<'_>) {
+        match what {
+            What::Fault { fault, .. } => self.faults.push((at, fault.clone())),
+            What::Invoked { client, value, .. } if !is_minor(value) => {
+                let text = format!("begins {}", text_up_to(value, LONGEST));
+                self.operations.push(Line { at, node: client, text });
+            }
+            What::Responded { client, outcome, value, .. } if !is_minor(value) => {
+                let outcome = format!("{outcome:?}").to_lowercase();
+                let text = format!("ends {}: {outcome}", text_up_to(value, LONGEST));
+                self.operations.push(Line { at, node: client, text });
+            }
+            What::Sent { address, message }
+            | What::Delivered { address, message, .. }
+            | What::Dropped { address, message, .. } => {
+                let Some(message) = Message::new(at, address.from, address.to, message) else { return };
+                match what {
+                    What::Dropped { reason, .. } => self.dropped.push((reason, message)),
+                    What::Delivered { .. } => self.delivered.push(message),
+                    _ => self.sent.push(message),
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn observe_fact(&mut self, at: Time, node: NodeId, fact: &dyn AnyValue) {
+        let line = |text: String| Line { at, node, text };
+        if let Some(Printed(text)) = fact.downcast_ref() {
+            self.lines.push(line(text.clone()));
+        }
+        if let Some(FailedRequest { reason }) = fact.downcast_ref() {
+            self.failures.push(line(super::shortened(reason, LONGEST)));
+        }
+        match fact.downcast_ref() {
+            Some(Note::Discarded(loss)) => self.discarded.push(line(loss.clone())),
+            Some(note @ (Note::Event(_) | Note::StartsCommand(_) | Note::AssertionFails { .. })) => {
+                self.harness.push(line(note.to_string()));
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The checks of programs that Rust tests and scenario files share.
+
+use super::Host;
+use crate::harness::{Harness, Member, Selection};
+use crate::restart::Restart;
+use netsplit::check::assertions::{Assertions, CHECK, Seeds};
+use netsplit::node::NodeId;
+use netsplit::property::{Property, When};
+use netsplit::world::World;
+
+/// Returns the checks that a sweep in Rust has without being asked.
+pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
+    let mut checks = vec![no_program_fails()];
+    checks.extend(harness(world).map(|_| no_assertion_fails()));
+    checks.extend(has_test_commands(world).then(no_test_command_fails));
+
+    for (node, host) in hosts(world) {
+        checks.extend(host.expected_status.map(|status| ends_with_status(world.name(node), status)));
+    }
+    checks
+}
+
+/// Returns the check that no program ends with an unexpected status.
+///
+/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
+pub fn no_program_fails() -> Property<'static> {
+    Property::blaming(When::Always, "no program fails", (false, false), |(is_harness, was_struck), world| {
+        let is_starting = world.ready_at().is_none();
+        *is_harness |= is_starting && has_test_commands(world);
+        *was_struck = is_starting && (*was_struck || !world.is_whole());
+
+        for (node, host) in hosts(world) {
+            let Some(status) = host.exit_status().filter(|status| *status != 0) else { continue };
+            let restarts = host.supervisor.policy.is_some_and(|policy| policy != Restart::No);
+            let is_excused = *is_harness && *was_struck && restarts;
+            if !(host.may_fail || host.expected_status == Some(status) || is_excused) {
+                return Err((node, format!("{} {}", world.name(node), host.ending().unwrap_or_default())));
+            }
+        }
+        Ok(())
+    })
+}
+
+/// Returns the check that a node, or each node of a role, ends with `status`.
+pub fn ends_with_status(nodes: &str, status: i32) -> Property<'static> {
+    let (name, nodes) = (format!("{nodes} ends with status {status}"), nodes.to_string());
+    Property::blaming(When::EventuallyAfterHeal, &name, (), move |(), world| {
+        let single = world.ids().filter(|node| world.name(*node) == nodes);
+        world.role(&nodes).chain(single).try_for_each(|node| {
+            let state = match world.get::<Host>(node).map(Host::exit_status) {
+                Some(Some(actual)) if actual == status => return Ok(()),
+                Some(Some(actual)) => format!("ended with status {actual}"),
+                Some(None) => "has not ended".to_string(),
+                None => "is down".to_string(),
+            };
+            Err((node, format!("{} {state}", world.name(node))))
+        })
+    })
+}
+
+/// Returns the check of all assertions.
+pub fn no_assertion_fails() -> Property<'static> {
+    of_harness(CHECK, Selection::Assertions)
+}
+
+/// Returns the check of all test commands.
+pub fn no_test_command_fails() -> Property<'static> {
+    of_harness("no test command fails", Selection::Commands)
+}
+
+/// Returns the check of the assertion with this message, or of the test command with this path.
+pub fn assertion(message: &str) -> Property<'static> {
+    of_harness(&format!("assertion {message}"), Selection::Named(message.to_string()))
+}
+
+fn of_harness(name: &str, selection: Selection) -> Property<'static> {
+    Property::blaming(When::Always, name, (), move |(), world| {
+        harness(world).and_then(|harness| harness.first_failure(&selection, world)).map_or(Ok(()), Err)
+    })
+}
+
+/// Returns the assertions that programs have reported so far.
+pub(super) fn assertions(world: &World) -> Assertions {
+    let mut assertions = Assertions::default();
+    for ((kind, message), results) in harness(world).map(Harness::results).unwrap_or_default() {
+        let seeds = Seeds {
+            passed: results.has_passed.into(),
+            failed: results.has_failed.into(),
+            must_pass: kind.must_pass(),
+        };
+        assertions.add(kind.word(), &message, seeds);
+    }
+    assertions
+}
+
+/// Returns the hosts of the nodes that are up.
+pub(super) fn hosts(world: &World) -> impl Iterator<Item = (NodeId, &Host)> {
+    world.ids().filter_map(|node| Some((node, world.get::<Host>(node)?)))
+}
+
+fn harness(world: &World) -> Option<&Harness> {
+    world.each::<Host>().find_map(Host::harness)
+}
+
+fn has_test_commands(world: &World) -> bool {
+    world.each::<Host>().any(|host| host.member.as_ref().is_some_and(Member::has_templates))
+}
