@@ -12,10 +12,6 @@ use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 use std::any::Any;
 
-/// The remark for a scenario that only timed strategies can search.
-#[doc(hidden)]
-pub const READS_CLOCK: &str = "no exhaustive search, because a process reads its clock";
-
 /// A scenario with its faults and with what must hold.
 pub struct Experiment<'a> {
     /// Returns the simulation for a seed.

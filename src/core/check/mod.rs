@@ -25,7 +25,8 @@ mod replay;
 #[doc(hidden)]
 pub mod report;
 pub mod scene;
-mod search;
+#[doc(hidden)]
+pub mod search;
 #[doc(hidden)]
 pub mod seeds;
 pub mod shrink;

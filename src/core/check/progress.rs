@@ -47,11 +47,15 @@ impl Sweep<'_> {
         // One seed with a plan is one given run, as under proptest.
         let is_given = all == 1 && !self.experiment.faults.plan.is_empty();
         let states = if is_given { 0 } else { self.search_states };
-        let mut rounds = Rounds::new(&self.experiment, states, self.seeds.clone(), self.threads);
+        let mut rounds = Rounds::new(&self.experiment, states, self.seeds.clone(), self.threads, &goes_on);
         if self.part.number > 1 {
             rounds.skip_exhaustive();
         }
-        rounds.left_out().filter(|_| states > 0).into_iter().for_each(|why| self.coverage.note(why));
+        rounds
+            .left_out()
+            .filter(|_| states > 0)
+            .into_iter()
+            .for_each(|why| self.coverage.note(&why.to_string()));
         let mut violation = None;
         while let Some(seeds) = rounds.seeds().filter(|_| violation.is_none() && goes_on()) {
             let fails = |task| {
@@ -61,7 +65,7 @@ impl Sweep<'_> {
             if let Some(task) = first_failing(seeds.end - seeds.start, self.threads, &goes_on, &fails) {
                 violation = Some(self.violation(&Trial::of(seeds.start + task)));
             } else if let Some(Found { case, way, .. }) =
-                rounds.search(&goes_on, &|why| self.coverage.say(why))
+                rounds.search(&goes_on, &|why| self.coverage.say(&why.to_string()))
             {
                 violation = Some(Violation { way, ..self.violation(&Trial::case(&case)) });
             }

@@ -14,8 +14,9 @@ use super::tally::{Row, Tally};
 use crate::system::interrupt;
 use crate::system::terminal::{progress_bar, report, runs_bar, say_aside};
 use anyhow::Result;
-use netsplit::check::experiment::{READS_CLOCK, Trial};
+use netsplit::check::experiment::Trial;
 use netsplit::check::opening::Rounds;
+use netsplit::check::search::Remark;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use netsplit_scenario::seeds::SeedLoop;
 use std::collections::BTreeMap;
@@ -106,7 +107,9 @@ pub(super) fn run(
     let states = if options.part.is_some() { 0 } else { options.report.search_states };
     let mut rounds: Vec<Rounds<'_>> = runners
         .iter()
-        .map(|runner| Rounds::new(&runner.experiment, states, seeds.clone(), threads))
+        .map(|runner| {
+            Rounds::new(&runner.experiment, states, seeds.clone(), threads, &|| !interrupt::happened())
+        })
         .collect();
     let (count, mut last_save) = (rows.len() as u64, began);
     let ending = loop {
@@ -202,10 +205,10 @@ fn run_seeds(
 /// Searches for all rounds whose seeds are below `end`, up to the first finding.
 fn search(row: &mut Row, rounds: &mut Rounds<'_>, end: u64, goes_on: &(dyn Fn() -> bool + Sync)) {
     let is_timed_only = AtomicBool::new(false);
-    let say = |remark: &str| match remark {
+    let say = |remark: Remark| match remark {
         // Every program reads its clock, and nobody expects an exhaustive search of one.
         _ if row.runner.model.runs_programs() => {}
-        READS_CLOCK => is_timed_only.store(true, Ordering::SeqCst),
+        Remark::ReadsClock => is_timed_only.store(true, Ordering::SeqCst),
         _ => say_aside(&format!("netsplit: {remark}")),
     };
     while let Some(seeds) =
@@ -234,7 +237,8 @@ pub(crate) fn search_merged(rows: &mut [Row], seeds: &Range<u64>, options: &Repo
     };
     for row in rows {
         let (runner, threads) = (row.runner.clone(), options.jobs.threads());
-        let mut rounds = Rounds::new(&runner.experiment, options.search_states, seeds.start..end, threads);
+        let mut rounds =
+            Rounds::new(&runner.experiment, options.search_states, seeds.start..end, threads, &goes_on);
         search(row, &mut rounds, end, &goes_on);
     }
     bar.finish_and_clear();

@@ -43,7 +43,7 @@ fn runner(models: &Models, bug: &KnownBug, without: &[&str], is_correct: bool) -
 
 /// Runs a sweep on this thread. Returns a failing run, and how it was found.
 fn sweep(runner: &Runner, seeds: Range<u64>, goes_on: &(dyn Fn() -> bool + Sync)) -> Option<(Case, Way)> {
-    let mut rounds = Rounds::new(&runner.experiment, STATES, seeds, 1);
+    let mut rounds = Rounds::new(&runner.experiment, STATES, seeds, 1, goes_on);
     while let Some(seeds) = rounds.seeds().filter(|_| goes_on()) {
         if let Some(seed) = SeedLoop::new(vec![(runner, seeds)], 1, goes_on).run().ok()?.failing[0] {
             return Some((runner.run(&Trial::of(seed), &Observe::METRICS).ok()?.case(seed), Way::Seed));

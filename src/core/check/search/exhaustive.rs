@@ -2,9 +2,10 @@
 //!
 //! A finding fails the sweep only if a timed run with its faults and delays shows it. Other findings are described in a remark.
 
+use super::remark::{Remark, Untimed};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::check::experiment::{Experiment, NO_PANIC, READS_CLOCK};
+use crate::check::experiment::{Experiment, NO_PANIC};
 use crate::check::shrink::{Base, Case};
 use crate::check::timed::{self, Obstacle};
 use crate::explorer::{Counterexample, Exploration, Explored, Verdict};
@@ -13,7 +14,6 @@ use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::Property;
 use crate::simulation::Engine;
-use std::fmt::Write;
 
 /// The budgets of one search. The searches share the number of states, so one with smaller budgets gets deeper.
 #[derive(Clone, Copy)]
@@ -76,7 +76,7 @@ impl<'e> Exhaustive<'e> {
         events: u64,
         threads: usize,
         goes_on: &dyn Fn() -> bool,
-        say: &dyn Fn(&str),
+        say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
         let first = self
             .first
@@ -101,7 +101,7 @@ impl<'e> Exhaustive<'e> {
         states: usize,
         threads: usize,
         goes_on: &dyn Fn() -> bool,
-        say: &dyn Fn(&str),
+        say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
@@ -125,33 +125,30 @@ impl<'e> Exhaustive<'e> {
                 }
             });
             self.is_impossible = verdict.is_err();
-            let Verdict::Violated(path) = verdict.ok()? else { continue };
+            let Verdict::Violated(path) = verdict.map_err(|why| say(Remark::Unsearchable { why })).ok()?
+            else {
+                continue;
+            };
             if path.reads_clock() {
-                say(READS_CLOCK);
+                say(Remark::ReadsClock);
+            } else if path.needs_time() {
+                say(Remark::Unsearchable { why: path.property.clone() });
             }
             if path.reads_clock() || path.needs_time() {
                 self.is_impossible = true;
                 return None;
             }
-            let timed = experiment.timed_run(&path).map_err(|obstacle| format!("none was found: {obstacle}"));
+            let timed = experiment.timed_run(&path).map_err(Untimed::NotFound);
             match timed.and_then(|(case, violated)| experiment.possible(case, &violated, &sim, &kinds)) {
                 Ok(found) => return Some(found),
-                Err(why) if self.remarked.insert(path.property.clone()) => say(&remark(&path, &why)),
+                Err(why) if self.remarked.insert(path.property.clone()) => {
+                    say(Remark::NoTimedRun { check: path.property, why, steps: path.steps });
+                }
                 Err(_) => {}
             }
         }
         None
     }
-}
-
-/// Describes a violation that no run of the sweep shows, and `why`.
-fn remark(Counterexample { property, steps, .. }: &Counterexample, why: &str) -> String {
-    let mut text =
-        format!("exhaustive search violates `{property}`; that counts only in a timed run, and {why}");
-    for (number, step) in (1..).zip(steps) {
-        let _ = write!(text, "\n  {number:>3}  {step}");
-    }
-    text
 }
 
 impl Experiment<'_> {
@@ -192,18 +189,17 @@ impl Experiment<'_> {
         violated: &Checked,
         sim: &Engine,
         kinds: &Set<FaultKind>,
-    ) -> Result<(Case, Checked), String> {
+    ) -> Result<(Case, Checked), Untimed> {
         let is_foreign = |fault: &&Fault| !fault.kind().is_some_and(|kind| kinds.contains(&kind));
         if let Some(fault) = case.faults.iter().map(|spell| &spell.fault).find(is_foreign) {
-            return Err(format!("that needs a kind of fault that the sweep lacks: {fault}"));
+            return Err(Untimed::NeedsFault(fault.to_string()));
         }
-        let slower =
-            || "that needs other delays than the network has: add `slow_links` to the nemesis".to_string();
+        let slower = || Untimed::NeedsDelays;
         let crashes = || case.faults.iter().filter(|spell| matches!(spell.fault, Fault::Crash(_)));
         let down_at =
             |time| crashes().filter(|it| it.at <= time && it.until.is_none_or(|end| time < end)).count();
         if crashes().any(|crash| down_at(crash.at) > self.faults.most_down()) {
-            return Err("that needs more nodes down at once than the sweep has".to_string());
+            return Err(Untimed::NeedsCrashes);
         }
         // Pauses and slow links delay messages by any time.
         if !kinds.contains(&FaultKind::Pause) && !kinds.contains(&FaultKind::SlowLinks) {

@@ -4,5 +4,10 @@
 mod exhaustive;
 pub(crate) mod perturbation;
 mod profile;
+mod remark;
 pub(crate) mod rounds;
 mod walks;
+
+pub use remark::Remark;
+#[cfg(feature = "explorer")]
+pub use remark::Untimed;

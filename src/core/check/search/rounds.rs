@@ -5,6 +5,7 @@
 //! in events, never in time, so the result is the same on every machine and for any number of threads.
 
 use super::perturbation::Spread;
+use super::remark::Remark;
 use super::walks::Walks;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Stop, Trial};
@@ -57,10 +58,16 @@ pub struct Rounds<'e> {
 impl<'e> Rounds<'e> {
     /// Plans the rounds of `seeds`. The first exhaustive search visits at most `states` states. With zero states, there is one
     /// round, which has only seeds.
-    pub fn new(experiment: &'e Experiment<'e>, states: usize, seeds: Range<u64>, threads: usize) -> Self {
+    pub fn new(
+        experiment: &'e Experiment<'e>,
+        states: usize,
+        seeds: Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Self {
         let nemesis = experiment.faults.nemesis.as_ref().filter(|_| states > 0 && !seeds.is_empty());
         let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2));
-        let events = if habits.is_some() { experiment.events_of(&seeds) } else { 0 };
+        let events = if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { 0 };
         // Sweeps of other seeds take other walks.
         let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
         let walks = habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits)?, first..first)));
@@ -94,12 +101,12 @@ impl<'e> Rounds<'e> {
     }
 
     /// Returns why it has no walks or no delay perturbation, if it searches at all.
-    pub(crate) fn left_out(&self) -> Option<&'static str> {
+    pub(crate) fn left_out(&self) -> Option<Remark> {
         match (&self.walks, &self.spread) {
             (Some(_), Some(_)) => None,
-            (Some(_), None) => Some("no delay perturbation, because the nemesis has no `slow_links`"),
-            _ if self.events > 0 => Some("no random walks, because nodes are programs"),
-            _ => Some("no random walks and no delay perturbation, because there is no nemesis"),
+            (Some(_), None) => Some(Remark::NoSlowLinks),
+            _ if self.events > 0 => Some(Remark::RunsPrograms),
+            _ => Some(Remark::NoNemesis),
         }
     }
 
@@ -112,7 +119,7 @@ impl<'e> Rounds<'e> {
     /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
     /// Returns a run that violates a check and that could have been one of the sweep. Calls `say` with other violations, and with
     /// the reason if the exhaustive search is impossible.
-    pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(&str)) -> Option<Found> {
+    pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
         let (seeds, threads) = (self.seeds()?, self.threads);
         self.left.start = seeds.end;
         self.earned = self.earned.saturating_add(self.events.saturating_mul(seeds.end - seeds.start));
@@ -135,7 +142,7 @@ impl<'e> Rounds<'e> {
     }
 
     /// Takes walks until they have as many events as the seeds.
-    fn walk(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(&str)) -> Option<(Case, Checked)> {
+    fn walk(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<(Case, Checked)> {
         let (walks, taken) = self.walks.as_mut()?;
         while walks.events() < self.earned && goes_on() {
             // The walks so far tell how many more there is time for.
@@ -174,9 +181,9 @@ impl Experiment<'_> {
         goes_on: &(dyn Fn() -> bool + Sync),
         say: &dyn Fn(&str),
     ) -> Option<Found> {
-        let mut rounds = Rounds::new(self, states, seeds.clone(), threads);
+        let mut rounds = Rounds::new(self, states, seeds.clone(), threads, goes_on);
         while rounds.seeds().is_some() && goes_on() {
-            if let Some(found) = rounds.search(goes_on, say) {
+            if let Some(found) = rounds.search(goes_on, &|remark| say(&remark.to_string())) {
                 return Some(found);
             }
         }
@@ -184,13 +191,13 @@ impl Experiment<'_> {
     }
 
     /// Estimates how many events a run of `seeds` has. Runs the first few.
-    fn events_of(&self, seeds: &Range<u64>) -> u64 {
+    fn events_of(&self, seeds: &Range<u64>, goes_on: &dyn Fn() -> bool) -> u64 {
         let (samples, events) = (((seeds.end - seeds.start) / 50).clamp(1, SAMPLES), AtomicU64::new(0));
         let count = || {
             events.fetch_add(1, Ordering::Relaxed);
             false
         };
-        for seed in seeds.start..seeds.start + samples {
+        for seed in (seeds.start..seeds.start + samples).take_while(|_| goes_on()) {
             let _ =
                 self.run(&Trial { interrupted: Some(&count), ..Trial::of(seed) }, &mut Engine::detach_all);
         }

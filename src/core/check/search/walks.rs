@@ -5,6 +5,7 @@
 //! could; see [`Mishaps`]. A walk is an ordinary timed run, so its faults and edits are the case that shows a violation.
 
 use super::profile::Habits;
+use super::remark::Remark;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
@@ -132,7 +133,7 @@ impl<'e> Walks<'e> {
         mut walks: Range<u64>,
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(&str),
+        say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
         loop {
             let fails = |task| self.take(walks.start + task).is_some();
@@ -146,8 +147,7 @@ impl<'e> Walks<'e> {
             if found.is_some() {
                 return found;
             }
-            let case = case.map(|case| format!("\n{case}")).unwrap_or_default();
-            say(&format!("walk {number} violates a check, but not when it is run again to its end{case}"));
+            say(Remark::OnlyInWalk { walk: number });
             walks.start = number + 1;
         }
     }

@@ -1,0 +1,97 @@
+//! The remarks of the search strategies: what they leave out, and the violations that do not count.
+
+#[cfg(feature = "explorer")]
+use crate::check::timed::Obstacle;
+use std::fmt;
+
+/// A limit of a search. The first line of its text is a summary.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Remark {
+    /// There are no walks and no delay perturbation without a nemesis.
+    NoNemesis,
+    /// There is no delay perturbation unless the nemesis slows links.
+    NoSlowLinks,
+    /// There are no walks of programs, which take too long to start.
+    RunsPrograms,
+    /// There is no exhaustive search if a process reads its clock.
+    ReadsClock,
+    /// There is no exhaustive search for another reason, such as faults that the scenario schedules itself.
+    Unsearchable {
+        /// The explorer's message.
+        why: String,
+    },
+    /// Exhaustive search has found a violation that no run of the sweep shows.
+    #[cfg(feature = "explorer")]
+    NoTimedRun {
+        /// The name of the violated check.
+        check: String,
+        /// Why no run shows it.
+        why: Untimed,
+        /// The steps to the violation.
+        steps: Vec<String>,
+    },
+    /// A walk violates a check each time that it is taken, but the complete run of its case does not.
+    OnlyInWalk {
+        /// The number of the walk.
+        walk: u64,
+    },
+}
+
+/// Why no run of a sweep shows a violation that exhaustive search has found.
+#[cfg(feature = "explorer")]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Untimed {
+    /// No timed run was found at all.
+    NotFound(Obstacle),
+    /// The run needs this fault, which the sweep does not allow.
+    NeedsFault(String),
+    /// The run needs more nodes down at once.
+    NeedsCrashes,
+    /// The run needs other delays.
+    NeedsDelays,
+}
+
+impl fmt::Display for Remark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Remark::NoNemesis => {
+                f.write_str("no random walks and no delay perturbation, because there is no nemesis")
+            }
+            Remark::NoSlowLinks => {
+                f.write_str("no delay perturbation, because the nemesis has no `slow_links`")
+            }
+            Remark::RunsPrograms => f.write_str("no random walks, because nodes are programs"),
+            Remark::ReadsClock => f.write_str("no exhaustive search, because a process reads its clock"),
+            Remark::Unsearchable { why } => write!(f, "no exhaustive search: {why}"),
+            #[cfg(feature = "explorer")]
+            Remark::NoTimedRun { check, why, steps } => {
+                write!(
+                    f,
+                    "exhaustive search violates `{check}`; that counts only in a timed run, and {why}"
+                )?;
+                (1..).zip(steps).try_for_each(|(number, step)| write!(f, "\n  {number:>3}  {step}"))
+            }
+            Remark::OnlyInWalk { walk } => {
+                write!(f, "walk {walk} violates a check, but not when it is run again to its end")
+            }
+        }
+    }
+}
+
+#[cfg(feature = "explorer")]
+impl fmt::Display for Untimed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Untimed::NotFound(obstacle) => write!(f, "none was found: {obstacle}"),
+            Untimed::NeedsFault(fault) => {
+                write!(f, "that needs a kind of fault that the sweep lacks: {fault}")
+            }
+            Untimed::NeedsCrashes => f.write_str("that needs more nodes down at once than the sweep has"),
+            Untimed::NeedsDelays => {
+                f.write_str("that needs other delays than the network has: add `slow_links` to the nemesis")
+            }
+        }
+    }
+}
