@@ -3,7 +3,7 @@
 pub mod model;
 
 use model::{Bug, all_are_charged, charged_at_most_once, outbox};
-use netsplit::check::report::terminal::fit;
+use netsplit::check::report::Document;
 use netsplit::check::{Sweep, Violation};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
@@ -79,7 +79,7 @@ fn a_report_fits_a_terminal_and_loses_no_text() {
     assert!(whole.to_string().lines().all(|line| line.len() < 300), "{whole}");
     let small = Violation { small: sweep.shrink(229), ..whole.clone() };
     for (report, width) in [(&whole, 80), (&small, 80), (&small, 132)] {
-        let fitted = fit(&report.to_string(), width);
+        let fitted = Document::from(report.to_string()).render(Some(width));
         assert!(fitted.lines().all(|line| line.chars().count() <= width), "{fitted}");
         let digits = |text: &str| text.matches(['5', '6', '7', '8', '9']).count();
         assert_eq!(digits(&fitted), digits(&report.to_string()), "{fitted}");

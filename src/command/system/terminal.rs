@@ -3,7 +3,7 @@
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use netsplit::check::report::terminal;
+use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
 use netsplit::time::format_span;
 use netsplit_scenario::file::Scenario;
@@ -36,12 +36,14 @@ pub(crate) fn say(line: &str) {
 }
 
 /// Prints a report to stdout, fitted to the terminal if that is one.
-pub(crate) fn say_fitted(report: &str) {
+pub(crate) fn say_document(report: &Document) {
     static WIDTH: OnceLock<Option<usize>> = OnceLock::new();
-    match WIDTH.get_or_init(|| terminal::width(io::stdout())) {
-        Some(width) => say(&terminal::fit(report, *width)),
-        None => say(report),
-    }
+    say(&report.render(*WIDTH.get_or_init(|| terminal::width(io::stdout()))));
+}
+
+/// Prints prose to stdout, wrapped if that is a terminal.
+pub(crate) fn say_fitted(prose: &str) {
+    say_document(&prose.into());
 }
 
 /// Prints a line to stderr.

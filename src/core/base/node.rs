@@ -2,6 +2,7 @@
 
 use crate::base::InvalidValue;
 use crate::base::fingerprint::Fingerprinter;
+use crate::base::names;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
@@ -9,7 +10,11 @@ use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::str::FromStr;
 
-/// The id of a node: its index in the order in which nodes were added. Displayed as `n3`.
+#[doc(hidden)]
+pub use names::Names;
+
+/// The id of a node: its index in the order in which nodes were added. Displayed as `n3`, and in failure reports
+/// as the name of the node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(u32);
 
@@ -31,6 +36,10 @@ impl NodeId {
 
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(name) = names::mention(self.index()) {
+            return f.pad(&name);
+        }
+
         match f.width() {
             // Avoid an allocation: recorded states contain many ids.
             None => write!(f, "n{}", self.0),
@@ -58,7 +67,7 @@ impl FromStr for NodeId {
 impl Serialize for NodeId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match serializer.is_human_readable() {
-            true => serializer.collect_str(self),
+            true => serializer.collect_str(&format_args!("n{}", self.0)),
             false => serializer.serialize_u32(self.0),
         }
     }

@@ -29,7 +29,7 @@ impl Coverage {
 
     /// Prints a remark of a search strategy, such as why it is left out, and keeps it for the summary.
     pub(super) fn say(&self, remark: &str) {
-        terminal::say(&format!("netsplit: {remark}"));
+        terminal::say(&format!("netsplit: {remark}").into());
         self.note(remark);
     }
 

@@ -399,9 +399,9 @@ impl<'a> Sweep<'a> {
             return;
         }
         if let Some(gap) = self.gap(&report) {
-            terminal::fail(format!("netsplit: {gap}"));
+            terminal::fail(format!("netsplit: {gap}").into());
         }
-        terminal::say(&format!("netsplit: {}", self.summary(&report)));
+        terminal::say(&format!("netsplit: {}", self.summary(&report)).into());
     }
 
     /// Shrinks a violation, saves it, and panics with it.
@@ -416,8 +416,8 @@ impl<'a> Sweep<'a> {
         // `Violation` cannot get another field, so the caveats come from another run.
         let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..trial }, &mut Engine::detach_all);
         match run.ok().filter(|run| !run.sim.caveats().is_empty()) {
-            Some(run) => terminal::fail(format!("{violation}\n{}", run.sim.caveats())),
-            None => terminal::fail(violation.to_string()),
+            Some(run) => terminal::fail(format!("{violation}\n{}", run.sim.caveats()).into()),
+            None => terminal::fail(violation.to_string().into()),
         }
     }
 

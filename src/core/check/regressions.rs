@@ -152,7 +152,7 @@ impl Sweep<'_> {
             };
             match self.run_file(path, text, place, is_own) {
                 Ok(None) => {}
-                Ok(Some(failure)) => super::terminal::fail(format!("netsplit: {file} {failure}")),
+                Ok(Some(failure)) => super::terminal::fail(format!("netsplit: {file} {failure}").into()),
                 Err(_) if is_own == Some(false) => {}
                 Err((line, problem)) if is_old(text) => {
                     eprintln!("netsplit: {file}:{line}: {problem}; skipping it")

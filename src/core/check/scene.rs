@@ -4,8 +4,9 @@
 //! its state before. So the drawing can leave out what changed nothing, such as most heartbeats.
 
 use super::experiment::{Experiment, Trial};
+use super::report::Cause;
 use crate::base::caught::caught;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
 use crate::judging::involved::{Seen, describe_nodes, named, needed};
@@ -39,6 +40,13 @@ impl fmt::Display for Scene {
             writeln!(f, "  state of the nodes involved, with what the last event changed:\n{state}")?;
         }
         if story.is_empty() { Ok(()) } else { write!(f, "  what led to it:\n{story}") }
+    }
+}
+
+#[doc(hidden)]
+impl From<&Cause> for Scene {
+    fn from(cause: &Cause) -> Scene {
+        Scene { state: cause.state.clone(), story: cause.events().render(None) }
     }
 }
 
@@ -142,21 +150,32 @@ impl Follower {
 impl Experiment<'_> {
     /// Repeats a run that violates `violated`, and describes the moment.
     pub fn scene(&self, trial: &Trial<'_>, violated: &Checked) -> Scene {
-        let started = self.start(trial, &mut Engine::detach_all);
-        started.map(|(sim, _, _, healed)| self.scene_of(sim, healed, violated)).unwrap_or_default()
+        Scene::from(&self.cause(trial, violated))
     }
 
     /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
-    pub fn scene_of(&self, mut sim: Engine, healed: Time, violated: &Checked) -> Scene {
+    pub fn scene_of(&self, sim: Engine, healed: Time, violated: &Checked) -> Scene {
+        Scene::from(&self.cause_of(sim, healed, violated))
+    }
+
+    /// Repeats a run that violates `violated`, and returns what led to the violation.
+    pub fn cause(&self, trial: &Trial<'_>, violated: &Checked) -> Cause {
+        let started = self.start(trial, &mut Engine::detach_all);
+        started.map(|(sim, _, _, healed)| self.cause_of(sim, healed, violated)).unwrap_or_default()
+    }
+
+    /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
+    pub fn cause_of(&self, mut sim: Engine, healed: Time, violated: &Checked) -> Cause {
+        let names = Names::of(sim.world());
         let Breach { how, at, moments, .. } = violated.breach.clone().unwrap_or_default();
         let property = self.properties.iter().find(|property| property.name == violated.name);
         let always = property.filter(|property| property.when == When::Always);
         let (mut memory, mut before) = (property.map(Property::start).unwrap_or_default(), Memory::default());
         let mut judge = Judge::new(&self.properties, healed);
-        let mut follower = Follower::new(&mut sim);
+        let mut follower = names.scope(|| Follower::new(&mut sim));
         let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
             judge.ask(sim.world(), sim.now());
-            follower.follow(sim);
+            names.scope(|| follower.follow(sim));
             always.is_some_and(|property| {
                 // A copy for each event would take long: the memory may grow.
                 if sim.now() >= at {
@@ -165,9 +184,9 @@ impl Experiment<'_> {
                 property.ask(&mut memory, sim.world()).is_err()
             })
         };
-        if caught(|| self.drive(&mut sim, at, healed, &mut judge, &mut watch)).is_err() {
+        if caught(|| names.in_notes(|| self.drive(&mut sim, at, healed, &mut judge, &mut watch))).is_err() {
             // The event that panicked has not been followed.
-            let _ = caught(|| follower.follow(&sim));
+            let _ = caught(|| names.scope(|| follower.follow(&sim)));
         }
         let (events, world) = (sim.observer(follower.events), sim.world());
         let last = events.handled.last().map_or(0, |(_, line)| *line);
@@ -199,7 +218,7 @@ impl Experiment<'_> {
             }
         }
         let state: Vec<Seen<'_>> = shown.iter().map(|(node, line)| follower.seen(*node, *line)).collect();
-        let state = describe_nodes(world, &state);
+        let state = names.scope(|| describe_nodes(world, &state));
         let changes = |node, line| match follower.seen(node, line) {
             Seen { before: Some(before), after: Some(after), .. } if before != after => {
                 state::changes(before, after)
@@ -209,13 +228,13 @@ impl Experiment<'_> {
         let moment =
             Moment { how: &how, lines: moment, ends, changed: follower.changed(), changes: &changes };
         let rows = LINES.saturating_sub(state.lines().count()).max(ROWS);
-        let story = match violated.must_hold(When::EventuallyAfterHeal) {
-            true => {
-                events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows)
-                    + &world.waiting_tasks()
-            }
-            false => events.story.draw_past(&moment, rows),
-        };
-        Scene { state, story }
+        let (diagram, waiting) = names.scope(|| match violated.must_hold(When::EventuallyAfterHeal) {
+            true => (
+                events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows),
+                world.waiting_tasks(),
+            ),
+            false => (events.story.draw_past(&moment, rows), String::new()),
+        });
+        Cause { diagram, state, waiting }
     }
 }

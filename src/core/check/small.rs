@@ -49,9 +49,12 @@ impl Sweep<'_> {
             None => format!("under seed {seed}"),
         };
         let runs = self.shrinking.runs;
-        super::terminal::say(&format!(
-            "netsplit: found a violation of `{property}` {found}; shrinking it in at most {runs} runs"
-        ));
+        super::terminal::say(
+            &format!(
+                "netsplit: found a violation of `{property}` {found}; shrinking it in at most {runs} runs"
+            )
+            .into(),
+        );
         let reported = Mutex::new(Instant::now());
         let report = |Progress { runs, items }| {
             let mut reported = reported.lock().expect("nothing panics here");

@@ -6,8 +6,8 @@ use super::successors::{Initial, NO_OUTCOME, StateSpace, StepKind};
 use super::{Counterexample, PathEvent, PathStep, Trail};
 use crate::base::node::NodeId;
 use crate::judging::involved::{Seen, describe_nodes, named, needed};
+use crate::observe::diagram::TextRow;
 use crate::observe::record::kind_of;
-use crate::observe::story::TextRow;
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 

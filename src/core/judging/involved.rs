@@ -65,6 +65,6 @@ fn describe_node(world: &World, seen: &Seen<'_>, others: &[[&str; 2]]) -> String
             lines
         }
     };
-    let name = format!("    {node} {}  ", world.name(node));
+    let name = format!("    {}  ", world.name(node));
     format!("{name}{}", lines.join(&format!("\n{}", " ".repeat(name.len()))))
 }

@@ -1,5 +1,6 @@
 //! Records of a run, and the observers that read them.
 
+pub(crate) mod diagram;
 pub mod digest;
 pub(crate) mod fields;
 pub mod impact;

@@ -244,7 +244,20 @@ fn without<'t>(all: &[&'t str], others: &[&str]) -> Vec<&'t str> {
     left
 }
 
-fn cut(text: &str, longest: usize) -> String {
+/// Joins the first item and those of the others that fit into `room` characters.
+pub(crate) fn fitting(items: &[String], room: usize) -> String {
+    let mut text = items.first().map(|first| cut(first, room.max(LONGEST))).unwrap_or_default();
+    let mut is_whole = true;
+    for item in items.iter().skip(1) {
+        match text.chars().count() + item.chars().count() + 2 <= room {
+            true => text += &format!(", {item}"),
+            false => is_whole = false,
+        }
+    }
+    if is_whole || text.ends_with("...") { text } else { text + ", ..." }
+}
+
+pub(crate) fn cut(text: &str, longest: usize) -> String {
     match text.chars().count() > longest {
         true => text.chars().take(longest).chain("...".chars()).collect(),
         false => text.to_string(),

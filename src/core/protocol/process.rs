@@ -13,6 +13,7 @@ use super::storage::{StorageError, Write, encode};
 use super::timers::Timers;
 pub use super::value::{AnyMessage, AnyValue, Value};
 use crate::base::distribution::Distribution;
+use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
 use serde::{Serialize, de::DeserializeOwned};
@@ -323,7 +324,7 @@ impl<P: Process> Context<'_, P> {
     /// The text is formatted only if an observer is attached.
     pub fn note(&mut self, text: impl Display) {
         if self.core.environment.observed() {
-            self.core.request(Other::Note(text.to_string()));
+            self.core.request(Other::Note(names::note(&text)));
         }
     }
 

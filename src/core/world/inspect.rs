@@ -1,13 +1,20 @@
 //! Read access to single nodes, for properties, pages and failure reports.
 
 use super::World;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Status;
 use crate::protocol::storage::StorageError;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
+
+impl Names {
+    /// Returns the names of the nodes of a world.
+    pub fn of(world: &World) -> Names {
+        Names::new(world.roster.clone())
+    }
+}
 
 impl World {
     /// Returns the log entries of `node` from `position` on, and moves `position` to the end. For properties that
@@ -98,7 +105,7 @@ impl World {
         const SHOWN: usize = 12;
         let mut lines = self.nodes.iter().zip(self.ids()).flat_map(|(node, id)| {
             let waits = node.process.iter().flat_map(|process| process.get().waiting_tasks());
-            waits.map(move |wait| format!("\n    {id} {}  {wait}", self.name(id)))
+            waits.map(move |wait| format!("\n    {}  {wait}", self.name(id)))
         });
         let shown: String = lines.by_ref().take(SHOWN).collect();
         match lines.count() {

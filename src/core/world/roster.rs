@@ -1,6 +1,7 @@
 //! The names, roles and initial processes of all nodes. It only grows, and copies of a world share it.
 
 use super::process::{AnyProcess, TypedProcess};
+use crate::base::names::Directory;
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
 use crate::protocol::mail::{AnyMail, Letter};
@@ -106,6 +107,12 @@ struct Placed {
     nodes: Range<usize>,
     runs: TypeId,
     group: Arc<Group>,
+}
+
+impl Directory for Roster {
+    fn name_at(&self, index: usize) -> Option<&str> {
+        (index < self.count).then(|| self.name(index))
+    }
 }
 
 impl Names for Arc<Roster> {

@@ -1,4 +1,10 @@
 //! Renders findings as text.
 
+mod cause;
+mod document;
 mod rust_test;
 pub mod terminal;
+mod wrap;
+
+pub use cause::Cause;
+pub use document::Document;

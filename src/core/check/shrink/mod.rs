@@ -15,6 +15,7 @@
 //! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
 
 mod candidates;
+mod describe;
 mod heard;
 mod minimize;
 mod outcome;

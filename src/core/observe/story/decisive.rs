@@ -94,13 +94,13 @@ impl<'c> Decisive<'c> {
     }
 
     /// Describes the changes of a line: those of named values first, and then the rare ones.
-    pub(super) fn describe(&self, line: usize) -> String {
+    pub(super) fn describe(&self, line: usize) -> Vec<String> {
         let mut changes: Vec<&Change> = self.changes.get(&line).copied().unwrap_or_default().iter().collect();
         changes.sort_by_key(|change| {
             let is_named = self.mentions.iter().any(|(value, _)| mentions(&change.text, value));
             (!is_named, self.kinds[&(&*change.field, change.trend)].len())
         });
-        changes.iter().map(|change| &*change.text).collect::<Vec<_>>().join(", ")
+        changes.iter().map(|change| change.text.clone()).collect()
     }
 
     /// Returns the lines that change a field, for each node.

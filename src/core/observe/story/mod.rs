@@ -2,13 +2,11 @@
 
 mod decisive;
 mod drawing;
+mod excerpt;
 mod past;
 mod stall;
 mod subject;
 
-#[cfg(feature = "explorer")]
-pub(crate) use drawing::TextRow;
-pub(crate) use drawing::{MARGIN, WIDTH};
 pub(crate) use past::Moment;
 
 use crate::base::node::NodeId;
@@ -36,6 +34,8 @@ pub struct Story {
     forgotten: usize,
     /// The number of lines when each message was sent. Only recorded if the whole run is kept.
     sent: BTreeMap<Address, usize>,
+    /// The time at which each of these messages was sent.
+    sent_at: BTreeMap<Address, Time>,
 }
 
 #[derive(Clone, Debug)]
@@ -56,7 +56,7 @@ enum StoryEvent {
     },
     Timer {
         node: NodeId,
-        text: String,
+        timer: Arc<dyn AnyValue>,
     },
     Synced {
         node: NodeId,
@@ -65,7 +65,7 @@ enum StoryEvent {
         node: NodeId,
         text: String,
     },
-    /// `lost` describes the writes and the state that the fault lost.
+    /// `lost` describes the writes that the fault lost.
     Fault {
         fault: Fault,
         lost: String,
@@ -83,6 +83,7 @@ impl Observer for Story {
             What::Sent { address, .. } => {
                 if self.is_whole {
                     self.sent.insert(address, self.lines.len());
+                    self.sent_at.insert(address, record.time);
                 }
                 return;
             }
@@ -92,7 +93,7 @@ impl Observer for Story {
             What::Dropped { address, copy, message, reason } => {
                 StoryEvent::Arrow { address, copy, message: message.to_shared(), lost: Some(reason) }
             }
-            What::Fired { node, timer } => StoryEvent::Timer { node, text: format!("timer {timer:?}") },
+            What::Fired { node, timer } => StoryEvent::Timer { node, timer: timer.to_shared() },
             What::Synced { node } => StoryEvent::Synced { node },
             What::Noted { node, text } => StoryEvent::Note { node, text: format!("\"{text}\"") },
             What::Fault { fault, lost_writes, .. } => {

@@ -6,6 +6,8 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
+use crate::network::Address;
+use crate::observe::diagram::Diagram;
 use crate::observe::record::DropReason;
 use crate::observe::state::Change;
 
@@ -44,12 +46,18 @@ pub(crate) struct Moment<'m> {
     pub(crate) changes: &'m dyn Fn(NodeId, usize) -> Vec<Change>,
 }
 
+impl Moment<'_> {
+    /// Says what a node has lost that restarts in this line.
+    pub(super) fn lost(&self, line: usize) -> Option<String> {
+        self.changed.get(&line).filter(|lost| !lost.is_empty()).map(|lost| format!("lost {lost}"))
+    }
+}
+
 impl Story {
     /// Draws the events that led to a moment, in at most `rows` rows below the heading.
     ///
-    /// If not all of them fit, a last row says how many are left out. A reader then cannot follow the states, so each row
-    /// also says what its event changed.
-    pub(crate) fn draw_past(&self, moment: &Moment<'_>, rows: usize) -> String {
+    /// If not all of them fit, a last row says how many are left out.
+    pub(crate) fn draw_past(&self, moment: &Moment<'_>, rows: usize) -> Diagram {
         let weighted = self.weighted(moment);
         let of = |weights: &[Weight]| -> Vec<usize> {
             weighted.iter().filter(|(weight, _)| weights.contains(weight)).map(|(_, place)| *place).collect()
@@ -57,10 +65,7 @@ impl Story {
         let (first, notes, lost) = (of(&[Weight::First]), of(&[Weight::Note]), of(&[Weight::Fourth]));
         let latest = of(&[Weight::Second, Weight::Third]);
         let needed = [&first[..], &notes, &latest].concat();
-        let drawn = self.fitting(&[&needed[..], &lost].concat(), rows);
-        if needed.iter().all(|place| drawn.contains(place)) {
-            return self.draw_lines(&drawn, moment, &|_| String::new()).join("\n");
-        }
+
         let compared: Set<usize> = latest.iter().take(COMPARED).chain(&first).copied().collect();
         let changes = compared.iter().filter_map(|&place| {
             let node = self.lines[place].handler()?;
@@ -70,6 +75,13 @@ impl Story {
         let changes: Vec<_> =
             changes.iter().map(|(place, node, changes)| (*place, *node, &changes[..])).collect();
         let decisive = Decisive::new(&changes, moment.how);
+        let effects = |place| moment.lost(place).into_iter().chain(decisive.describe(place)).collect();
+
+        let drawn = self.fitting(&[&needed[..], &lost].concat(), rows);
+        if needed.iter().all(|place| drawn.contains(place)) {
+            return self.excerpt(&drawn, &effects);
+        }
+
         let mut rankings = vec![
             decisive.named(),
             self.outliving(&compared),
@@ -82,13 +94,12 @@ impl Story {
         rankings.iter_mut().for_each(|ranking| ranking.retain(|place| !first.contains(place)));
         // One row says what is left out.
         let drawn = self.fitting(&[first, in_turns(rankings), lost].concat(), rows - 1);
-        let mut drawing = self.draw_lines(&drawn, moment, &|place| decisive.describe(place));
-        drawing.extend(match needed.iter().filter(|place| !drawn.contains(place)).count() {
+        let footnote = match needed.iter().filter(|place| !drawn.contains(place)).count() {
             0 => None,
-            1 => Some("    (1 other event is left out, before or between these rows)".to_string()),
-            more => Some(format!("    ({more} other events are left out, before and between these rows)")),
-        });
-        drawing.join("\n")
+            1 => Some("1 other event is left out, before or between these rows".to_string()),
+            more => Some(format!("{more} other events are left out, before and between these rows")),
+        };
+        Diagram { footnote, ..self.excerpt(&drawn, &effects) }
     }
 
     /// Returns the lines in the causal past of a moment, by weight. Among equal ones, the latest comes first.
@@ -153,29 +164,6 @@ impl Story {
         weighted
     }
 
-    /// Returns the heading and the rows of these lines. `change` describes what a line changed.
-    pub(super) fn draw_lines(
-        &self,
-        drawn: &Set<usize>,
-        moment: &Moment<'_>,
-        change: &dyn Fn(usize) -> String,
-    ) -> Vec<String> {
-        let completed = |place: &usize| {
-            let mut line = self.lines[*place].clone();
-            if let (StoryEvent::Fault { lost, .. }, Some(more)) = (&mut line.event, moment.changed.get(place))
-            {
-                lost.push_str(more);
-            }
-            line
-        };
-        let places = self.rows(drawn);
-        let changes: Vec<String> = places.iter().map(|row| change(row[row.len() - 1])).collect();
-        let lines: Vec<Vec<StoryLine>> =
-            places.iter().map(|row| row.iter().map(completed).collect()).collect();
-        let rows: Vec<Vec<&StoryLine>> = lines.iter().map(|row| row.iter().collect()).collect();
-        self.draw_rows(&rows, &changes).lines().map(str::to_string).collect()
-    }
-
     /// Returns the lines that fit into `rows` rows, the first ones of `ranked` before the others.
     pub(super) fn fitting(&self, ranked: &[usize], rows: usize) -> Set<usize> {
         let mut drawn: Set<usize> = Set::new();
@@ -231,22 +219,16 @@ impl Story {
     pub(super) fn handled_before(&self, node: NodeId, end: usize) -> Option<usize> {
         self.lines.iter().take(end).rposition(|line| line.handler() == Some(node))
     }
-
-    /// Puts lines into rows: equal messages that arrive together, from one node or at one node, share a row.
-    fn rows(&self, places: &Set<usize>) -> Vec<Vec<usize>> {
-        let mut rows: Vec<Vec<usize>> = Vec::new();
-        for &place in places {
-            let goes_with = |other: &usize| go_together(&self.lines[*other], &self.lines[place]);
-            match rows.last_mut() {
-                Some(row) if row.iter().all(goes_with) => row.push(place),
-                _ => rows.push(vec![place]),
-            }
-        }
-        rows
-    }
 }
 
 impl StoryLine {
+    pub(super) fn address(&self) -> Option<Address> {
+        match self.event {
+            StoryEvent::Arrow { address, .. } => Some(address),
+            _ => None,
+        }
+    }
+
     /// Returns the node that handles the message or the timer of this line.
     pub(super) fn handler(&self) -> Option<NodeId> {
         match self.event {
@@ -255,17 +237,4 @@ impl StoryLine {
             _ => None,
         }
     }
-}
-
-/// Returns whether two messages can share a row.
-fn go_together(one: &StoryLine, other: &StoryLine) -> bool {
-    let StoryEvent::Arrow { address: a, copy: false, message, lost } = &one.event else { return false };
-    let StoryEvent::Arrow { address: b, copy: false, message: equal, lost: same } = &other.event else {
-        return false;
-    };
-    let (is_broadcast, is_collected) = (a.from == b.from && a.to != b.to, a.to == b.to && a.from != b.from);
-    one.time == other.time
-        && (is_broadcast || is_collected)
-        && lost == same
-        && message.fingerprint() == equal.fingerprint()
 }

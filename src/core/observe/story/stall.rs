@@ -10,6 +10,7 @@ use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::Time;
+use crate::observe::diagram::Diagram;
 use crate::observe::record::{kind_of, text_up_to};
 use crate::observe::state::Change;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +47,7 @@ impl Story {
         nodes: &Set<NodeId>,
         waiting: Range<Time>,
         rows: usize,
-    ) -> String {
+    ) -> Diagram {
         let stall = Stall::new(self, moment, waiting);
         // The error of the property follows the judge's own words.
         let subjects = Subject::all(moment.how.split_once(": ").map_or("", |(_, error)| error));
@@ -84,11 +85,9 @@ impl Story {
             changes.sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(&it.text, false)));
             let last =
                 silent.iter().find(|(_, last)| *last == line).map(|(node, _)| format!("{node} falls silent"));
-            last.into_iter().chain(changes.into_iter().map(|it| it.text)).collect::<Vec<_>>().join(", ")
+            last.into_iter().chain(moment.lost(line)).chain(changes.into_iter().map(|it| it.text)).collect()
         };
-        let mut drawing = self.draw_lines(&drawn, moment, &describe);
-        drawing.extend(stall.left_out(self.len() - drawn.len()));
-        drawing.join("\n")
+        Diagram { footnote: stall.left_out(self.len() - drawn.len()), ..self.excerpt(&drawn, &describe) }
     }
 }
 
@@ -114,8 +113,8 @@ impl<'s> Stall<'s> {
             StoryEvent::Arrow { address, message, lost, .. } => {
                 Some((address.to, address.from, kind_of(&**message), lost.is_some()))
             }
-            StoryEvent::Timer { node, text } => {
-                Some((*node, *node, text.split(['(', '{']).next()?.trim_end().to_string(), false))
+            StoryEvent::Timer { node, timer } => {
+                Some((*node, *node, format!("timer {}", kind_of(&**timer)).trim_end().to_string(), false))
             }
             _ => None,
         }
@@ -145,7 +144,8 @@ impl<'s> Stall<'s> {
     fn named(&self, subjects: &[Subject<'_>]) -> Vec<usize> {
         let text = |line: usize| match &self.story.lines[line].event {
             StoryEvent::Arrow { message, .. } => text_up_to(message, SEARCHED),
-            StoryEvent::Timer { text, .. } | StoryEvent::Note { text, .. } => text.clone(),
+            StoryEvent::Timer { timer, .. } => text_up_to(timer, SEARCHED),
+            StoryEvent::Note { text, .. } => text.clone(),
             _ => String::new(),
         };
         let mut kinds: BTreeMap<Option<Kind>, BTreeSet<usize>> = BTreeMap::new();
@@ -213,6 +213,6 @@ impl<'s> Stall<'s> {
             format!("; the run ends with {}", kinds.join(", "))
         };
         let events_are = if events == 1 { "event is" } else { "events are" };
-        (events > 0).then(|| format!("    ({events} other {events_are} left out{end})"))
+        (events > 0).then(|| format!("{events} other {events_are} left out{end}"))
     }
 }

@@ -6,6 +6,7 @@ use super::inbox::{Accepts, Wanted};
 use super::runtime::{Action, Kind, Place, Receiving, Runtime, Waiting, Wakeup, with};
 use super::task::Task;
 use crate::base::distribution::Distribution;
+use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
 use crate::protocol::effect::{Mark, Other};
@@ -294,7 +295,7 @@ impl<S: Value> Node<S> {
     /// Adds a line to the trace. See [`Context::note`](crate::process::Context::note).
     #[track_caller]
     pub fn note(self, text: impl Display) {
-        observe(&|| Other::Note(text.to_string()));
+        observe(&|| Other::Note(names::note(&text)));
     }
 
     /// Sets the gauge `name` of this node. See [`Context::gauge`](crate::process::Context::gauge).

@@ -1,0 +1,104 @@
+//! The names of nodes, which reports print in place of their ids.
+//!
+//! Ids are deep inside users' messages, states and errors, which only their `Debug` and `Display` can print. So a report formats
+//! them in a scope in which an id prints its name. Handlers never run in such a scope, and no verdict comes from one.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+/// Looks up names, which are not copied: a simulation can have millions of nodes.
+pub(crate) trait Directory: Send + Sync {
+    fn name_at(&self, index: usize) -> Option<&str>;
+}
+
+/// The names of the nodes of a simulation. The default has none, so that ids stay ids.
+#[derive(Clone, Default)]
+pub struct Names(Option<Arc<dyn Directory>>);
+
+#[derive(Default)]
+struct Scope {
+    names: Names,
+    /// The names for [`note`].
+    of_notes: Names,
+    /// The indices of the nodes that were printed.
+    printed: BTreeSet<usize>,
+}
+
+thread_local! {
+    static SCOPE: RefCell<Scope> = RefCell::default();
+}
+
+impl Scope {
+    fn enter<T>(self, inside: impl FnOnce() -> T) -> T {
+        struct Restore(Scope);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                SCOPE.set(std::mem::take(&mut self.0));
+            }
+        }
+
+        let _restore = Restore(SCOPE.replace(self));
+        inside()
+    }
+}
+
+impl Names {
+    pub(crate) fn new(directory: Arc<dyn Directory>) -> Names {
+        Names(Some(directory))
+    }
+
+    /// Returns the names of the current scope.
+    fn current() -> Names {
+        // The destructor of another thread-local may print an id.
+        SCOPE.try_with(|scope| scope.borrow().names.clone()).unwrap_or_default()
+    }
+
+    pub(crate) fn get(&self, index: usize) -> Option<&str> {
+        self.0.as_ref()?.name_at(index)
+    }
+
+    /// Returns the names in the order of the ids.
+    pub fn iter(&self) -> impl Iterator<Item = &str> {
+        (0..).map_while(|index| self.get(index))
+    }
+
+    /// Returns the text of a value, with names for its ids.
+    pub fn show(&self, value: impl fmt::Display) -> String {
+        self.scope(|| value.to_string())
+    }
+
+    /// Calls `format`, in which ids print as names. It must neither run a simulation nor write a stored format.
+    pub fn scope<T>(&self, format: impl FnOnce() -> T) -> T {
+        Scope { names: self.clone(), ..Scope::default() }.enter(format)
+    }
+
+    /// Like [`scope`](Self::scope), and also returns the indices of the nodes that were printed.
+    pub(crate) fn mentions<T>(&self, format: impl FnOnce() -> T) -> (T, BTreeSet<usize>) {
+        self.scope(|| (format(), SCOPE.take().printed))
+    }
+
+    /// Calls `run`, in which only the notes of processes have names. Notes are part of the digest, so the run must not need one.
+    pub(crate) fn in_notes<T>(&self, run: impl FnOnce() -> T) -> T {
+        Scope { of_notes: self.clone(), ..Scope::default() }.enter(run)
+    }
+}
+
+impl fmt::Debug for Names {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.iter()).finish()
+    }
+}
+
+/// Returns the name of the node with this index, inside a [scope](Names::scope).
+pub(crate) fn mention(index: usize) -> Option<String> {
+    let name = Names::current().get(index)?.to_string();
+    SCOPE.with_borrow_mut(|scope| scope.printed.insert(index));
+    Some(name)
+}
+
+/// Returns the text of a note.
+pub(crate) fn note(text: &dyn fmt::Display) -> String {
+    SCOPE.with_borrow(|scope| scope.of_notes.clone()).show(text)
+}

@@ -1,0 +1,168 @@
+//! A report as blocks of known kinds, which are laid out when the width is known.
+
+use super::wrap::{Syntax, wrap};
+use crate::observe::diagram::{Diagram, Line};
+
+/// Narrower terminals count as this wide.
+const MIN_WIDTH: usize = 40;
+/// The additional indentation of a wrapped line.
+const HANGING: usize = 4;
+
+/// A report. Each block begins on a new line, and empty prose is a blank line.
+#[derive(Clone, Debug, Default)]
+pub struct Document(Vec<Block>);
+
+#[derive(Clone, Debug)]
+enum Block {
+    /// A line, whose `prefix` is never wrapped.
+    Line {
+        prefix: String,
+        text: String,
+        syntax: Syntax,
+    },
+    Verbatim(String),
+    Diagram(Diagram),
+}
+
+impl Document {
+    /// Adds lines of text.
+    pub fn prose(&mut self, text: impl AsRef<str>) {
+        self.lines(text.as_ref(), Syntax::Prose);
+    }
+
+    /// Adds lines of Rust.
+    pub fn code(&mut self, text: impl AsRef<str>) {
+        self.lines(text.as_ref(), Syntax::Rust);
+    }
+
+    /// Adds a shell command after a prefix such as `"  replay  "`.
+    pub fn command(&mut self, prefix: impl AsRef<str>, line: impl AsRef<str>) {
+        let (prefix, text) = (prefix.as_ref().to_string(), line.as_ref().to_string());
+        self.0.push(Block::Line { prefix, text, syntax: Syntax::Shell });
+    }
+
+    /// Adds lines that are never wrapped, such as the drawing of a history.
+    pub fn verbatim(&mut self, text: impl AsRef<str>) {
+        self.0.push(Block::Verbatim(text.as_ref().to_string()));
+    }
+
+    pub(crate) fn diagram(&mut self, diagram: Diagram) {
+        self.0.push(Block::Diagram(diagram));
+    }
+
+    /// Adds the blocks of another document.
+    pub fn append(&mut self, other: Document) {
+        self.0.extend(other.0);
+    }
+
+    /// Returns whether there is no block.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the text without a final line break, for a terminal of this width or for a file.
+    pub fn render(&self, width: Option<usize>) -> String {
+        let width = width.map(|width| width.max(MIN_WIDTH));
+        let max = width.unwrap_or(usize::MAX);
+
+        let mut lines = Vec::new();
+        for block in &self.0 {
+            match block {
+                Block::Line { prefix, text, syntax } => {
+                    lines.extend(wrap(prefix, text, *syntax, indentation(prefix) + HANGING, max));
+                }
+                Block::Verbatim(text) => lines.push(text.clone()),
+                Block::Diagram(diagram) => {
+                    for Line { drawn, text } in diagram.lines(width) {
+                        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, max));
+                    }
+                }
+            }
+        }
+        lines.join("\n")
+    }
+
+    fn lines(&mut self, text: &str, syntax: Syntax) {
+        for line in text.split('\n') {
+            let (prefix, text) = line.split_at(indentation(line));
+            self.0.push(Block::Line { prefix: prefix.to_string(), text: text.to_string(), syntax });
+        }
+    }
+}
+
+/// A document of prose.
+impl<T: AsRef<str>> From<T> for Document {
+    fn from(text: T) -> Document {
+        let mut document = Document::default();
+        document.prose(text);
+        document
+    }
+}
+
+fn indentation(line: &str) -> usize {
+    line.len() - line.trim_start_matches(' ').len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::Time;
+    use crate::observe::diagram::{Row, Shape};
+
+    const WORDS: &str = "one two three four five six seven eight nine ten";
+
+    fn rendered(width: usize, write: impl Fn(&mut Document)) -> String {
+        let mut document = Document::default();
+        write(&mut document);
+        document.render(Some(width))
+    }
+
+    #[test]
+    fn a_diagram_is_narrowed_only_for_a_narrow_terminal() {
+        let shape = Shape::Arrows { ends: vec![(2, 1)], label: String::new(), is_lost: true };
+        let diagram = Diagram {
+            lanes: ["shop", "billing", "relay-0"].map(String::from).to_vec(),
+            spacing: 8,
+            rows: vec![Row { time: Time::ZERO, shape, text: WORDS.to_string() }],
+            footnote: None,
+        };
+
+        let wide = "              shop    billing relay-0
+    0.000000s |       |x------|  one two three four five six seven eight nine ten";
+        assert_eq!(rendered(120, |it| it.diagram(diagram.clone())), wide);
+
+        let narrow = "              shop    relay-0
+                  billing
+    0.000000s |   |x--|  one two three four five six seven
+                           eight nine ten";
+        assert_eq!(rendered(60, |it| it.diagram(diagram.clone())), narrow);
+    }
+
+    #[test]
+    fn wrapped_comments_and_strings_keep_their_meaning() {
+        let comment = rendered(40, |it| it.code(format!("/// {WORDS}")));
+        assert_eq!(comment, "/// one two three four five six seven\n/// eight nine ten");
+
+        let call = rendered(40, |it| it.code(format!(".always(\"{WORDS}\", holds)")));
+        assert_eq!(call, ".always(\"one two three four five six \\\n    seven eight nine ten\", holds)");
+    }
+
+    #[test]
+    fn a_command_is_wrapped_outside_of_quotes_and_comments() {
+        let command =
+            r"netsplit run x --set 'title=it'\''s one two three' --seed 1 # a b c d e f g h i j k l m n o";
+        let lines = [
+            r"  replay  netsplit run x --set \",
+            r"      'title=it'\''s one two three' \",
+            r"      --seed 1 \",
+            "      # a b c d e f g h i j k l m n o",
+        ];
+        assert_eq!(rendered(40, |it| it.command("  replay  ", command)), lines.join("\n"));
+    }
+
+    #[test]
+    fn prose_that_looks_like_a_command_is_wrapped_as_prose() {
+        let prose = rendered(40, |it| it.prose(format!("replay {WORDS}")));
+        assert_eq!(prose, "replay one two three four five six seven\n    eight nine ten");
+    }
+}

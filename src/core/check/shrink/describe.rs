@@ -1,0 +1,88 @@
+//! Describes a case for readers. `text.rs` has the format that is stored.
+
+use super::{Base, Case, Drawn, Redraw};
+use crate::base::node::{Names, NodeId};
+use crate::base::time::{Time, format_span};
+use crate::faults::fault::{Change, Edit};
+use crate::network::Address;
+
+/// The max number of entries that are printed of a list.
+const MAX_ENTRIES: usize = 6;
+
+impl Case {
+    /// Returns the lines of the case in plain words, beginning with its seed. Faults have the form in which they can be typed.
+    #[doc(hidden)]
+    pub fn describe(&self, names: &Names) -> Vec<String> {
+        names.scope(|| {
+            let mut lines = vec![format!("seed {}", self.seed)];
+            lines.extend(self.faults.iter().map(ToString::to_string));
+            lines.extend(self.edits.iter().map(Edit::describe));
+            lines.extend(self.describe_network());
+            lines.extend(self.operations.iter().map(|(client, operations)| workload(*client, operations)));
+
+            let absent = folded(self.absent.iter().map(ToString::to_string).collect());
+            match self.absent.len() {
+                0 => {}
+                1 => lines.push(format!("{absent} never starts")),
+                _ => lines.push(format!("{absent} never start")),
+            }
+
+            lines.extend(self.redraws.iter().map(Redraw::describe));
+            lines
+        })
+    }
+
+    fn describe_network(&self) -> Option<String> {
+        let other = if self.edits.is_empty() { "" } else { " other" };
+        match self.base {
+            Base::Drawn => None,
+            Base::Lossless => Some("messages have random delays, and none is lost at random".to_string()),
+            Base::Constant(delay) => Some(format!("every{other} message takes {}", format_span(delay))),
+        }
+    }
+}
+
+impl Edit {
+    /// Returns `message 4 from proposer-0 to acceptor-1 (Accept) is dropped`.
+    pub(crate) fn describe(&self) -> String {
+        let Address { from, to, number } = self.address;
+        let kind = self.kind.as_ref().filter(|kind| !kind.is_empty());
+        let kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
+        let fate = match self.change {
+            Change::Drop => "is dropped".to_string(),
+            Change::Delay(delay) => format!("takes {}", format_span(delay)),
+            Change::Duplicate(delay) => format!("has a duplicate that takes {}", format_span(delay)),
+        };
+        format!("message {number} from {from} to {to}{kind} {fate}")
+    }
+}
+
+impl Redraw {
+    fn describe(&self) -> String {
+        let what = match self.what {
+            Drawn::From(at) => format!("every random number from {at} on"),
+            Drawn::Number(node, number) => format!("random number {number} of {node}"),
+            Drawn::Operation(client, operation) => format!("operation {operation} of {client}"),
+        };
+        format!("{what} comes from seed {}", self.seed)
+    }
+}
+
+fn workload(client: NodeId, operations: &[(u64, Time)]) -> String {
+    let times = folded(operations.iter().map(|(_, at)| at.to_string()).collect());
+    match operations.len() {
+        0 => format!("{client} runs no operation"),
+        1 => format!("{client} runs 1 operation, at {times}"),
+        count => format!("{client} runs {count} operations, at {times}"),
+    }
+}
+
+/// Returns `a, b and c`, or `a, b and 7 more`.
+fn folded(mut entries: Vec<String>) -> String {
+    if entries.len() > MAX_ENTRIES + 1 {
+        let more = entries.split_off(MAX_ENTRIES).len();
+        entries.push(format!("{more} more"));
+    }
+    let last = entries.pop().unwrap_or_default();
+    if entries.is_empty() { last } else { format!("{} and {last}", entries.join(", ")) }
+}

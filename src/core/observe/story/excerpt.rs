@@ -1,0 +1,134 @@
+//! Draws selected lines of a story for a failure report, with a sentence for each row.
+
+use super::drawing::lanes;
+use super::{Story, StoryEvent, StoryLine};
+use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
+use crate::base::time::Duration;
+use crate::network::Address;
+use crate::observe::diagram::{Diagram, Row, Shape};
+use crate::observe::record::DropReason;
+use crate::observe::state::{cut, fitting};
+
+/// The max length of a message or a timer.
+const MAX_EVENT: usize = 90;
+/// Further effects of an event are left out if the text of its row would be longer.
+const MAX_TEXT: usize = 130;
+/// Longer names take turns in two lines of the heading.
+const MAX_SPACING: usize = 16;
+/// A message is late if it takes this many times the median delay.
+const LATE: u32 = 4;
+
+impl Story {
+    /// Draws these lines. `effects` describes what the event of a line changed, the most important change first.
+    pub(super) fn excerpt(&self, drawn: &Set<usize>, effects: &dyn Fn(usize) -> Vec<String>) -> Diagram {
+        let lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));
+        let late = self.median_delay() * LATE;
+        let row = |places: &Vec<usize>| {
+            let mut row = self.row(places, &lanes, late);
+            let effects = self.effects(places, effects, MAX_TEXT.saturating_sub(row.text.chars().count()));
+            if !effects.is_empty() {
+                row.text += &format!("  => {effects}");
+            }
+            row
+        };
+
+        let names: Vec<String> = lanes.keys().map(|node| self.names[node].clone()).collect();
+        let longest = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
+        Diagram {
+            lanes: names,
+            spacing: (longest + 1).clamp(6, MAX_SPACING),
+            rows: self.rows(drawn).iter().map(row).collect(),
+            footnote: None,
+        }
+    }
+
+    fn row(&self, places: &[usize], lanes: &Map<NodeId, usize>, late: Duration) -> Row {
+        let &StoryLine { time, ref event, .. } = &self.lines[places[0]];
+        let StoryEvent::Arrow { address, copy, message, lost } = event else {
+            return Row { time, shape: event.shape(lanes), text: cut(&event.with_address(), MAX_TEXT) };
+        };
+
+        let addresses: Vec<Address> =
+            places.iter().filter_map(|place| self.lines[*place].address()).collect();
+        let senders: Set<NodeId> = addresses.iter().map(|address| address.from).collect();
+        let receivers: Set<NodeId> = addresses.iter().map(|address| address.to).collect();
+        let [from, to] = [&senders, &receivers]
+            .map(|nodes| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", "));
+
+        let copy = if *copy { "a duplicate of " } else { "" };
+        let message = format!("{copy}{}", cut(&format!("{message:?}"), MAX_EVENT));
+        let mut text = match lost {
+            None if receivers.len() == 1 => format!("{to} gets {message} from {from}"),
+            None => format!("{to} get {message} from {from}"),
+            Some(DropReason::Loss | DropReason::Edit) => {
+                format!("the network drops {message} from {from} to {to}")
+            }
+            Some(DropReason::Partition) => format!("the partition drops {message} from {from} to {to}"),
+            Some(DropReason::Crash) => format!("{to}, being down, cannot get {message} from {from}"),
+        };
+        if let Some(sent) =
+            self.sent_at.get(address).filter(|sent| lost.is_none() && time.since(**sent) > late)
+        {
+            text += &format!(", sent at {:.3}s", sent.as_seconds());
+        }
+
+        let ends = addresses.iter().map(|address| (lanes[&address.from], lanes[&address.to])).collect();
+        Row { time, shape: Shape::Arrows { ends, label: String::new(), is_lost: lost.is_some() }, text }
+    }
+
+    /// Describes the effects of a row in about `room` characters. Receivers are named if they react differently.
+    fn effects(&self, places: &[usize], effects: &dyn Fn(usize) -> Vec<String>, room: usize) -> String {
+        let mut of_nodes: Map<Option<NodeId>, String> = Map::new();
+        for &place in places {
+            let (known, text) =
+                (of_nodes.entry(self.lines[place].handler()).or_default(), fitting(&effects(place), room));
+            if !text.is_empty() {
+                *known = text;
+            }
+        }
+
+        let distinct: Set<&String> = of_nodes.values().collect();
+        if distinct.len() == 1 {
+            return distinct.into_iter().cloned().collect();
+        }
+        let changed = of_nodes.iter().filter(|(_, text)| !text.is_empty());
+        let named = changed.filter_map(|(node, text)| Some(format!("at {} {text}", (*node)?)));
+        cut(&named.collect::<Vec<_>>().join("; "), MAX_TEXT)
+    }
+
+    fn median_delay(&self) -> Duration {
+        let delivered = self.lines.iter().filter(|line| line.handler().is_some());
+        let mut delays: Vec<Duration> = delivered
+            .filter_map(|line| Some(line.time.since(*self.sent_at.get(&line.address()?)?)))
+            .collect();
+        delays.sort();
+        delays.get(delays.len() / 2).copied().unwrap_or_default()
+    }
+
+    /// Puts lines into rows: equal messages that arrive together, from one node or at one node, share a row.
+    pub(super) fn rows(&self, places: &Set<usize>) -> Vec<Vec<usize>> {
+        let mut rows: Vec<Vec<usize>> = Vec::new();
+        for &place in places {
+            let goes_with = |other: &usize| go_together(&self.lines[*other], &self.lines[place]);
+            match rows.last_mut() {
+                Some(row) if row.iter().all(goes_with) => row.push(place),
+                _ => rows.push(vec![place]),
+            }
+        }
+        rows
+    }
+}
+
+/// Returns whether two messages can share a row.
+fn go_together(one: &StoryLine, other: &StoryLine) -> bool {
+    let StoryEvent::Arrow { address: a, copy: false, message, lost } = &one.event else { return false };
+    let StoryEvent::Arrow { address: b, copy: false, message: equal, lost: same } = &other.event else {
+        return false;
+    };
+    let (is_broadcast, is_collected) = (a.from == b.from && a.to != b.to, a.to == b.to && a.from != b.from);
+    one.time == other.time
+        && (is_broadcast || is_collected)
+        && lost == same
+        && message.fingerprint() == equal.fingerprint()
+}
