@@ -9,10 +9,11 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Simulation};
 use netsplit::time::span;
+use netsplit::world::World;
 use netsplit_host::maelstrom::{Test, Window};
 use netsplit_host::{Host, KERNEL, Packet};
 use netsplit_scenario::did_you_mean::unknown;
-use netsplit_scenario::executables::Executables;
+use netsplit_scenario::executables::{Ending, Executables};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::{AnyModel, MakeSimulation};
 use netsplit_scenario::parameters::Field;
@@ -177,6 +178,16 @@ impl AnyModel for Maelstrom {
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
         // Reading the simulation reports what is wrong.
         Parameters::read(scenario).unwrap_or_default().test.promises()
+    }
+    fn ending(&self, world: &World) -> Option<Ending> {
+        /// The status of a process that has got `SIGKILL`.
+        const KILLED: i32 = 137;
+
+        world.each::<Host>().find_map(|host| match host.exit_status()? {
+            _ if host.is_endless() => Some(Ending::Endless),
+            KILLED => Some(Ending::Killed),
+            _ => None,
+        })
     }
     fn runs_programs(&self) -> bool {
         true

@@ -5,6 +5,7 @@ use crate::privacy::with_arguments;
 use anyhow::{Result, bail, ensure};
 use netsplit::check::experiment::{Stop, Trial};
 use netsplit::promise::GAVE_UP;
+use netsplit_scenario::executables::Ending;
 use netsplit_scenario::file::grade::GradeEntry;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
@@ -21,8 +22,8 @@ use std::sync::{Mutex, PoisonError};
 pub struct Test {
     pub grade: GradeEntry,
     pub runner: Runner,
-    /// The failure with the smallest seed.
-    failure: Mutex<Option<Failure>>,
+    /// The failure with the smallest seed, and how a program has ended in its run.
+    failure: Mutex<Option<(Failure, Option<Ending>)>>,
     /// About how many times as long a run takes as with a program in Python.
     pub slowness: u64,
 }
@@ -51,11 +52,6 @@ impl Failure {
 
     pub fn has_ended(&self) -> bool {
         self.check == BASIC[0]
-    }
-
-    pub fn is_endless(&self) -> bool {
-        self.has_ended()
-            && ["is in an endless loop", "s of CPU time"].iter().any(|text| self.how.contains(text))
     }
 }
 
@@ -104,8 +100,8 @@ pub fn run(
 ) -> Result<()> {
     let keep = |index: usize, seed: u64, finished: Finished| {
         let mut failure = tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner);
-        if failure.as_ref().is_none_or(|other| seed < other.seed) {
-            *failure = Failure::of(seed, &finished).or(failure.take());
+        if failure.as_ref().is_none_or(|(other, _)| seed < other.seed) {
+            *failure = Failure::of(seed, &finished).map(|new| (new, finished.ending)).or(failure.take());
         }
     };
     let runners = tests.iter().map(|test| (&test.runner, test.seeds())).collect();
@@ -143,7 +139,7 @@ impl Test {
         );
 
         // A program that kills itself does so again.
-        if failure.has_ended() && !failure.is_endless() && how.contains("SIGKILL") {
+        if self.ending() == Some(Ending::Killed) {
             let again =
                 self.runner.run(&Trial { stop: Stop::AtFirst, ..Trial::of(*seed) }, &Observe::METRICS)?;
             ensure!(
@@ -164,7 +160,14 @@ impl Test {
     }
 
     pub fn failure(&self) -> Option<Failure> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone().map(|(failure, _)| failure)
+    }
+
+    /// Returns how a program has ended, if that is the failure.
+    #[doc(hidden)]
+    pub fn ending(&self) -> Option<Ending> {
+        let (failure, ending) = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        ending.filter(|_| failure.has_ended())
     }
 
     pub fn points(&self) -> u32 {

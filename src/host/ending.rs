@@ -1,19 +1,18 @@
 //! Says why a program has ended, with the file and the line of its stack trace.
 
-use netsplit_linux::limits::{BUSY_SECONDS, ENDLESS_LOOP};
+use netsplit_linux::limits::BUSY_SECONDS;
+
+/// Like [`describe`], for a program that was aborted in an endless loop, and has printed `dump` then.
+pub(crate) fn describe_loop(dump: &[&str]) -> String {
+    // Python prints the innermost frame first, and only here.
+    let current = dump.iter().skip_while(|line| !line.starts_with("Current thread"));
+    let place = current.copied().find_map(python_frame).or_else(|| go_frame(dump));
+    let place = place.map(|place| format!(" at {place}")).unwrap_or_default();
+    format!("is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output")
+}
 
 /// Returns the rest of a sentence that begins with the name of the node.
 pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
-    if let Some(start) = stderr.iter().position(|line| *line == ENDLESS_LOOP) {
-        // Python prints the innermost frame first, and only here.
-        let dump = &stderr[start..];
-        let current = dump.iter().skip_while(|line| !line.starts_with("Current thread"));
-        let place = current.copied().find_map(python_frame).or_else(|| go_frame(dump));
-        let place = place.map(|place| format!(" at {place}")).unwrap_or_default();
-        return format!(
-            "is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output"
-        );
-    }
     let status = match SIGNALS.iter().find(|(number, _)| status == 128 + number) {
         Some((_, name)) => format!("{status} ({name})"),
         None => status.to_string(),

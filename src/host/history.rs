@@ -55,7 +55,7 @@ pub(crate) fn event(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
     is_meant.then(|| parse(line).unwrap_or_else(wrong))
 }
 
-fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
+pub(crate) fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
     let event = Datum::parse(line).ok()?;
     let outcome = match event.get("type")?.name()? {
         "invoke" => None,

@@ -3,7 +3,7 @@
 use crate::history::ClientEvent;
 use crate::wire::{Derived, Id, Label};
 use netsplit::client::RequestId;
-use netsplit::process::{Context, Mark, Outcome, Process};
+use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
 use netsplit::time::Time;
 use std::collections::BTreeMap;
 
@@ -45,7 +45,13 @@ impl Operations {
             self.printed.insert(process, self.count);
             return ctx.invoke(self.count, event);
         };
-        let Some(operation) = self.printed.remove(&process) else { return };
+        let Some(operation) = self.printed.remove(&process) else {
+            if outcome == Outcome::Ok {
+                let what = format_args!("the history has an \"ok\" of `{}` without an \"invoke\"", event.f());
+                ctx.caveat(Caveat::Unreadable, what);
+            }
+            return;
+        };
         if outcome == Outcome::Ok {
             self.last_success = Some(ctx.true_time());
         }

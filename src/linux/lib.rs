@@ -2,6 +2,7 @@
 //!
 #![doc = include_str!("README.md")]
 
+mod cancel;
 pub mod limits;
 mod packet;
 mod program;
@@ -55,10 +56,11 @@ pub use released::{Event, Hosts, Input, Line, Machine, Program, Running, Turn, f
 /// The types that `netsplit-host` uses. They gain fields and variants, which those of the same names in the root cannot.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::cancel::{cancel, is_cancelled};
     #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
     pub use crate::elsewhere::{Machine, Running, native_command, real_files};
     pub use crate::program::{Hosts, Program, RealFiles};
-    pub use crate::turn::{Event, Input, Line, Turn};
+    pub use crate::turn::{Event, Input, Line, Overrun, Turn};
     #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
     pub use crate::{
         container::native::native_command,

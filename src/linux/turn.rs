@@ -115,6 +115,16 @@ pub struct Closed {
     pub by_program: bool,
 }
 
+/// A limit on computing that a program has exceeded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Overrun {
+    /// [`BUSY_SECONDS`](crate::limits::BUSY_SECONDS).
+    EndlessLoop,
+    /// [`EXTRA_CPU_SECONDS`](crate::limits::EXTRA_CPU_SECONDS).
+    CpuTime,
+}
+
 /// The result of a turn.
 #[derive(Clone, Debug, Default)]
 pub struct Turn {
@@ -132,10 +142,14 @@ pub struct Turn {
     pub wake: Option<u64>,
     /// The exit status of the first process, or 128 plus its fatal signal, if it ended in this turn.
     pub exit_status: Option<i32>,
+    /// The limit for which the program is being ended.
+    pub overrun: Option<Overrun>,
     /// The further processes that have ended, each with its status. All are killed when the first process ends.
     pub exits: Vec<(u64, i32)>,
     /// The lines that were written to [`RECORDS`], each with the further process that opened it.
     pub records: Vec<(Option<u64>, String)>,
+    /// The text after the last newline in [`RECORDS`], if this turn has left it with a closing brace at its end.
+    pub unfinished_records: Vec<(Option<u64>, String)>,
     /// The answer to [`Event::List`]: paths such as `directory/entry`, in order.
     pub listed: Option<Vec<String>>,
     /// How often real CPU time decided which thread ran next.

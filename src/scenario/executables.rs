@@ -7,6 +7,16 @@ use std::env::consts::ARCH;
 use std::io;
 use std::path::PathBuf;
 
+/// An end of a program that is not its own doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Ending {
+    /// It was ended for its CPU time.
+    Endless,
+    /// It has got `SIGKILL` for another reason.
+    Killed,
+}
+
 /// The part of a failure file that describes its programs. The default stands for a file that has no such part.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

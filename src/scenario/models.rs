@@ -1,7 +1,7 @@
 //! The registry of models, with their types erased.
 
 use crate::did_you_mean::unknown;
-use crate::executables::Executables;
+use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
 use crate::model::{Count, DEFAULT_LATENCY, Model};
@@ -102,6 +102,10 @@ pub trait AnyModel: Send + Sync {
     /// Returns a line about the output of each node, which shows that a run has tested something.
     fn printed(&self, _: &World) -> Vec<String> {
         Vec::new()
+    }
+    /// Returns the abnormal way in which a program has ended, if one has.
+    fn ending(&self, _: &World) -> Option<Ending> {
+        None
     }
     /// Describes the executables that the nodes run, for failure files.
     fn executables(&self, _: &Scenario) -> Option<Executables> {

@@ -1,6 +1,7 @@
 //! Runs a scenario under any seed, for all commands.
 
 use crate::did_you_mean::unknown;
+use crate::executables::Ending;
 use crate::file::faults::{FileFault, ends};
 use crate::file::{Scenario, roles_of};
 use crate::model::Count;
@@ -81,6 +82,8 @@ pub struct Finished {
     pub counts: Vec<(&'static str, u64)>,
     /// See [`AnyModel::printed`].
     pub printed: Vec<String>,
+    /// See [`AnyModel::ending`].
+    pub ending: Option<Ending>,
     /// The number of unsynced writes at the end.
     pub unsynced: usize,
     /// All faults: those of the file and those of the nemesis.
@@ -270,6 +273,7 @@ impl Runner {
                 .filter_map(|count| Some((count.name, (count.of)(sim.world())?)))
                 .collect(),
             printed: self.model.printed(sim.world()),
+            ending: self.model.ending(sim.world()),
             unsynced,
             inert: Self::inert(&entries, &plan, &impact),
             impact,

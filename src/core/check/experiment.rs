@@ -10,6 +10,7 @@ use crate::judging::judge::{Breach, CUT, Checked, Judge, first_violated};
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
+use crate::simulation::programs::Programs;
 use std::any::Any;
 
 /// A scenario with its faults and with what must hold.
@@ -179,7 +180,19 @@ impl Experiment<'_> {
     pub fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
         let seen: Vec<usize> =
             self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect();
-        self.finish(sim, trial, healed, Judge::new(&self.properties, healed), &seen)
+        let judge = Judge::new(&self.properties, healed);
+        let Some(Programs { is_cancelled, .. }) = Programs::of(sim.world()) else {
+            return self.finish(sim, trial, healed, judge, &seen);
+        };
+
+        let interrupted = || is_cancelled() || trial.interrupted.is_some_and(|interrupted| interrupted());
+        let trial = Trial { interrupted: Some(&interrupted), ..*trial };
+        let (mut checks, story) = self.finish(sim, &trial, healed, judge, &seen);
+        // The programs were stopped in the middle of a turn, so the run proves nothing.
+        if is_cancelled() {
+            checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
+        }
+        (checks, story)
     }
 
     /// Runs a simulation on to its end. `judge` has judged what has happened so far, and `seen` are the observers of the

@@ -14,8 +14,7 @@ pub mod faults;
 #[doc(hidden)]
 pub mod kept;
 mod page;
-#[doc(hidden)]
-pub mod programs;
+mod programs;
 mod progress;
 #[cfg(feature = "checker")]
 mod promises;

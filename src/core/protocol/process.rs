@@ -94,7 +94,7 @@ pub trait Process: Value {
         &mut []
     }
 
-    /// Returns what this type of process brings into the layers above, which know its type: see `check::programs`.
+    /// Returns what this type of process brings into the layers above, which know its type: see `simulation::programs`.
     #[doc(hidden)]
     fn extension() -> Option<&'static dyn std::any::Any> {
         None

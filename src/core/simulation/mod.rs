@@ -44,6 +44,8 @@ mod notices;
 mod observers;
 mod parts;
 mod pending;
+#[doc(hidden)]
+pub mod programs;
 #[cfg(feature = "explorer")]
 mod rehearsal;
 mod scheduler;

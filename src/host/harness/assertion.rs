@@ -1,5 +1,6 @@
 //! The records of Antithesis' SDKs: one JSON object on each line.
 
+use super::json::objects;
 use crate::message::shortened;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -51,6 +52,8 @@ pub(super) enum Record {
     Event(String),
     /// The version of the SDK, or a hint for a search.
     Ignored,
+    /// The beginning of a record.
+    Truncated,
 }
 
 pub(super) struct Assertion {
@@ -74,8 +77,16 @@ struct Written {
 }
 
 impl Record {
-    pub(super) fn parse(line: &str) -> Result<Record, String> {
-        let mut object: Map<String, Value> = serde_json::from_str(line).map_err(|error| error.to_string())?;
+    /// Returns the records of a line. It has several if the program writes no newlines.
+    pub(super) fn parse(line: &str) -> impl Iterator<Item = Result<Record, String>> {
+        objects(line).into_iter().map(move |object| match object {
+            Ok(object) => Record::of(object, line),
+            Err(error) if error.is_eof() => Ok(Record::Truncated),
+            Err(error) => Err(error.to_string()),
+        })
+    }
+
+    fn of(mut object: Map<String, Value>, line: &str) -> Result<Record, String> {
         if let Some(written) = object.remove("antithesis_assert") {
             let written: Written = serde_json::from_value(written).map_err(|error| error.to_string())?;
             return written.interpret().map(Record::Assertion);
@@ -92,6 +103,15 @@ impl Record {
             }
             _ => Record::Event(shortened(line).to_string()),
         })
+    }
+}
+
+impl Assertion {
+    /// Returns the reason if it fails on the node with this name.
+    pub(super) fn result_on(&self, node: &str) -> Option<Result<(), String>> {
+        let (word, message) = (self.kind.word(), &self.message);
+        let reason = |circumstances| format!("{word} \"{message}\" fails on {node}{circumstances}");
+        self.result.clone().map(|result| result.map_err(reason))
     }
 }
 

@@ -80,8 +80,27 @@ impl Member {
         let mut state = self.harness.lock();
         self.has_ended |= is_killed || turn.exit_status.is_some();
         for (process, line) in turn.records.drain(..) {
-            read_record(&mut state, process, &line, ctx);
+            let was_killed = is_killed || process.is_some_and(|id| turn.exits.contains(&(id, KILLED)));
+            for record in Record::parse(&line) {
+                match record {
+                    Ok(Record::Truncated) if !was_killed => unreadable(&line, "it is truncated", ctx),
+                    Ok(record) => read_record(&mut state, process, record, ctx),
+                    Err(error) => unreadable(&line, &error, ctx),
+                }
+            }
         }
+
+        // The newline may never come. If it does, an assertion counts again, which changes nothing.
+        for (process, text) in turn.unfinished_records.drain(..) {
+            for record in Record::parse(&text) {
+                match record {
+                    Ok(Record::Assertion(assertion)) => count(&mut state, process, &assertion, ctx),
+                    Ok(_) => {}
+                    Err(error) => unreadable(&text, &error, ctx),
+                }
+            }
+        }
+
         if let Some(found) = turn.listed.take() {
             state.found.insert(ctx.id(), Some(found));
         }
@@ -117,11 +136,11 @@ impl Member {
 /// The status of a process that has got `SIGKILL`.
 const KILLED: i32 = 137;
 
-fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, ctx: &mut Context<P>) {
-    match Record::parse(line) {
-        Ok(Record::Ignored) => {}
-        Ok(Record::Event(event)) => Note::Event(event).record(ctx),
-        Ok(Record::SetupComplete) => {
+fn read_record<P: Process>(state: &mut State, process: Option<u64>, record: Record, ctx: &mut Context<P>) {
+    match record {
+        Record::Ignored | Record::Truncated => {}
+        Record::Event(event) => Note::Event(event).record(ctx),
+        Record::SetupComplete => {
             Note::SetupComplete.record(ctx);
             let is_late = state.ready_at.is_some_and(|ready| ctx.true_time() > ready + seconds(1));
             if !std::mem::replace(&mut state.is_set_up, true) && is_late {
@@ -130,27 +149,28 @@ fn read_record<P: Process>(state: &mut State, process: Option<u64>, line: &str, 
                 ctx.caveat(Caveat::NotSimulated, format_args!("waiting for setup_complete, {advice}"));
             }
         }
-        Ok(Record::StopFaults(span)) => {
+        Record::StopFaults(span) => {
             ctx.caveat(
                 Caveat::NotSimulated,
                 "ANTITHESIS_STOP_FAULTS; a test command that meets a fault in that time cannot fail",
             );
             process.into_iter().for_each(|command| state.shelter(command, ctx.true_time() + span));
         }
-        Ok(Record::Assertion(Assertion { kind, message, result })) => {
-            let result = result.map(|result| {
-                result.map_err(|circumstances| {
-                    let (word, node) = (kind.word(), ctx.name(ctx.id()));
-                    let reason = format!("{word} \"{message}\" fails on {node}{circumstances}");
-                    Note::AssertionFails { kind: word, message: message.clone(), circumstances }.record(ctx);
-                    (ctx.id(), reason)
-                })
-            });
-            state.record(kind, &message, result, process);
-        }
-        Err(_) if line.is_empty() => {}
-        Err(error) => {
-            ctx.caveat(Caveat::Unreadable, format_args!("the SDK's record `{}`: {error}", shortened(line)));
+        Record::Assertion(assertion) => {
+            count(state, process, &assertion, ctx);
+            if let Assertion { kind, message, result: Some(Err(circumstances)) } = assertion {
+                Note::AssertionFails { kind: kind.word(), message, circumstances }.record(ctx);
+            }
         }
     }
+}
+
+fn count<P: Process>(state: &mut State, process: Option<u64>, assertion: &Assertion, ctx: &Context<P>) {
+    let node = ctx.id();
+    let result = assertion.result_on(&ctx.name(node)).map(|result| result.map_err(|reason| (node, reason)));
+    state.record(assertion.kind, &assertion.message, result, process);
+}
+
+fn unreadable<P: Process>(line: &str, cause: &str, ctx: &mut Context<P>) {
+    ctx.caveat(Caveat::Unreadable, format_args!("the SDK's record `{}`: {cause}", shortened(line)));
 }

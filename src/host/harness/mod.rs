@@ -2,6 +2,7 @@
 
 mod assertion;
 mod commands;
+mod json;
 mod member;
 mod state;
 

@@ -21,10 +21,10 @@ use crate::shaper::Shaper;
 use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
-use netsplit::check::programs::Programs;
 use netsplit::prelude::*;
 use netsplit::process::{Notice, Status};
-use netsplit_linux::internal::{Event, Machine, Program, Running};
+use netsplit::simulation::programs::Programs;
+use netsplit_linux::internal::{Event, Machine, Program, Running, is_cancelled};
 use netsplit_linux::variable_for;
 use seen::Seen;
 use std::any::Any;
@@ -253,6 +253,7 @@ impl Process for Host {
             assertions: checks::assertions,
             observer: account::observer,
             account: account::account,
+            is_cancelled,
         })
     }
 

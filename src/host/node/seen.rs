@@ -1,12 +1,13 @@
 //! The output and the state of a program, for checks and reports.
 
 use super::Host;
+use crate::ending::{describe, describe_loop};
 use crate::harness::Harness;
 use crate::inspection::Snapshot;
 use crate::startup::Stage;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
-use netsplit_linux::internal::Running;
+use netsplit_linux::internal::{Overrun, Running};
 use std::io;
 
 /// The output and the exit status of the program since its last start.
@@ -19,6 +20,8 @@ pub(super) struct Seen {
     pub(super) unfinished: [String; 2],
     pub(super) heard: u64,
     pub(super) ended: Option<i32>,
+    /// The limit on computing that it has exceeded, and the true time of that turn.
+    pub(super) overrun: Option<(Overrun, Time)>,
     pub(super) guesses: u64,
     /// It has got `SIGTERM` from a fault.
     pub(super) is_terminated: bool,
@@ -68,8 +71,19 @@ impl Host {
     /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
     pub fn ending(&self) -> Option<String> {
         let status = self.seen.ended?;
-        let lines: Vec<&str> = self.seen.lines.iter().map(|line| line.text.as_str()).collect();
-        Some(crate::ending::describe(status, &lines))
+        let since = |start: Time| -> Vec<&str> {
+            self.seen.lines.iter().filter(|line| line.true_time >= start).map(|line| &*line.text).collect()
+        };
+        Some(match self.seen.overrun {
+            Some((Overrun::EndlessLoop, at)) => describe_loop(&since(at)),
+            _ => describe(status, &since(Time::ZERO)),
+        })
+    }
+
+    /// Returns whether the program has exceeded a limit of [`abort_endless_loops`](Self::abort_endless_loops).
+    #[doc(hidden)]
+    pub fn is_endless(&self) -> bool {
+        self.seen.overrun.is_some()
     }
 
     /// Describes the waits of its threads, with a sentence for each group of equal ones.

@@ -64,6 +64,7 @@ impl Host {
             received,
             wake,
             exit_status,
+            overrun,
             guesses,
             notes,
             disk,
@@ -110,6 +111,7 @@ impl Host {
             self.seen.ended = Some(status);
             self.supervisor.exited(status, now);
         }
+        self.seen.overrun = self.seen.overrun.or(overrun.map(|limit| (limit, ctx.true_time())));
         self.seen.heard = received;
         self.seen.guesses += guesses;
         if guesses > 0 {
@@ -118,7 +120,11 @@ impl Host {
             static SAID: Once = Once::new();
             SAID.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
         }
-        self.transmit(packets, closed, wake, ctx);
+        let is_at_rest = wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.program.call_time + BUSY);
+        if is_at_rest {
+            self.report_unfinished_event(ctx);
+        }
+        self.transmit(packets, closed, is_at_rest, ctx);
         let look = self.member.as_ref().and_then(|member| member.patience(ctx.id())).map(|span| now + span);
         let due =
             self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
@@ -129,18 +135,26 @@ impl Host {
         }
     }
 
+    /// An event of a history counts only with its newline, so one that is left without may hide a violation.
+    fn report_unfinished_event(&self, ctx: &mut Context<Self>) {
+        let [stdout, _] = &self.seen.unfinished;
+        if stdout.ends_with('}') && history::parse(stdout).is_some() {
+            ctx.caveat(Caveat::Unreadable, "an event of the history is printed without a newline");
+        }
+    }
+
     /// Sends the packets of a turn, and follows its connections.
     fn transmit(
         &mut self,
         packets: Vec<netsplit_linux::Packet>,
         closed: Vec<Closed>,
-        wake: Option<u64>,
+        is_at_rest: bool,
         ctx: &mut Context<Self>,
     ) {
         self.shaper.release(ctx.monotonic()).into_iter().for_each(|(to, packet)| send_to(to, packet, ctx));
         packets.into_iter().for_each(|packet| self.send(packet, ctx));
         closed.into_iter().for_each(|closed| self.wire.close(closed));
-        if wake.is_none_or(|wake| wake > ctx.monotonic().as_nanoseconds() + self.program.call_time + BUSY) {
+        if is_at_rest {
             self.wire.rest();
         }
         self.record_derived(ctx);

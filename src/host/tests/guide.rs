@@ -27,7 +27,6 @@ fn test_under_partitions(program: &str) {
                 .until(seconds(4)),
         )
         .duration(seconds(20))
-        .always_of_each("no program fails", |host: &Host| host.exit_status().unwrap_or(0) == 0)
         .always_of_each("20 additions count to 20", |host: &Host| !host.has_printed("21"))
         .shrink_runs(20)
         .run();

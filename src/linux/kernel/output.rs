@@ -28,6 +28,7 @@ pub(super) struct Output {
     /// The bytes after the last newline, for each stream that has any.
     unfinished: BTreeMap<Stream, Vec<u8>>,
     has_changed: bool,
+    has_new_records: bool,
     lines: Vec<Line>,
     records: Vec<(Option<u64>, String)>,
     total_bytes: usize,
@@ -59,6 +60,14 @@ impl Output {
         }
         turn.lines = std::mem::take(&mut self.lines);
         turn.records = std::mem::take(&mut self.records);
+        if std::mem::take(&mut self.has_new_records) {
+            for (stream, bytes) in &self.unfinished {
+                if stream.channel == Channel::Records && bytes.trim_ascii_end().ends_with(b"}") {
+                    turn.unfinished_records.push((stream.process, String::from_utf8_lossy(bytes).into()));
+                }
+            }
+        }
+
         let tail = |channel| {
             let bytes =
                 self.unfinished.get(&Stream { process: None, channel }).map_or(&[][..], Vec::as_slice);
@@ -73,6 +82,7 @@ impl Kernel {
     pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) {
         let output = &mut self.output;
         (output.total_bytes, output.has_changed) = (output.total_bytes + bytes.len(), true);
+        output.has_new_records |= stream.channel == Channel::Records;
         for (index, part) in bytes.split(|byte| *byte == b'\n').enumerate() {
             if index > 0 {
                 output.finish_line(stream);

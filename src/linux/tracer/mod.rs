@@ -9,8 +9,10 @@ mod snapshots;
 mod watch;
 
 use crate::arch::clock::ClockPage;
+use crate::cancel::is_cancelled;
 use crate::container::Container;
 use crate::disk::Disk;
+use crate::internal::Overrun;
 use crate::kernel::{INIT, Kernel, Remains, SharedKernel, Tid};
 use crate::net::Network;
 use crate::random::Random;
@@ -195,7 +197,7 @@ impl Tracer {
         loop {
             kernel.expire();
             self.route_signals(kernel);
-            if kernel.now > self.horizon {
+            if kernel.now > self.horizon || is_cancelled() {
                 return;
             }
             if !kernel.ready.is_empty() {
@@ -222,6 +224,7 @@ impl Tracer {
             () if self.watch.cpu_seconds.load(Relaxed)
                 >= limits::EXTRA_CPU_SECONDS + kernel.now / 1_000_000_000 =>
             {
+                kernel.turn.overrun = Some(Overrun::CpuTime).filter(|_| !kernel.processes.is_empty());
                 Some(format!("{} s of CPU time beyond the simulated time", limits::EXTRA_CPU_SECONDS))
             }
             () if kernel.threads.len() > limits::THREADS => {

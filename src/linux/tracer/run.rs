@@ -3,7 +3,9 @@
 use super::{Tracer, watch};
 use crate::arch::clock::READ_TIME;
 use crate::arch::{Registers, cpu};
+use crate::cancel::is_cancelled;
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
+use crate::internal::Overrun;
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::{RealThread, Status, is_kick};
@@ -68,7 +70,7 @@ impl Tracer {
             if next == Next::Leave || !kernel.threads.contains_key(&tid) {
                 return;
             }
-            if next == Next::Yield || kernel.now > self.horizon {
+            if next == Next::Yield || kernel.now > self.horizon || is_cancelled() {
                 break;
             }
         }
@@ -275,6 +277,7 @@ impl Tracer {
                 self.end_node(kernel, 128 + libc::SIGKILL);
                 return Next::Leave;
             }
+            kernel.turn.overrun = Some(Overrun::EndlessLoop);
             kernel.print_last(limits::ENDLESS_LOOP.to_string());
             self.stops.insert(tid, Stop::Signal(libc::SIGABRT));
             return Next::Continue;

@@ -1,6 +1,7 @@
-//! Interrupts a thread that computes for long without a stop, that waits in the real kernel, or whose node has too much memory. How busy
-//! the machine is makes no difference.
+//! Interrupts a thread that computes for long without a stop, that waits in the real kernel, whose node has too much memory, or whose
+//! run is cancelled. How busy the machine is makes no difference.
 
+use crate::cancel::is_cancelled;
 use crate::limits;
 use crate::sys::ptrace::RealThread;
 use std::collections::BTreeMap;
@@ -148,7 +149,9 @@ fn keep() {
             let (first, start, last) = seen.get(&thread).copied().unwrap_or((count, spent, 0));
             // A thread that has ended meanwhile has no time.
             let was_computing = spent.saturating_sub(start) > TURN * u64::from(watch.turns());
-            if first != count {
+            if is_cancelled() {
+                RealThread(thread).signal(libc::SIGSTOP);
+            } else if first != count {
                 seen.insert(thread, (count, spent, spent));
             } else if was_computing || sleeps && spent == last {
                 seen.remove(&thread);

@@ -11,6 +11,7 @@ use netsplit::check::shrink::Options as Search;
 use netsplit::fault::Fault;
 use netsplit::judge::Checked;
 use netsplit_course::test::Test;
+use netsplit_scenario::executables::Ending;
 use netsplit_scenario::failure::Violation;
 use netsplit_scenario::runner::{Finished, Observe};
 use std::ops::RangeInclusive;
@@ -30,7 +31,7 @@ pub(super) fn explain(test: &Test, shown: usize, options: &Options) -> Result<()
     let failure = test.failure().context("the test has failed")?;
     let (name, seed, last) = (&test.runner.scenario.name, failure.seed, test.grade.hints.len() + 3);
     say(&format!("\n{}, seed {seed}\n  {failure}", test.title()));
-    if failure.is_endless() {
+    if test.ending() == Some(Ending::Endless) {
         say("\nThere are no further hints on an endless loop.");
         return Ok(());
     }

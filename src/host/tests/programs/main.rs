@@ -26,6 +26,7 @@ macro_rules! need_python {
 }
 
 mod calls;
+mod checks;
 mod disk;
 mod files;
 mod further;

@@ -1,0 +1,63 @@
+//! The hook by which real programs bring their checks and their account of a failure into any simulation that has one.
+
+use super::{Checks, Engine};
+use crate::base::node::NodeId;
+use crate::judging::assertions::Assertions;
+use crate::judging::judge::Checked;
+use crate::judging::property::Property;
+use crate::observe::record::Observer;
+use crate::page::Entry;
+use crate::world::World;
+use std::any::Any;
+
+/// The [extension](crate::process::Process::extension) of a type of process that runs real programs.
+pub struct Programs {
+    /// Returns the default checks for the nodes of a new simulation.
+    pub checks: fn(&World) -> Vec<Property<'static>>,
+    /// Returns the assertions that programs have reported so far.
+    pub assertions: fn(&World) -> Assertions,
+    /// Returns the observer that an account needs, or `None` if a diagram suits these nodes better.
+    pub observer: fn(&World) -> Option<Box<dyn Observer>>,
+    /// Returns the account of a violation, in the order of time.
+    pub account: fn(&Violated<'_>) -> Vec<Entry>,
+    /// Returns whether all programs were stopped from outside.
+    pub is_cancelled: fn() -> bool,
+}
+
+/// A run up to a violation.
+#[non_exhaustive]
+pub struct Violated<'a> {
+    pub world: &'a World,
+    /// The result of [`Programs::observer`].
+    pub observer: &'a dyn Any,
+    pub check: &'a Checked,
+    /// The node that is at fault, or the client that has seen the violation.
+    pub subject: Option<NodeId>,
+}
+
+impl Programs {
+    pub(crate) fn of(world: &World) -> Option<&'static Programs> {
+        world.extensions().find_map(<dyn Any>::downcast_ref)
+    }
+}
+
+impl Engine {
+    /// Returns the assertions that programs have reported so far.
+    #[doc(hidden)]
+    pub fn assertions(&self) -> Assertions {
+        Programs::of(self.world()).map(|programs| (programs.assertions)(self.world())).unwrap_or_default()
+    }
+
+    /// Returns the checks of the parts, followed by the default checks of programs.
+    pub(crate) fn checks_with_defaults(&self) -> Checks {
+        let mut checks = self.checks();
+        let defaults = Programs::of(self.world()).map(|programs| (programs.checks)(self.world()));
+        for mut property in defaults.unwrap_or_default() {
+            property.is_default = true;
+            if checks.properties.iter().all(|other| other.name != property.name) {
+                checks.properties.push(property);
+            }
+        }
+        checks
+    }
+}
