@@ -1,5 +1,6 @@
 //! Tests of the library. One program, because each takes a second to link.
 
+mod allowed_faults;
 mod caveats;
 mod checker;
 mod client;
@@ -30,5 +31,6 @@ mod specifications;
 mod strategies;
 mod timing;
 mod transactions;
+mod unrepeated;
 mod vacuous;
 mod verdicts;

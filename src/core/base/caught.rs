@@ -4,12 +4,16 @@
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Mutex, Once, PoisonError};
 
-/// Marks the message of an abort. The payload stays a `String`, which is what tests and `#[should_panic]` expect.
+/// The start of the payload of an abort.
 const ABORTED: &str = "the simulator failed: ";
+
+/// The payloads of all aborts so far. Their type cannot mark them, since tests and `#[should_panic]` expect a `String`.
+static ABORTS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 /// The number of running calls of [`catch_abort`]. It is global because an abort may begin on a worker thread.
 static ABORT_CATCHERS: AtomicUsize = AtomicUsize::new(0);
@@ -18,6 +22,49 @@ thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     static IS_ABORTING: Cell<bool> = const { Cell::new(false) };
     static CAUGHT: RefCell<String> = const { RefCell::new(String::new()) };
+    static LIMIT: Cell<Option<Limit>> = const { Cell::new(None) };
+}
+
+/// A limit of exhaustive search. Code that reaches one panics, which is no violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Limit {
+    /// There is no time.
+    Time,
+    /// An event has too many random outcomes.
+    #[cfg(feature = "explorer")]
+    Outcomes,
+}
+
+impl Limit {
+    #[cold]
+    #[track_caller]
+    pub(crate) fn reach(self, message: std::fmt::Arguments<'_>) -> ! {
+        LIMIT.set(Some(self));
+        panic!("{message}")
+    }
+}
+
+/// Returns the reading of a clock by `call`, or reaches [`Limit::Time`] if there is none.
+#[inline]
+#[track_caller]
+pub(crate) fn expect_time<T>(reading: Option<T>, call: &str) -> T {
+    match reading {
+        Some(reading) => reading,
+        None => no_time(call),
+    }
+}
+
+#[cold]
+#[inline(never)]
+#[track_caller]
+fn no_time(call: &str) -> ! {
+    Limit::Time.reach(format_args!("{call} under exhaustive search, which has no time"))
+}
+
+/// Like [`caught`], but also returns the limit that has caused the panic, if one has.
+pub(crate) fn caught_with_limit<R>(body: impl FnOnce() -> R) -> Result<R, (String, Option<Limit>)> {
+    LIMIT.set(None);
+    caught(body).map_err(|message| (message, LIMIT.take()))
 }
 
 /// Returns true if the current panic of this thread will be caught and reported.
@@ -28,11 +75,15 @@ pub(crate) fn is_catching() -> bool {
 /// Panics with a failure of the simulator itself.
 #[track_caller]
 pub(crate) fn abort(message: &str) -> ! {
-    panic!("{ABORTED}{message}")
+    let payload = format!("{ABORTED}{message}");
+    ABORTS.lock().unwrap_or_else(PoisonError::into_inner).insert(payload.clone());
+    panic!("{payload}")
 }
 
 fn abort_message(panic: &(dyn Any + Send)) -> Option<&str> {
-    panic.downcast_ref::<String>()?.strip_prefix(ABORTED)
+    let payload = panic.downcast_ref::<String>()?;
+    let is_abort = ABORTS.lock().unwrap_or_else(PoisonError::into_inner).contains(payload);
+    is_abort.then(|| &payload[ABORTED.len()..])
 }
 
 /// Runs `body`. If a process [aborts](crate::process::Context::abort) a run, prints nothing and returns its message. Other panics

@@ -386,7 +386,9 @@ impl Experiment<'_> {
     ) -> Option<Shrunk> {
         let is_eventual = !violated.must_hold(When::Always);
         let run = |case: &Case, listens: bool| self.repeat(case, violated, listens);
-        shrink(&Subject { run: &run, is_eventual }, case, options, progress, interrupted)
+        let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
+        let permits = |fault: &_| allowed.permits(fault);
+        shrink(&Subject { run: &run, is_eventual, permits: &permits }, case, options, progress, interrupted)
     }
 }
 

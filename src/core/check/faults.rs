@@ -3,13 +3,9 @@
 use super::shrink::{Case, Spell};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
-#[cfg(feature = "explorer")]
-use crate::base::sorted::Set;
 use crate::base::time::Time;
-#[cfg(feature = "explorer")]
-use crate::faults::fault::FaultKind;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::{Drawn, Nemesis};
+use crate::faults::nemesis::{Allowed, Drawn, Nemesis};
 use crate::simulation::{Engine, Target};
 use crate::world::World;
 use std::sync::Arc;
@@ -40,29 +36,20 @@ pub struct Aimed {
     pub find: Arc<FindFaults>,
 }
 
+/// Returns the nodes that are not clients.
+pub(super) fn servers(world: &World) -> Vec<NodeId> {
+    world.ids().filter(|node| !world.is_client(*node)).collect()
+}
+
 impl FaultSchedule {
-    /// Returns the kinds of faults that a run can have, without aimed ones, which hit no other node.
-    #[cfg(feature = "explorer")]
-    pub(super) fn kinds(&self) -> Set<FaultKind> {
-        self.each_kind().collect()
-    }
-
-    /// Returns how many nodes may be down at once.
-    #[cfg(feature = "explorer")]
-    pub(super) fn most_down(&self) -> usize {
-        self.each_kind().filter(|kind| *kind == FaultKind::Crash).count()
-    }
-
-    #[cfg(feature = "explorer")]
-    fn each_kind(&self) -> impl Iterator<Item = FaultKind> {
-        let planned = self.plan.iter().filter_map(|planned| planned.fault.kind());
-        planned.chain(self.nemesis.iter().flat_map(Nemesis::fault_kinds))
+    /// Returns the faults and edits that the nemesis and the plan allow.
+    pub(super) fn allowed(&self, world: &World) -> Allowed {
+        Allowed::new(self.nemesis.as_ref(), servers(world)).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.
     pub(super) fn draw(&self, world: &World, seed: u64) -> Drawn {
-        let nodes: Vec<NodeId> = world.ids().filter(|id| !world.is_client(*id)).collect();
-        let drawn = self.nemesis.as_ref().map(|nemesis| nemesis.draw(&Random::new(seed), &nodes));
+        let drawn = self.nemesis.as_ref().map(|nemesis| nemesis.draw(&Random::new(seed), &servers(world)));
         drawn.unwrap_or_default()
     }
 

@@ -9,7 +9,7 @@ use super::history::{ClientEvent, History};
 use super::outcome::Violated;
 use super::table::{MAX_INTERNED, Numbered, PairMap};
 use super::{HistoryProperty, Rules};
-use crate::base::caught::caught;
+use crate::base::caught::caught_with_limit;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::protocol::effect::{Effect, Other};
@@ -69,7 +69,7 @@ pub(super) struct HandlerOutcome {
 #[derive(Clone)]
 pub(super) enum Transition {
     Outcomes(Range<u32>),
-    Panics(String),
+    Panics(Box<Violated>),
 }
 
 struct KnownHistory {
@@ -166,7 +166,7 @@ impl<'s> Catalogue<'s> {
         if world.is_syncing(node) {
             events.push(LocalEvent::Sync);
         }
-        if self.rules.crashes > 0 && !world.is_client(node) {
+        if self.rules.crashes > 0 && !world.is_client(node) && !self.rules.spared.contains(&node) {
             for kept in 0..=world.storage(node).unsynced() {
                 events.push(LocalEvent::Crash(kept, false));
                 if world.storage(node).can_tear(kept) {
@@ -281,8 +281,10 @@ impl<'s> Catalogue<'s> {
             if let Event::Message { letter, .. } = &mut event {
                 *letter = mail.copy(*letter);
             }
-            if let Err(panic) = caught(|| world.apply(event, &mut **mail, &mut choices, &mut effects)) {
-                return Transition::Panics(panic);
+            if let Err((panic, limit)) =
+                caught_with_limit(|| world.apply(event, &mut **mail, &mut choices, &mut effects))
+            {
+                return Transition::Panics(Violated::panic(panic, limit));
             }
             let after = self.current_state(node);
             let mut delta = self.node_states[after].fingerprint.wrapping_sub(before);

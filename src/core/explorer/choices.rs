@@ -1,5 +1,6 @@
 //! The environment of handlers during a search: no time, and every random choice in turn.
 
+use crate::base::caught::Limit;
 use crate::base::distribution::Distribution;
 use crate::base::time::Time;
 use crate::protocol::effect::Environment;
@@ -27,7 +28,9 @@ impl Environment for Choices {
     fn choose(&mut self, bound: u32) -> u32 {
         self.bounds.push(bound);
         let outcomes = self.bounds.iter().fold(1usize, |all, bound| all.saturating_mul(*bound as usize));
-        assert!(outcomes <= self.most, "an event has more than {} {TOO_MANY}", self.most);
+        if outcomes > self.most {
+            Limit::Outcomes.reach(format_args!("an event has more than {} {TOO_MANY}", self.most));
+        }
         if self.script.len() < self.bounds.len() {
             self.script.push(0);
         }

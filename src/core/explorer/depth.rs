@@ -69,7 +69,7 @@ impl StateSearch<'_> {
                         }
                         let mut steps = Vec::new();
                         if let Err((action, panic)) = self.steps(&state, fingerprint, &mut steps) {
-                            return (self.violated(start, &path, Some(action), Violated::new(panic)), None);
+                            return (self.violated(start, &path, Some(action), *panic), None);
                         }
                         if depth < limit {
                             path.push(PathState { state, steps, next: 0 });

@@ -37,9 +37,10 @@ mod worker;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
 pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
-pub(crate) use outcome::{PathEvent, PathStep, Trail};
+pub(crate) use outcome::{Cause, PathEvent, PathStep, Trail};
 pub use symmetry::{Rename, Renaming};
 
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Answer, Property};
@@ -81,7 +82,7 @@ pub enum Order {
 pub const MOST_SPLIT: usize = 16;
 
 /// The rules that determine the steps of a search. See the methods of [`Exploration`].
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Rules {
     messages: Messages,
     /// Whether to skip deliveries without an effect.
@@ -89,6 +90,8 @@ struct Rules {
     drops: u32,
     duplicates: u32,
     crashes: u32,
+    /// The nodes that never crash, in addition to clients.
+    spared: Vec<NodeId>,
     timers: Option<u32>,
     partitions: u32,
     keeps_history: bool,
@@ -192,6 +195,12 @@ impl<'a> Exploration<'a> {
     #[must_use]
     pub fn crashes(mut self, budget: u32) -> Self {
         self.rules.crashes = budget;
+        self
+    }
+
+    /// Exempts `nodes` from crashes.
+    pub(crate) fn sparing(mut self, nodes: Vec<NodeId>) -> Self {
+        self.rules.spared = nodes;
         self
     }
 

@@ -1,6 +1,6 @@
 //! The result of a search: a verdict, a counterexample, and statistics.
 
-use crate::base::caught::caught;
+use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::network::links::Links;
 use std::fmt;
@@ -55,6 +55,17 @@ pub struct Progress {
     pub bytes: usize,
 }
 
+/// Why a path ends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// A property does not hold.
+    Property,
+    /// The property with this name panics.
+    PropertyPanics(String),
+    HandlerPanics,
+    Limit(Limit),
+}
+
 /// A violated property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Violated {
@@ -62,20 +73,32 @@ pub(super) struct Violated {
     pub(super) property: String,
     /// Why it is violated, or an empty string.
     pub(super) reason: String,
+    pub(super) cause: Cause,
 }
 
 impl Violated {
     /// Returns a violation without a reason.
     pub(super) fn new(property: String) -> Self {
-        Violated { property, reason: String::new() }
+        Violated { property, reason: String::new(), cause: Cause::Property }
+    }
+
+    /// Returns the violation of a handler that panics.
+    pub(super) fn panic(message: String, limit: Option<Limit>) -> Box<Self> {
+        Box::new(Violated {
+            cause: limit.map_or(Cause::HandlerPanics, Cause::Limit),
+            ..Violated::new(message)
+        })
     }
 
     /// Evaluates a property, and returns how it is violated. A property that panics is violated.
     pub(super) fn by(property: &str, holds: impl FnOnce() -> Result<(), String>) -> Option<Self> {
-        match caught(holds) {
+        match caught_with_limit(holds) {
             Ok(Ok(())) => None,
-            Ok(Err(reason)) => Some(Violated { property: property.to_string(), reason }),
-            Err(panic) => Some(Violated::new(format!("{property} (which panics: {panic})"))),
+            Ok(Err(reason)) => Some(Violated { reason, ..Violated::new(property.to_string()) }),
+            Err((panic, limit)) => Some(Violated {
+                cause: limit.map_or_else(|| Cause::PropertyPanics(property.to_string()), Cause::Limit),
+                ..Violated::new(format!("{property} (which panics: {panic})"))
+            }),
         }
     }
 }
@@ -97,18 +120,14 @@ pub struct Counterexample {
     pub drawing: String,
     /// The steps, for a replay in the timed simulation.
     pub(crate) trail: Trail,
+    pub(crate) cause: Cause,
 }
 
 impl Counterexample {
     /// Returns whether the search failed because a process needs something that exhaustive search lacks, such as a
     /// clock. This says nothing about the scenario.
     pub fn needs_time(&self) -> bool {
-        self.property.contains("under exhaustive search")
-    }
-
-    /// Returns whether the search failed because a process reads a clock.
-    pub(crate) fn reads_clock(&self) -> bool {
-        self.property.contains("which has no time")
+        self.cause == Cause::Limit(Limit::Time)
     }
 }
 

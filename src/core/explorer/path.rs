@@ -62,7 +62,7 @@ pub(super) fn counterexample(
     }
     let drawing = draw(&space.catalogue.world, &rows, &trail);
     let last = describe_states(space, &before, &state, &violated);
-    let Violated { property, reason } = violated;
+    let Violated { property, reason, cause } = violated;
     Counterexample {
         property,
         reason,
@@ -71,6 +71,7 @@ pub(super) fn counterexample(
         cycle: None,
         drawing,
         trail,
+        cause,
     }
 }
 

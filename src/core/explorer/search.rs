@@ -6,9 +6,9 @@
 
 use super::catalogue::Missing;
 use super::checker::{Checker, NewStates, StateViolation};
-use super::choices::{FEW_OUTCOMES, TOO_MANY};
+use super::choices::FEW_OUTCOMES;
 use super::level::{DepthLevel, States, StepOrigin};
-use super::outcome::Violated;
+use super::outcome::{Cause, Violated};
 use super::path::counterexample;
 use super::pool::ThreadPool;
 use super::reduction::{self, NodeSet};
@@ -17,6 +17,7 @@ use super::symmetry::Orbits;
 use super::table::{SHARDS, Table};
 use super::worker::{Worker, insert_all, shards_per_thread};
 use super::{Bound, Counterexample, Exploration, Explored, Order, Progress, Rules, Trail, Verdict};
+use crate::base::caught::Limit;
 use crate::judging::property::When;
 use crate::simulation::SearchStart;
 use std::ops::Range;
@@ -72,7 +73,7 @@ impl<'s> StateSearch<'s> {
             Worker::new(Checker::new(world, &options.properties), orbits)
         };
         let (histories, properties) = (&options.history_properties, &options.properties);
-        let rules = Rules { most_outcomes: options.max_states.max(FEW_OUTCOMES), ..options.rules };
+        let rules = Rules { most_outcomes: options.max_states.max(FEW_OUTCOMES), ..options.rules.clone() };
         let space = StateSpace::new(world, mail, rules, histories, properties);
         StateSearch {
             options,
@@ -92,9 +93,10 @@ impl<'s> StateSearch<'s> {
         let SearchStart { in_flight, has_started, .. } = self.options.start.search_start();
         let mut initial = match self.space_mut().initial(in_flight, has_started) {
             Ok(initial) => initial,
-            Err(property) => {
+            Err(panic) => {
+                let Violated { property, reason, cause } = *panic;
                 let trail = Trail { started: Vec::new(), steps: Vec::new() };
-                let [reason, state, drawing] = [const { String::new() }; 3];
+                let [state, drawing] = [const { String::new() }; 2];
                 let path = Counterexample {
                     property,
                     reason,
@@ -103,6 +105,7 @@ impl<'s> StateSearch<'s> {
                     cycle: None,
                     drawing,
                     trail,
+                    cause,
                 };
                 return self.explored(0, Verdict::Violated(path), None);
             }
@@ -230,7 +233,7 @@ impl<'s> StateSearch<'s> {
         state: &[u32],
         fingerprint: u128,
         into: &mut Vec<Successor>,
-    ) -> Result<(), (StepKind, String)> {
+    ) -> Result<(), (StepKind, Box<Violated>)> {
         loop {
             into.clear();
             let mut missing = Vec::new();
@@ -335,7 +338,7 @@ impl<'s> StateSearch<'s> {
             let result = self.steps(state, fingerprint, &mut steps);
             generated += steps.len();
             if let Err((action, panic)) = result {
-                let (origin, violated) = ((place, steps.len() as u32), Violated::new(panic));
+                let (origin, violated) = ((place, steps.len() as u32), *panic);
                 violation = violation.or(Some(StateViolation { origin, panicked: Some(action), violated }));
             }
             for (index, step) in steps.iter().enumerate() {
@@ -433,7 +436,7 @@ impl<'s> StateSearch<'s> {
 
     pub(super) fn explored(&self, depth: usize, verdict: Verdict, stopped: Option<Bound>) -> Explored {
         let (verdict, stopped) = match verdict {
-            Verdict::Violated(path) if path.property.contains(TOO_MANY) => {
+            Verdict::Violated(path) if path.cause == Cause::Limit(Limit::Outcomes) => {
                 (Verdict::Unknown, Some(Bound::States))
             }
             verdict => (verdict, stopped),

@@ -8,7 +8,9 @@
 use super::catalogue::{Catalogue, HandlerOutcome, LOCAL, LocalEvent, Missing, Transition};
 use super::choices::TOO_MANY;
 use super::memory::Memories;
+use super::outcome::Violated;
 use super::{HistoryProperty, MOST_SPLIT, Messages, Rules};
+use crate::base::caught::Limit;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::judging::property::Property;
@@ -107,7 +109,7 @@ impl<'s> StateSpace<'s> {
             links.map(|(from, to)| is_cut(from, to)).collect()
         };
         StateSpace {
-            catalogue: Catalogue::new(world.clone(), mail.clone_mail(), rules, history_properties),
+            catalogue: Catalogue::new(world.clone(), mail.clone_mail(), rules.clone(), history_properties),
             properties,
             memories: Memories::new(properties),
             rules,
@@ -124,7 +126,7 @@ impl<'s> StateSpace<'s> {
         &mut self,
         in_flight: &[(NodeId, NodeId, Letter)],
         has_started: bool,
-    ) -> Result<Vec<Initial>, String> {
+    ) -> Result<Vec<Initial>, Box<Violated>> {
         let mut state: Vec<u32> = (0..self.nodes).map(|node| self.catalogue.current_state(node)).collect();
         state.extend([0; HEADER]);
         for (from, to, letter) in in_flight {
@@ -141,7 +143,8 @@ impl<'s> StateSpace<'s> {
                 };
                 let most = self.rules.most_outcomes;
                 if started.len() + outcomes.len() > most {
-                    return Err(format!("the start of all nodes has more than {most} {TOO_MANY}"));
+                    let message = format!("the start of all nodes has more than {most} {TOO_MANY}");
+                    return Err(Violated::panic(message, Some(Limit::Outcomes)));
                 }
                 for outcome in outcomes {
                     let before = self.header(&state)[HISTORY];
@@ -222,7 +225,7 @@ impl<'s> StateSpace<'s> {
         fingerprint: u128,
         into: &mut Vec<Successor>,
         missing: &mut Vec<Missing>,
-    ) -> Result<(), (StepKind, String)> {
+    ) -> Result<(), (StepKind, Box<Violated>)> {
         let (header, in_flight) = (self.header(state), self.in_flight(state));
         let Rules { messages, drops, duplicates, .. } = self.rules;
         let simple = |action| self.successor(state, fingerprint, action, NO_OUTCOME, header[HISTORY]);
@@ -286,7 +289,7 @@ impl<'s> StateSpace<'s> {
         transition: Result<&Transition, Missing>,
         into: &mut Vec<Successor>,
         missing: &mut Vec<Missing>,
-    ) -> Result<(), (StepKind, String)> {
+    ) -> Result<(), (StepKind, Box<Violated>)> {
         let outcomes = match transition {
             Ok(Transition::Outcomes(outcomes)) => outcomes.clone(),
             Ok(Transition::Panics(panic)) => return Err((action, panic.clone())),

@@ -3,7 +3,6 @@
 use super::catalogue::Missing;
 use super::checker::{Checker, NewStates, StateViolation};
 use super::level::DepthLevel;
-use super::outcome::Violated;
 use super::reduction::{NodeSet, bit_of, persistent_sets};
 use super::successors::{StateSpace, Successor};
 use super::symmetry::Orbits;
@@ -99,7 +98,7 @@ impl<'s> Worker<'s> {
             self.checker.remember(space, state, &mut self.steps[first..]);
             let steps = &self.steps[first..];
             if let Err((action, panic)) = result {
-                let (origin, violated) = ((place, steps.len() as u32), Violated::new(panic));
+                let (origin, violated) = ((place, steps.len() as u32), *panic);
                 self.violation.get_or_insert(StateViolation { origin, panicked: Some(action), violated });
             }
             let is_in = |step: &Successor, set: NodeSet| bit_of(&space.catalogue, step) & set != 0;

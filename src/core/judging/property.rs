@@ -1,7 +1,7 @@
 //! Properties: named conditions on the state of a simulation.
 
 use super::blame::blame;
-use crate::base::caught::caught;
+use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::protocol::process::{AnyValue, Process, Value};
@@ -324,7 +324,7 @@ impl<'a> Property<'a> {
 
     /// Returns whether the condition reads the time of `world`, which has none.
     pub(crate) fn reads_time(&self, world: &World) -> bool {
-        caught(|| self.holds(world)).is_err_and(|panic| panic.contains("world.now()"))
+        matches!(caught_with_limit(|| self.holds(world)), Err((_, Some(Limit::Time))))
     }
 
     /// Returns whether the condition holds in `world`, as if it were the first state of a run.

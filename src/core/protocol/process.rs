@@ -12,6 +12,7 @@ use super::request::RequestId;
 use super::storage::{StorageError, Write, encode};
 use super::timers::Timers;
 pub use super::value::{AnyMessage, AnyValue, Value};
+use crate::base::caught::expect_time;
 use crate::base::distribution::Distribution;
 use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
@@ -163,7 +164,7 @@ impl<P: Process> Context<'_, P> {
     /// exhaustively.
     #[track_caller]
     pub fn now(&self) -> Time {
-        self.core.environment.now().expect("ctx.now() under exhaustive search, which has no time")
+        expect_time(self.core.environment.now(), "ctx.now()")
     }
 
     /// Returns the time on the node's wall clock in nanoseconds since the start of the run. It is negative if the clock has jumped back
@@ -174,7 +175,7 @@ impl<P: Process> Context<'_, P> {
     #[track_caller]
     pub fn signed_now(&self) -> i128 {
         let now = self.core.environment.signed_now();
-        now.expect("ctx.signed_now() under exhaustive search, which has no time")
+        expect_time(now, "ctx.signed_now()")
     }
 
     /// Returns the time on the node's monotonic clock, which measures spans. Faults can make it drift, but it never jumps.
@@ -184,7 +185,7 @@ impl<P: Process> Context<'_, P> {
     #[track_caller]
     pub fn monotonic(&self) -> Time {
         let now = self.core.environment.monotonic();
-        now.expect("ctx.monotonic() under exhaustive search, which has no time")
+        expect_time(now, "ctx.monotonic()")
     }
 
     /// Returns the true time, which no fault changes, to compare an event with [`World::last_fault`](crate::world::World::last_fault).

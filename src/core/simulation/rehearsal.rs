@@ -22,6 +22,11 @@ impl Engine {
         self.network.loses_messages()
     }
 
+    /// Returns whether the network loses messages of this link.
+    pub(crate) fn is_lossy(&self, from: NodeId, to: NodeId) -> bool {
+        self.network.fate(from, to, [0; 2], || [0; 2]) == Fate::Lost
+    }
+
     /// Returns about the shortest and the longest delay that the network can draw for a message.
     pub(crate) fn delays(&self, from: NodeId, to: NodeId) -> RangeInclusive<Duration> {
         let drawn = |delay| match self.network.fate(from, to, [u64::MAX, delay], || [u64::MAX; 2]) {

@@ -1,6 +1,7 @@
 //! The time, and the clocks of nodes.
 
 use super::World;
+use crate::base::caught::expect_time;
 use crate::base::clock::{Clock, Offset};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -57,7 +58,7 @@ impl World {
     /// Panics under exhaustive search, which has no time.
     #[track_caller]
     pub fn now(&self) -> Time {
-        self.now.expect("world.now() under exhaustive search, which has no time")
+        expect_time(self.now, "world.now()")
     }
 
     /// Returns when the latest fault began, or `None` if there was none. Repairs do not count, and neither do faults under exhaustive

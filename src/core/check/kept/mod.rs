@@ -108,7 +108,7 @@ impl Experiment<'_> {
             return Ok(None);
         }
         let mut unseen: Vec<&Tie> = kept.ties().filter(|tie| !timeline.has_name(tie)).collect();
-        let bounds = Bounds::of(self, &kept.case);
+        let bounds = Bounds::of(self, &kept.case, run.sim.world());
         let (mut spent, mut number) = (0, 0);
         while spent < events {
             let neighbour = Neighbour::new(kept, &bounds, number);

@@ -12,8 +12,10 @@ use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::{Base, Case, Spell};
 use crate::faults::fault::{Edit, Fault, FaultKind};
+use crate::faults::nemesis::Allowed;
 use crate::network::Address;
 use crate::network::links::Links;
+use crate::world::World;
 use std::time::Duration;
 
 /// The limits on the faults of neighbours.
@@ -24,11 +26,12 @@ pub(super) struct Bounds {
     longest: Map<Option<FaultKind>, Duration>,
     /// The nodes that are on a side of some partition.
     partitioned: Set<NodeId>,
+    allowed: Allowed,
 }
 
 impl Bounds {
     /// Returns the smallest bounds that contain a case and the faults of some seeds.
-    pub(super) fn of(experiment: &Experiment<'_>, case: &Case) -> Bounds {
+    pub(super) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
         let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
             let Ok((sim, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else {
@@ -50,7 +53,25 @@ impl Bounds {
                 partitioned.extend(fault.nodes());
             }
         }
-        Bounds { end, longest, partitioned }
+        Bounds { end, longest, partitioned, allowed: experiment.faults.allowed(world) }
+    }
+
+    /// Adds `node` to a side of a partition, to the first if `prefers_first`. An allowed partition stays allowed.
+    fn widen(&self, links: &mut Links, node: NodeId, prefers_first: bool) {
+        let permits = |links: &Links| self.allowed.permits(&Fault::Partition(links.clone()));
+        for is_first in [prefers_first, !prefers_first] {
+            let mut wider = links.clone();
+            if is_first {
+                wider.from.push(node)
+            } else {
+                wider.to.push(node)
+            }
+
+            if permits(&wider) || !permits(links) {
+                *links = wider;
+                return;
+            }
+        }
     }
 }
 
@@ -143,9 +164,9 @@ impl<'k> Neighbour<'k> {
         if random.below(4) == 0 {
             for Spell { fault, .. } in &mut case.faults {
                 let named = fault.nodes();
-                let Fault::Partition(Links { from, to, .. }) = fault else { continue };
+                let Fault::Partition(links) = fault else { continue };
                 for node in self.bounds.partitioned.iter().filter(|node| !named.contains(node)) {
-                    if random.below(2) == 0 { from.push(*node) } else { to.push(*node) }
+                    self.bounds.widen(links, *node, random.below(2) == 0);
                 }
             }
         }

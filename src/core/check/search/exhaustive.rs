@@ -1,18 +1,22 @@
 //! The exhaustive search of a sweep: every order of the first events, under few faults. (Feature `explorer`.)
 //!
-//! A finding fails the sweep only if a timed run with its faults and delays shows it. Other findings are described in a remark.
+//! A finding fails the sweep only if a timed run with its faults and delays shows it, or if the same search does not find
+//! it again. Other findings are described in a remark.
 
 use super::remark::{Remark, Untimed};
+use super::runs::{GoesOn, Seen};
 use crate::base::caught::caught;
+use crate::base::node::NodeId;
 use crate::base::sorted::Set;
-use crate::check::experiment::{Experiment, NO_PANIC};
+use crate::base::time::Time;
+use crate::check::experiment::{Experiment, NO_PANIC, PANICS};
 use crate::check::shrink::{Base, Case};
 use crate::check::timed::{self, Obstacle};
-use crate::explorer::{Counterexample, Exploration, Explored, Verdict};
-use crate::faults::fault::{Change, Edit, Fault, FaultKind};
+use crate::explorer::{Cause, Counterexample, Exploration, Explored, Verdict};
+use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
-use crate::judging::property::Property;
+use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 
 /// The budgets of one search. The searches share the number of states, so one with smaller budgets gets deeper.
@@ -75,7 +79,7 @@ impl<'e> Exhaustive<'e> {
         &mut self,
         events: u64,
         threads: usize,
-        goes_on: &dyn Fn() -> bool,
+        goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
         let first = self
@@ -100,21 +104,21 @@ impl<'e> Exhaustive<'e> {
         max_timers: u32,
         states: usize,
         threads: usize,
-        goes_on: &dyn Fn() -> bool,
+        goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
-        let kinds = experiment.faults.kinds();
+        let may_crash = experiment.spared(&sim).len() < sim.world().count();
         let is_possible = |Budget { crashes, drops, .. }: &&mut Budget| {
-            (*crashes == 0 || kinds.contains(&FaultKind::Crash)) && (*drops == 0 || sim.loses_messages())
+            (*crashes == 0 || may_crash) && (*drops == 0 || sim.loses_messages())
         };
         let budgets: Vec<&mut Budget> = budgets.iter_mut().filter(is_possible).collect();
         let share = states / budgets.len();
         for budget in budgets.into_iter().take_while(|_| goes_on()) {
+            let mut left = share;
             // A scenario that cannot be searched panics.
             let verdict = caught(|| {
-                let mut left = share;
                 loop {
                     let Explored { verdict, distinct, .. } =
                         experiment.search(*budget, &sim, left, threads, goes_on);
@@ -129,26 +133,53 @@ impl<'e> Exhaustive<'e> {
             else {
                 continue;
             };
-            if path.reads_clock() {
+            if path.needs_time() {
                 say(Remark::ReadsClock);
-            } else if path.needs_time() {
-                say(Remark::Unsearchable { why: path.property.clone() });
-            }
-            if path.reads_clock() || path.needs_time() {
                 self.is_impossible = true;
                 return None;
             }
-            let timed = experiment.timed_run(&path).map_err(Untimed::NotFound);
-            match timed.and_then(|(case, violated)| experiment.possible(case, &violated, &sim, &kinds)) {
+
+            let timed = experiment.timed_run_while(&path, goes_on).map_err(Untimed::NotFound);
+            let why = match timed.and_then(|seen| experiment.possible(seen, &sim, goes_on)) {
                 Ok(found) => return Some(found),
-                Err(why) if self.remarked.insert(path.property.clone()) => {
-                    say(Remark::NoTimedRun { check: path.property, why, steps: path.steps });
-                }
-                Err(_) => {}
+                Err(why) => why,
+            };
+            if !self.remarked.insert(path.property.clone()) {
+                continue;
             }
+
+            let again = caught(|| experiment.search(*budget, &sim, left, threads, goes_on).verdict);
+            let repeats =
+                matches!(again, Ok(Verdict::Violated(again)) if again.steps.len() == path.steps.len());
+            let why = match goes_on() {
+                true if !repeats => return Some(unrepeated(&path)),
+                true => why,
+                false => Untimed::Interrupted,
+            };
+            say(Remark::NoTimedRun { check: path.property, why, steps: path.steps });
         }
         None
     }
+}
+
+/// Returns the name of the check that a timed run along `path` violates.
+fn check_of(path: &Counterexample) -> String {
+    match &path.cause {
+        Cause::Property => path.property.clone(),
+        Cause::PropertyPanics(name) => format!("{name}{PANICS}"),
+        Cause::HandlerPanics | Cause::Limit(_) => NO_PANIC.to_string(),
+    }
+}
+
+/// Returns the violation of a scenario that is not deterministic. No run is known to show it, so its case is empty.
+fn unrepeated(path: &Counterexample) -> Seen {
+    let reason = match path.cause {
+        Cause::Property if path.reason.is_empty() => "it does not hold",
+        Cause::Property => &path.reason,
+        _ => &path.property,
+    };
+    let how = format!("{reason}, after {} steps of exhaustive search", path.steps.len());
+    (Case::default(), Checked::violated(&check_of(path), When::Always.word(), how, Time::ZERO))
 }
 
 impl Experiment<'_> {
@@ -165,11 +196,12 @@ impl Experiment<'_> {
         sim: &Engine,
         states: usize,
         threads: usize,
-        goes_on: &dyn Fn() -> bool,
+        goes_on: GoesOn<'_>,
     ) -> Explored {
         Exploration::new((self.scenario)(0))
             .timers(timers)
             .crashes(crashes)
+            .sparing(self.spared(sim))
             .drops(drops)
             .max_states(states.max(1))
             .threads(threads)
@@ -179,47 +211,51 @@ impl Experiment<'_> {
             .run()
     }
 
+    /// Returns the nodes that the sweep never crashes.
+    fn spared(&self, sim: &Engine) -> Vec<NodeId> {
+        let allowed = self.faults.allowed(sim.world());
+        sim.world().ids().filter(|node| !allowed.permits(&Fault::Crash(*node))).collect()
+    }
+
     /// Restricts a case to faults and delays that the sweep could draw.
     ///
     /// # Errors
     /// Returns what else the violation needs.
-    fn possible(
-        &self,
-        mut case: Case,
-        violated: &Checked,
-        sim: &Engine,
-        kinds: &Set<FaultKind>,
-    ) -> Result<(Case, Checked), Untimed> {
-        let is_foreign = |fault: &&Fault| !fault.kind().is_some_and(|kind| kinds.contains(&kind));
-        if let Some(fault) = case.faults.iter().map(|spell| &spell.fault).find(is_foreign) {
-            return Err(Untimed::NeedsFault(fault.to_string()));
+    fn possible(&self, (case, violated): Seen, sim: &Engine, goes_on: GoesOn<'_>) -> Result<Seen, Untimed> {
+        let allowed = self.faults.allowed(sim.world());
+        if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
+            return Err(Untimed::NeedsFault(spell.fault.to_string()));
         }
-        let slower = || Untimed::NeedsDelays;
-        let crashes = || case.faults.iter().filter(|spell| matches!(spell.fault, Fault::Crash(_)));
-        let down_at =
-            |time| crashes().filter(|it| it.at <= time && it.until.is_none_or(|end| time < end)).count();
-        if crashes().any(|crash| down_at(crash.at) > self.faults.most_down()) {
-            return Err(Untimed::NeedsCrashes);
-        }
-        // Pauses and slow links delay messages by any time.
-        if !kinds.contains(&FaultKind::Pause) && !kinds.contains(&FaultKind::SlowLinks) {
-            if let Base::Constant(delay) = case.base {
-                let nodes = || sim.world().ids();
-                let mut links = nodes().flat_map(|from| nodes().map(move |to| (from, to)));
-                if !links.all(|(from, to)| sim.delays(from, to).contains(&delay)) {
-                    return Err(slower());
-                }
+
+        let nearest_delay = |from, to, delay| {
+            if allowed.permits_edit(from, to, Change::Delay(delay)) || allowed.permits_waiting(to) {
+                return delay;
             }
-            for Edit { address, change, .. } in &mut case.edits {
-                let delays = sim.delays(address.from, address.to);
-                if let Change::Delay(delay) | Change::Duplicate(delay) = change {
-                    *delay = (*delay).clamp(*delays.start(), *delays.end());
-                }
+            let delays = sim.delays(from, to);
+            delay.clamp(*delays.start(), *delays.end())
+        };
+        if let Base::Constant(delay) = case.base {
+            let nodes = || sim.world().ids();
+            if !nodes().all(|from| nodes().all(|to| nearest_delay(from, to, delay) == delay)) {
+                return Err(Untimed::NeedsDelays);
             }
         }
-        let run = self.run(&self.trial_of(&case, violated), &mut Engine::detach_all).map_err(|_| slower())?;
-        let same = run.checks.into_iter().find(|check| check.name == violated.name && !check.holds());
-        Ok((case, same.ok_or_else(slower)?))
+
+        let mut restricted = case.clone();
+        for Edit { address, change, .. } in &mut restricted.edits {
+            let (from, to) = (address.from, address.to);
+            match change {
+                Change::Delay(delay) | Change::Duplicate(delay) => *delay = nearest_delay(from, to, *delay),
+                Change::Drop if sim.is_lossy(from, to) || allowed.permits_edit(from, to, Change::Drop) => {}
+                Change::Drop => return Err(Untimed::NeedsLoss),
+            }
+        }
+        if restricted == case {
+            return Ok((case, violated));
+        }
+
+        let violated = self.violated_by(&restricted, &violated.name, goes_on).ok_or(Untimed::NeedsDelays)?;
+        Ok((restricted, violated))
     }
 
     /// Returns a timed run that takes the steps of `path` and violates the same property.
@@ -227,16 +263,17 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns the last obstacle if there is no such run.
     pub fn timed_run(&self, path: &Counterexample) -> Result<(Case, Checked), Obstacle> {
-        let mut names = self.properties.iter().map(|property| &*property.name);
-        let is_check = names.any(|name| name == path.property)
-            || self.promises.iter().any(|promise| promise.name() == path.property);
-        let name = if is_check { &path.property } else { NO_PANIC };
+        self.timed_run_while(path, &|| true)
+    }
+
+    fn timed_run_while(&self, path: &Counterexample, goes_on: GoesOn<'_>) -> Result<Seen, Obstacle> {
+        let name = check_of(path);
         let mut violated = None;
         let violates = |case: &Case| {
-            violated = self.violated_by(case, name);
+            violated = self.violated_by(case, &name, goes_on);
             violated.is_some()
         };
-        let case = timed::case(path, &self.scenario, violates)?;
+        let case = timed::case_while(path, &self.scenario, violates, goes_on)?;
         Ok((case, violated.expect("the last run violates the check")))
     }
 }

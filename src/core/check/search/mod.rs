@@ -6,6 +6,7 @@ pub(crate) mod perturbation;
 mod profile;
 mod remark;
 pub(crate) mod rounds;
+mod runs;
 mod walks;
 
 pub use remark::Remark;

@@ -5,16 +5,16 @@
 //! an election. These runs have time, so they also serve processes that read their clock.
 
 use super::profile::Habits;
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_about};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
-use crate::check::seeds::first_failing;
 use crate::check::shrink::{Case, Listener, Spell};
-use crate::faults::fault::{Change, Edit, Fault, FaultKind};
-use crate::faults::nemesis::{SLOWEST, magnitude};
+use crate::faults::fault::{Change, Edit, Fault};
+use crate::faults::nemesis::{Allowed, SLOWEST, magnitude};
 use crate::judging::judge::Checked;
 use crate::judging::property::{Property, When};
 use crate::network::links::Links;
@@ -53,6 +53,7 @@ pub struct Spread<'e> {
     /// How many of the first messages of a link can be late.
     messages: u64,
     reads_clock: bool,
+    allowed: Allowed,
     /// The names of the checks that no delay may violate.
     safe: Vec<String>,
 }
@@ -60,7 +61,7 @@ pub struct Spread<'e> {
 impl Experiment<'_> {
     /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
     pub fn spread(&self, seed: u64) -> Option<Spread<'_>> {
-        Spread::new(self, self.habits(seed, self.faults.nemesis.as_ref()?.end() / 2)?)
+        Spread::new(self, self.habits(seed, self.faults.nemesis.as_ref()?.end() / 2, &|| true)?)
     }
 
     /// Returns the properties that must hold in every state, without those that read the time.
@@ -77,7 +78,8 @@ impl<'e> Spread<'e> {
     pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
         let Habits { nodes, timeout, messages, reads_clock, .. } = habits;
         let nemesis = experiment.faults.nemesis.as_ref();
-        let end = nemesis.filter(|it| it.fault_kinds().any(|kind| kind == FaultKind::SlowLinks))?.end();
+        let allowed = Allowed::new(nemesis, nodes.clone());
+        let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         // A link does not change its delay more than a few hundred times.
         let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
@@ -85,7 +87,16 @@ impl<'e> Spread<'e> {
         let properties = experiment.timeless(&sim).into_iter().map(|property| &*property.name);
         let promises = experiment.promises.iter().filter(|it| it.holds_before()).map(|it| it.name());
         let safe = properties.chain(promises).chain([NO_PANIC]).map(str::to_string).collect();
-        Some(Spread { experiment, nodes, until: nanoseconds_of(end), timeout, messages, reads_clock, safe })
+        Some(Spread {
+            experiment,
+            nodes,
+            until: nanoseconds_of(end),
+            timeout,
+            messages,
+            reads_clock,
+            allowed,
+            safe,
+        })
     }
 
     /// Runs these seeds with spread delays, while `goes_on` returns true. Returns the first run that violates a check.
@@ -95,7 +106,7 @@ impl<'e> Spread<'e> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
-        self.search_until(Time::MAX, seeds, threads, goes_on)
+        self.until(Time::MAX).first_violation(seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 
     /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
@@ -110,7 +121,8 @@ impl<'e> Spread<'e> {
         let end = end.min(found.0.seed.saturating_add(MOST_RUNS));
         while let Some(breach) = found.1.breach.as_ref().filter(|_| found.0.edits.len() > FEW_EDITS) {
             let limit = Time::from_nanoseconds(breach.at.as_nanoseconds() / 4 * 3);
-            match self.search_until(limit, (found.0.seed + 1).min(end)..end, threads, goes_on) {
+            let seeds = (found.0.seed + 1).min(end)..end;
+            match self.until(limit).first_violation(seeds, threads, goes_on, &|_| {}) {
                 Some(earlier) => found = earlier,
                 None => break,
             }
@@ -118,48 +130,9 @@ impl<'e> Spread<'e> {
         found
     }
 
-    fn search_until(
-        &self,
-        limit: Time,
-        seeds: Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<(Case, Checked)> {
-        let fails = |task: u64| {
-            self.violated(&self.case(seeds.start + task), limit, &mut Engine::detach_all).is_some()
-        };
-        let mut case =
-            self.case(seeds.start + first_failing(seeds.end - seeds.start, threads, goes_on, &fails)?);
-        let mut listener = None;
-        let (violated, sim) = self.violated(&case, limit, &mut |sim| {
-            sim.detach_all();
-            listener = Some(sim.observe(Listener::default()));
-        })?;
-        case.faults.retain(|spell| violated.breach.as_ref().is_none_or(|breach| spell.at <= breach.at));
-        // Only messages that were sent keep their edits, which then name their kinds.
-        let sent = sim.observer(listener?).heard(&sim).messages;
-        let mut kinds: BTreeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
-        case.edits.retain_mut(|edit| {
-            edit.kind = kinds.remove(&edit.address);
-            edit.kind.is_some()
-        });
-        self.experiment.violated_by(&case, &violated.name).map(|violated| (case, violated))
-    }
-
-    /// Runs a case. Returns the check that it violates, and the simulation at that moment.
-    fn violated(
-        &self,
-        case: &Case,
-        limit: Time,
-        observe: &mut dyn FnMut(&mut Engine),
-    ) -> Option<(Checked, Engine)> {
-        // An edit has no time, and must not delay a message after the nemesis has ended.
-        let limit = if case.edits.is_empty() { limit } else { limit.min(Time::from_nanoseconds(self.until)) };
-        let run =
-            self.experiment.run(&Trial { stop: Stop::AtFirst, limit, ..Trial::case(case) }, observe).ok()?;
-        let violated =
-            run.checks.into_iter().find(|check| !check.holds() && self.safe.contains(&check.name))?;
-        Some((violated, run.sim))
+    /// Returns its runs, cut at `limit`.
+    pub(super) fn until(&self, limit: Time) -> impl Sampler {
+        Cut { spread: self, limit }
     }
 
     /// Draws the delays and the faults of a seed.
@@ -226,7 +199,7 @@ impl<'e> Spread<'e> {
         edits
     }
 
-    /// Returns each direction of each link, or some random ones if there are too many.
+    /// Returns each direction of each link that may be slow, or some random ones if there are too many.
     fn links(&self, stream: &mut Stream<'_>) -> Set<(NodeId, NodeId)> {
         let (count, others) = (self.nodes.len(), self.nodes.len().saturating_sub(1));
         let link = |number: usize| {
@@ -234,9 +207,74 @@ impl<'e> Spread<'e> {
             let to = (from + 1 + number % others) % count;
             (self.nodes[from], self.nodes[to])
         };
+        let may_be_slow = |&(from, to): &(NodeId, NodeId)| {
+            self.allowed.permits_edit(from, to, Change::Delay(Duration::MAX))
+        };
+
         match count * others {
-            all @ ..=MOST_LINKS => (0..all).map(link).collect(),
-            all => (0..MOST_LINKS).map(|_| link(stream.below(all as u64) as usize)).collect(),
+            all @ ..=MOST_LINKS => (0..all).map(link).filter(may_be_slow).collect(),
+            all => {
+                (0..MOST_LINKS).map(|_| link(stream.below(all as u64) as usize)).filter(may_be_slow).collect()
+            }
         }
+    }
+}
+
+/// The runs with spread delays, up to a time.
+struct Cut<'s> {
+    spread: &'s Spread<'s>,
+    limit: Time,
+}
+
+impl Cut<'_> {
+    /// Runs a case. Returns the check that it violates, and the simulation at that moment.
+    fn violated(
+        &self,
+        case: &Case,
+        goes_on: GoesOn<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Option<(Checked, Engine)> {
+        let Spread { experiment, until, safe, .. } = self.spread;
+        // An edit has no time, and must not delay a message after the nemesis has ended.
+        let end = if case.edits.is_empty() { Time::MAX } else { Time::from_nanoseconds(*until) };
+        let trial = Trial { stop: Stop::AtFirst, limit: self.limit.min(end), ..Trial::case(case) };
+        let run = Watchdog::new(goes_on).run(experiment, &trial, observe)?;
+
+        let counts =
+            |check: &Checked| experiment.is_unsafe(check) && safe.iter().any(|name| is_about(check, name));
+        Some((run.checks.into_iter().find(counts)?, run.sim))
+    }
+}
+
+impl Sampler for Cut<'_> {
+    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let case = self.spread.case(seed);
+        let (violated, _) = self.violated(&case, goes_on, &mut Engine::detach_all)?;
+        Some((case, violated))
+    }
+
+    fn confirm(&self, (case, _): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let mut listener = None;
+        let (violated, sim) = self.violated(case, goes_on, &mut |sim| {
+            sim.detach_all();
+            listener = Some(sim.observe(Listener::default()));
+        })?;
+
+        // Only messages that were sent keep their edits, which then name their kinds.
+        let sent = sim.observer(listener?).heard(&sim).messages;
+        let mut kinds: BTreeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
+        let mut whole = case.clone();
+        whole.edits.retain_mut(|edit| {
+            edit.kind = kinds.remove(&edit.address);
+            edit.kind.is_some()
+        });
+
+        // A history may need faults after the operation that its verdict blames.
+        let mut short = whole.clone();
+        short.faults.retain(|spell| violated.breach.as_ref().is_none_or(|breach| spell.at <= breach.at));
+        [short, whole].into_iter().find_map(|case| {
+            let violated = self.spread.experiment.violated_by(&case, &violated.name, goes_on)?;
+            Some((case, violated))
+        })
     }
 }

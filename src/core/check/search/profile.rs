@@ -1,12 +1,15 @@
 //! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
+use super::runs::{GoesOn, Seen, Watchdog, is_flaky};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, Trial};
+use crate::check::faults::servers;
 use crate::check::shrink::Case;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::LONGEST_TIMEOUT;
+use crate::judging::judge::Checked;
 use crate::observe::record::{Observer, Record, What};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,6 +29,8 @@ pub(crate) struct Habits {
     pub(crate) messages: u64,
     pub(crate) reads_clock: bool,
     pub(crate) has_programs: bool,
+    /// A check that the run violates, and that must hold at every moment.
+    pub(crate) violated: Option<Checked>,
 }
 
 impl Observer for Habits {
@@ -51,23 +56,39 @@ impl Observer for Habits {
 
 impl Experiment<'_> {
     /// Runs a seed without faults until the nemesis ends, and observes its timers up to `limit`. Returns `None` without a nemesis,
-    /// or if the scenario cannot be set up.
-    pub(crate) fn habits(&self, seed: u64, limit: Duration) -> Option<Habits> {
+    /// or if the scenario cannot be set up or the run is interrupted.
+    pub(super) fn habits(&self, seed: u64, limit: Duration, goes_on: GoesOn<'_>) -> Option<Habits> {
         let end = self.faults.nemesis.as_ref()?.end();
         let sim = caught(|| (self.scenario)(seed)).ok()?;
-        let nodes: Vec<NodeId> = sim.world().ids().filter(|node| !sim.world().is_client(*node)).collect();
+        let nodes = servers(sim.world());
         // Only readings of a wrong clock are recorded.
         let mut plan = FaultPlan::default();
         for node in sim.world().ids() {
             plan.add(Time::ZERO, Fault::DriftClock { node, parts_per_million: 1 });
         }
         let (case, mut observed) = (Case::new(seed, &plan, &[]), None);
-        let run = self.run(&Trial { limit: Time::ZERO + end, ..Trial::case(&case) }, &mut |sim| {
+        let trial = Trial { limit: Time::ZERO + end, ..Trial::case(&case) };
+        let run = Watchdog::new(goes_on).run(self, &trial, &mut |sim| {
             sim.detach_all();
             observed = Some(sim.observe(Habits { limit, nodes: nodes.clone(), ..Habits::default() }));
-        });
-        let sim = run.ok()?.sim;
-        Some(Habits { has_programs: sim.world().has_programs(), ..sim.observer(observed?).clone() })
+        })?;
+
+        Some(Habits {
+            has_programs: run.sim.world().has_programs(),
+            violated: run.checks.into_iter().find(|check| self.is_unsafe(check)),
+            ..run.sim.observer(observed?).clone()
+        })
+    }
+
+    /// Returns a run of the sweep for a violation in the profile of `seed`, unless that is due to the wrong clocks or the missing plan.
+    pub(super) fn confirm_profile(&self, seed: u64, violated: Checked, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let case = Case::new(seed, &self.faults.plan, &[]);
+        if let Some(confirmed) = self.first_unsafe(&case, goes_on) {
+            return Some((case, confirmed));
+        }
+
+        let repeat = || self.habits(seed, Duration::ZERO, goes_on)?.violated;
+        is_flaky(&violated, goes_on, &repeat).then_some((case, violated))
     }
 
     /// Fits the faults of [`nemesis::all`](crate::nemesis::all) to the timeouts of seed 0. Does nothing for other nemeses.
@@ -75,7 +96,8 @@ impl Experiment<'_> {
         if !self.faults.nemesis.as_ref().is_some_and(|nemesis| nemesis.has_all()) {
             return;
         }
-        let longest = self.habits(0, LONGEST_TIMEOUT).and_then(|habits| habits.timers.into_values().max());
+        let longest =
+            self.habits(0, LONGEST_TIMEOUT, &|| true).and_then(|habits| habits.timers.into_values().max());
         if let (Some(nemesis), Some(longest)) = (&mut self.faults.nemesis, longest) {
             nemesis.fit(Duration::from_nanos(longest));
         }

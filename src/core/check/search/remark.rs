@@ -31,10 +31,10 @@ pub enum Remark {
         /// The steps to the violation.
         steps: Vec<String>,
     },
-    /// A walk violates a check each time that it is taken, but the complete run of its case does not.
-    OnlyInWalk {
-        /// The number of the walk.
-        walk: u64,
+    /// A run that was cut short violates a check, and the complete run does not, or was interrupted.
+    Unconfirmed {
+        /// The name of the violated check.
+        check: String,
     },
 }
 
@@ -47,10 +47,12 @@ pub enum Untimed {
     NotFound(Obstacle),
     /// The run needs this fault, which the sweep does not allow.
     NeedsFault(String),
-    /// The run needs more nodes down at once.
-    NeedsCrashes,
+    /// The run needs the loss of a message that the sweep never loses.
+    NeedsLoss,
     /// The run needs other delays.
     NeedsDelays,
+    /// The sweep has ended first.
+    Interrupted,
 }
 
 impl fmt::Display for Remark {
@@ -73,8 +75,8 @@ impl fmt::Display for Remark {
                 )?;
                 (1..).zip(steps).try_for_each(|(number, step)| write!(f, "\n  {number:>3}  {step}"))
             }
-            Remark::OnlyInWalk { walk } => {
-                write!(f, "walk {walk} violates a check, but not when it is run again to its end")
+            Remark::Unconfirmed { check } => {
+                write!(f, "a run that was cut short violates `{check}`, but no complete run has shown that")
             }
         }
     }
@@ -86,9 +88,10 @@ impl fmt::Display for Untimed {
         match self {
             Untimed::NotFound(obstacle) => write!(f, "none was found: {obstacle}"),
             Untimed::NeedsFault(fault) => {
-                write!(f, "that needs a kind of fault that the sweep lacks: {fault}")
+                write!(f, "that needs a fault that the sweep lacks: {fault}")
             }
-            Untimed::NeedsCrashes => f.write_str("that needs more nodes down at once than the sweep has"),
+            Untimed::NeedsLoss => f.write_str("that needs a lost message on a link that loses none"),
+            Untimed::Interrupted => f.write_str("the sweep ended before one was found"),
             Untimed::NeedsDelays => {
                 f.write_str("that needs other delays than the network has: add `slow_links` to the nemesis")
             }

@@ -6,15 +6,15 @@
 
 use super::perturbation::Spread;
 use super::remark::Remark;
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky};
 use super::walks::Walks;
+use crate::base::time::Time;
 use crate::check::Way;
-use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Stop, Trial};
+use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
-use crate::judging::property::When;
 use crate::simulation::Engine;
 use std::ops::Range;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The seeds of the first round have about so many events, and those of the largest so many.
 const FIRST_EVENTS: u64 = 1 << 19;
@@ -39,6 +39,7 @@ pub struct Found {
 
 /// The rounds of a sweep. The caller runs the [`seeds`](Self::seeds) of a round, and then calls [`search`](Self::search).
 pub struct Rounds<'e> {
+    experiment: &'e Experiment<'e>,
     threads: usize,
     /// The seeds of this round and of all later ones.
     left: Range<u64>,
@@ -53,6 +54,10 @@ pub struct Rounds<'e> {
     exhaustive: Option<super::exhaustive::Exhaustive<'e>>,
     /// The events of all seeds so far.
     earned: u64,
+    /// A violation in the profile, with its seed.
+    in_profile: Option<(u64, Checked)>,
+    /// A violation in a seed whose events were counted.
+    in_sample: Option<Seen>,
 }
 
 impl<'e> Rounds<'e> {
@@ -66,12 +71,17 @@ impl<'e> Rounds<'e> {
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Self {
         let nemesis = experiment.faults.nemesis.as_ref().filter(|_| states > 0 && !seeds.is_empty());
-        let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2));
-        let events = if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { 0 };
+        let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2, goes_on));
+        let (events, in_sample) =
+            if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { (0, None) };
         // Sweeps of other seeds take other walks.
         let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
         let walks = habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits)?, first..first)));
+
         Rounds {
+            experiment,
+            in_profile: habits.as_ref().and_then(|habits| Some((seeds.start, habits.violated.clone()?))),
+            in_sample,
             threads,
             left: seeds,
             size: match events {
@@ -98,6 +108,7 @@ impl<'e> Rounds<'e> {
     /// goes on after a seed has failed.
     pub fn curtail(&mut self) {
         (self.walks, self.spread, self.events) = (None, None, 0);
+        (self.in_profile, self.in_sample) = (None, None);
     }
 
     /// Returns why it has no walks or no delay perturbation, if it searches at all.
@@ -117,8 +128,8 @@ impl<'e> Rounds<'e> {
     }
 
     /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
-    /// Returns a run that violates a check and that could have been one of the sweep. Calls `say` with other violations, and with
-    /// the reason if the exhaustive search is impossible.
+    /// Returns a run that violates a check and that could have been one of the sweep. If the scenario is not deterministic,
+    /// the violation may not repeat.
     pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
         let (seeds, threads) = (self.seeds()?, self.threads);
         self.left.start = seeds.end;
@@ -134,11 +145,31 @@ impl<'e> Rounds<'e> {
         {
             return Some(found(Way::Search)(run));
         }
-        self.walk(goes_on, say).map(found(Way::Walk)).or_else(|| {
-            let spread = self.spread.as_ref()?;
-            let run = spread.search(seeds, threads, goes_on)?;
-            Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)))
-        })
+        if let Some(run) = self.walk(goes_on, say) {
+            return Some(found(Way::Walk)(run));
+        }
+        if let Some(spread) = &self.spread
+            && let Some(run) = spread.until(Time::MAX).first_violation(seeds, threads, goes_on, say)
+        {
+            return Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)));
+        }
+        self.found_in_planning(goes_on)
+    }
+
+    /// Returns a violation in the runs of [`new`](Self::new), unless the caller sees it in its seeds.
+    fn found_in_planning(&mut self, goes_on: GoesOn<'_>) -> Option<Found> {
+        let experiment = self.experiment;
+        if let Some((case, violated)) = self.in_sample.take() {
+            let repeat = || Some(experiment.violation_of(case.seed, &Watchdog::new(goes_on))?.1);
+            if is_flaky(&violated, goes_on, &repeat) {
+                return Some(Found { case, violated, way: Way::Seed });
+            }
+        }
+
+        // The profile is a walk without faults.
+        let (seed, violated) = self.in_profile.take()?;
+        let (case, violated) = experiment.confirm_profile(seed, violated, goes_on)?;
+        Some(Found { case, violated, way: Way::Walk })
     }
 
     /// Takes walks until they have as many events as the seeds.
@@ -150,7 +181,7 @@ impl<'e> Rounds<'e> {
             let more = (self.earned - events) / (events / count.max(1)).max(1);
             let next = taken.end..taken.end + more.clamp(1, 8 * count + 4);
             taken.end = next.end;
-            if let Some(run) = walks.search(next, self.threads, goes_on, say) {
+            if let Some(run) = walks.first_violation(next, self.threads, goes_on, say) {
                 return Some(run);
             }
         }
@@ -190,33 +221,22 @@ impl Experiment<'_> {
         None
     }
 
-    /// Estimates how many events a run of `seeds` has. Runs the first few.
-    fn events_of(&self, seeds: &Range<u64>, goes_on: &dyn Fn() -> bool) -> u64 {
-        let (samples, events) = (((seeds.end - seeds.start) / 50).clamp(1, SAMPLES), AtomicU64::new(0));
-        let count = || {
-            events.fetch_add(1, Ordering::Relaxed);
-            false
-        };
+    /// Estimates how many events a run of `seeds` has. Runs the first few, and also returns their first violation.
+    fn events_of(&self, seeds: &Range<u64>, goes_on: GoesOn<'_>) -> (u64, Option<Seen>) {
+        let samples = ((seeds.end - seeds.start) / 50).clamp(1, SAMPLES);
+        let watchdog = Watchdog::new(goes_on);
+
+        let mut first = None;
         for seed in (seeds.start..seeds.start + samples).take_while(|_| goes_on()) {
-            let _ =
-                self.run(&Trial { interrupted: Some(&count), ..Trial::of(seed) }, &mut Engine::detach_all);
+            let seen = self.violation_of(seed, &watchdog);
+            first = first.or(seen);
         }
-        events.into_inner() / samples + 1
+        (watchdog.events() / samples + 1, first)
     }
 
-    /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
-    pub(crate) fn is_unsafe(&self, check: &Checked) -> bool {
-        let name = check.name.strip_suffix(PANICS).unwrap_or(&check.name);
-        !check.holds()
-            && (name == NO_PANIC
-                || self.properties.iter().any(|it| it.when == When::Always && it.name == name)
-                || self.promises.iter().any(|it| it.holds_before() && it.name() == name))
-    }
-
-    /// Returns the verdict on the property called `name`, if a run of this case violates it.
-    pub(crate) fn violated_by(&self, case: &Case, name: &str) -> Option<Checked> {
-        let trial = Trial { stop: Stop::At(name), ..Trial::case(case) };
-        let run = self.run(&trial, &mut Engine::detach_all).ok()?;
-        run.checks.into_iter().find(|check| !check.holds() && check.name == name)
+    fn violation_of(&self, seed: u64, watchdog: &Watchdog<'_>) -> Option<Seen> {
+        let run = watchdog.run(self, &Trial::of(seed), &mut Engine::detach_all)?;
+        let violated = run.violated()?.clone();
+        Some((Case::new(seed, &run.plan, &[]), violated))
     }
 }

@@ -5,16 +5,15 @@
 //! could; see [`Mishaps`]. A walk is an ordinary timed run, so its faults and edits are the case that shows a violation.
 
 use super::profile::Habits;
-use super::remark::Remark;
+use super::runs::{GoesOn, Sampler, Seen, Watchdog};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::seeds::first_failing;
+use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
+use crate::check::faults::servers;
 use crate::check::shrink::{Case, Spell};
-use crate::faults::fault::FaultKind;
-use crate::faults::nemesis::{Mishaps, Nemesis, Occasion, Reactive, magnitude};
+use crate::faults::nemesis::{Allowed, Mishaps, Nemesis, Occasion, Reactive, magnitude};
 use crate::judging::judge::{Checked, Judge};
 use crate::judging::property::When;
 use crate::observe::record::{Observer, Record, What, write_kind};
@@ -85,7 +84,7 @@ pub(crate) struct Walks<'e> {
     nemesis: &'e Nemesis,
     /// The durations that a walk may take for the timeout of the protocol, in nanoseconds, in ascending order.
     timeouts: Vec<u64>,
-    /// Whether any message may be late. Processes and properties that read the time may rely on a bound.
+    /// Whether messages may be late. Processes and properties that read the time may rely on a bound.
     may_be_late: bool,
     /// The number of events of all walks so far.
     events: AtomicU64,
@@ -100,8 +99,9 @@ impl Experiment<'_> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
-        let habits = self.habits(walks.start, self.faults.nemesis.as_ref()?.end() / 2)?;
-        Walks::new(self, &habits)?.search(walks, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
+        let habits = self.habits(walks.start, self.faults.nemesis.as_ref()?.end() / 2, goes_on)?;
+        Walks::new(self, &habits)?
+            .first_violation(walks, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 }
 
@@ -118,7 +118,7 @@ impl<'e> Walks<'e> {
             let always = experiment.properties.iter().filter(|property| property.when == When::Always);
             caught(|| experiment.timeless(&(experiment.scenario)(0)).len()) == Ok(always.count())
         };
-        let is_slow = nemesis.fault_kinds().any(|kind| kind == FaultKind::SlowLinks);
+        let is_slow = Allowed::new(Some(nemesis), habits.nodes.clone()).has_delays();
         let may_be_late = is_slow && !habits.reads_clock && is_timeless();
         Some(Walks { experiment, nemesis, timeouts, may_be_late, events: AtomicU64::new(0) })
     }
@@ -126,60 +126,46 @@ impl<'e> Walks<'e> {
     pub(crate) fn events(&self) -> u64 {
         self.events.load(Ordering::Relaxed)
     }
+}
 
-    /// Takes these walks, and returns the first that violates a check.
-    pub(crate) fn search(
-        &self,
-        mut walks: Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(Remark),
-    ) -> Option<(Case, Checked)> {
-        loop {
-            let fails = |task| self.take(walks.start + task).is_some();
-            let number = walks.start + first_failing(walks.end - walks.start, threads, goes_on, &fails)?;
-            let case = self.take(number);
-            let found = case.as_ref().and_then(|case| {
-                let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-                let checks = self.experiment.run(&trial, &mut Engine::detach_all).ok()?.checks;
-                Some((case.clone(), checks.into_iter().find(|check| self.experiment.is_unsafe(check))?))
-            });
-            if found.is_some() {
-                return found;
-            }
-            say(Remark::OnlyInWalk { walk: number });
-            walks.start = number + 1;
-        }
+impl Sampler for Walks<'_> {
+    fn confirm(&self, (case, _): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
+        Some((case.clone(), self.experiment.first_unsafe(case, goes_on)?))
     }
 
-    /// Takes a walk. Returns its case if it violates a check that must hold at every moment.
-    fn take(&self, seed: u64) -> Option<Case> {
+    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
         let (experiment, random) = (self.experiment, Random::new(seed));
         let stream = &mut Stream::new(&random, Domain::Nemesis, u64::MAX);
         let mut case = Case::new(seed, &experiment.faults.plan, &[]);
         self.events.fetch_add(EVENTS_PER_NODE, Ordering::Relaxed);
         let (mut sim, _, _, healed) = experiment.start(&Trial::case(&case), &mut Engine::detach_all).ok()?;
-        let nodes: Vec<NodeId> = sim.world().ids().filter(|node| !sim.world().is_client(*node)).collect();
+        let nodes = servers(sim.world());
         let occasions = sim.observe(Occasions::default());
         let seen: Vec<usize> = experiment.promises.iter().map(|it| sim.observe_any(it.observer())).collect();
+
         // The longest timers are the most likely to be timeouts.
         let mut place = || stream.below(self.timeouts.len() as u64) as usize;
         let timeout = self.timeouts[place().max(place())];
         let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
         let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(&sim, healed));
         let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
-        let lossy = if self.nemesis.loses_single_messages() { nodes.clone() } else { Vec::new() };
-        if (self.may_be_late || !lossy.is_empty()) && stream.below(4) > 0 {
-            sim.mishaps = Some(Box::new(Mishaps::new(lossy, self.may_be_late, timeout, stream)));
+        let allowed = Allowed::new(Some(self.nemesis), nodes.clone());
+        if (self.may_be_late || allowed.has_losses()) && stream.below(4) > 0 {
+            sim.mishaps = Some(Box::new(Mishaps::new(allowed, self.may_be_late, timeout, stream)));
         }
+
         let mut judge = Judge::new(&experiment.properties, healed);
-        let (mut events, mut answered) = (EVENTS_PER_NODE * sim.world().count() as u64, 0);
-        let is_violated = caught(|| {
+        let setup = EVENTS_PER_NODE * sim.world().count() as u64;
+        let watchdog = Watchdog::new(goes_on);
+        let mut answered = 0;
+        let walked = caught(|| {
+            sim.become_ready();
             while sim.step_before(end) {
-                events += 1;
-                if judge.ask(sim.world(), sim.now()) {
-                    return true;
+                if watchdog.tick() || judge.ask(sim.world(), sim.now()) {
+                    return;
                 }
+                sim.become_ready();
+
                 let latest = sim.observer(occasions).latest.filter(|(number, _)| *number > answered);
                 let Some((number, occasion)) = latest else { continue };
                 answered = number;
@@ -197,19 +183,20 @@ impl<'e> Walks<'e> {
                     }
                 }
             }
-            false
         });
-        self.events.fetch_add(events, Ordering::Relaxed);
-        let mut ends_badly = || {
-            // Repairs do not begin, since they are due after the limit.
-            let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::of(seed) };
-            let (checks, _) = experiment.finish(&mut sim, &trial, healed, judge.clone(), &seen);
-            checks.iter().any(|check| experiment.is_unsafe(check))
+        self.events.fetch_add(setup + watchdog.events(), Ordering::Relaxed);
+
+        let violated = match walked {
+            Err(panic) => Checked::violated(NO_PANIC, When::Always.word(), panic, sim.now()),
+            Ok(()) if watchdog.has_fired() => return None,
+            Ok(()) => {
+                // Repairs do not begin, since they are due after the limit.
+                let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::of(seed) };
+                let (checks, _) = experiment.finish(&mut sim, &trial, healed, judge, &seen);
+                checks.into_iter().find(|check| experiment.is_unsafe(check))?
+            }
         };
-        if is_violated == Ok(false) && !ends_badly() {
-            return None;
-        }
         case.edits = sim.mishaps.take().map(|mishaps| mishaps.edits).unwrap_or_default();
-        Some(case)
+        Some((case, violated))
     }
 }

@@ -136,7 +136,14 @@ pub(super) fn smaller_links(links: &Links) -> Vec<Links> {
 /// Returns candidates that replace two faults by one or none, the simplest first. `one` comes before `other`. The new
 /// fault is one of the two, or a fault of a node that they name, of a kind that the case has.
 /// It lasts as long as both together, or to the end.
-pub(super) fn merged(case: &Case, one: usize, other: usize, nodes: &[NodeId], may_stay: bool) -> Vec<Case> {
+pub(super) fn merged(
+    case: &Case,
+    one: usize,
+    other: usize,
+    nodes: &[NodeId],
+    may_stay: bool,
+    permits: &dyn Fn(&Fault) -> bool,
+) -> Vec<Case> {
     let without_both = |more: Option<Spell>| {
         let mut case = case.clone();
         case.faults.remove(other);
@@ -153,8 +160,9 @@ pub(super) fn merged(case: &Case, one: usize, other: usize, nodes: &[NodeId], ma
         faults.push(Fault::Partition(Links { from: vec![node], to: others, one_way: false }));
         faults.push(Fault::Pause(node));
     }
-    // Only kinds of faults that the case has: the protocol need not survive others.
+    // Only kinds of faults that the case has, where the sweep allows them: the protocol need not survive others.
     faults.retain(|fault| case.faults.iter().any(|spell| spell.fault.kind() == fault.kind()));
+    faults.retain(permits);
     faults.extend([first.fault.clone(), second.fault.clone()]);
     let at = first.at.min(second.at);
     let until = first.until.and_then(|first| Some(first.max(second.until?)));

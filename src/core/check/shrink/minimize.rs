@@ -12,7 +12,7 @@ use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, Edit};
+use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -28,6 +28,8 @@ pub(crate) struct Subject<'s> {
     pub(crate) run: &'s RunCase<'s>,
     /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
     pub(crate) is_eventual: bool,
+    /// Returns whether a fault may take the place of others.
+    pub(crate) permits: &'s (dyn Fn(&Fault) -> bool + Sync),
 }
 
 impl Subject<'_> {
@@ -401,7 +403,7 @@ impl Minimizer<'_> {
             let best = self.best.clone();
             for one in 0..best.faults.len() {
                 for other in one + 1..best.faults.len() {
-                    if self.first(&merged(&best, one, other, &heard.nodes, may_stay)) {
+                    if self.first(&merged(&best, one, other, &heard.nodes, may_stay, self.subject.permits)) {
                         continue 'again;
                     }
                 }

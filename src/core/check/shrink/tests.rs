@@ -130,7 +130,13 @@ fn shrunk(
     interrupted: &(dyn Fn() -> bool + Sync),
 ) -> Option<Shrunk> {
     let run = |case: &Case, _| (fails(case), Heard::default());
-    shrink(&Subject { run: &run, is_eventual: false }, case, options, &|_| {}, interrupted)
+    shrink(
+        &Subject { run: &run, is_eventual: false, permits: &|_| true },
+        case,
+        options,
+        &|_| {},
+        interrupted,
+    )
 }
 
 fn crashes(count: usize) -> Case {

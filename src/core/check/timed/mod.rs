@@ -79,20 +79,30 @@ impl std::error::Error for Obstacle {}
 pub fn case(
     path: &Counterexample,
     scenario: impl Fn(u64) -> Engine,
+    violates: impl FnMut(&Case) -> bool,
+) -> Result<Case, Obstacle> {
+    case_while(path, scenario, violates, &|| true)
+}
+
+/// Like [`case`], but gives up when `goes_on` returns false.
+pub(super) fn case_while(
+    path: &Counterexample,
+    scenario: impl Fn(u64) -> Engine,
     mut violates: impl FnMut(&Case) -> bool,
+    goes_on: &dyn Fn() -> bool,
 ) -> Result<Case, Obstacle> {
     if path.cycle.is_some() {
         return Err(Obstacle::Endless);
     }
     let (mut obstacle, mut tries) = (Obstacle::Choices, 0);
-    for seed in 0..SEEDS {
+    for seed in (0..SEEDS).take_while(|_| goes_on()) {
         let walk = match Walk::along(&path.trail, scenario(seed)) {
             Ok(walk) => walk,
             Err(Obstacle::Choices) => continue,
             Err(obstacle) => return Err(obstacle),
         };
         obstacle = obstacle.max(Obstacle::Spans);
-        for case in cases(&walk) {
+        for case in cases(&walk).take_while(|_| goes_on()) {
             let case = Case { seed, ..case };
             if violates(&case) {
                 return Ok(case);

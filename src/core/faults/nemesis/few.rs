@@ -46,7 +46,7 @@ pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
 
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
 pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
-    let weight = |action: &Action| action.weight.filter(|_| !victims(action).is_empty()).unwrap_or(0);
+    let weight = |action: &Action| action.weight.filter(|_| !action.nodes(&[]).is_empty()).unwrap_or(0);
     // The heavier kinds come first, for short sweeps.
     let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);
     let turns: Vec<&Action> =
@@ -68,7 +68,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
         let mut faults = action.faults(stream, &[]);
         if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(2) == 0 {
             let (fault, node) = (faults[0].clone(), faults[0].nodes()[0]);
-            faults = victims(action).iter().map(|other| fault.swapped(node, *other)).collect();
+            faults = action.nodes(&[]).iter().map(|other| fault.swapped(node, *other)).collect();
         }
         let (at, until) = (Time::from_nanoseconds(at), Time::from_nanoseconds(at + lasting));
         faults.iter().for_each(|fault| drawn.add(at, until, fault, action));
@@ -85,10 +85,6 @@ fn add_distance(action: &Action, whole: u64, stream: &mut Stream<'_>, drawn: &mu
     let Some(Fault::SlowLinks { links, .. }) = action.faults(stream, &[]).pop() else { return };
     let by = Duration::from_nanos(magnitude(stream, DISTANCES.0, DISTANCES.1));
     drawn.add(Time::ZERO, Time::from_nanoseconds(whole), &Fault::SlowLinks { links, by }, action);
-}
-
-fn victims(action: &Action) -> &[NodeId] {
-    action.victims.as_ref().map_or(&[], |victims| &victims.nodes)
 }
 
 /// Draws the range of a fault's duration. One third of the faults are short, and the others outlast some timeout.

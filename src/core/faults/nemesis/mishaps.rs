@@ -3,9 +3,8 @@
 //! A partition or a slow link hits all messages for a while. Hard bugs need one message of an election to be lost and the next one
 //! to arrive, which takes several faults at exact times, but only one mishap.
 
-use super::magnitude;
+use super::{Allowed, magnitude};
 use crate::base::fingerprint::fingerprint;
-use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit};
@@ -31,8 +30,7 @@ pub(crate) struct Mishaps {
     random: Random,
     aim: Aim,
     one_in: u64,
-    /// The nodes between which messages may be lost, in ascending order.
-    lossy: Vec<NodeId>,
+    allowed: Allowed,
     /// So many of two mishaps are delays, if the message may be lost as well. `None` if no message may be late.
     late: Option<u64>,
     /// The timeout of the protocol, in nanoseconds.
@@ -45,12 +43,12 @@ pub(crate) struct Mishaps {
 
 impl Mishaps {
     /// Draws which messages a run loses or delays, and how many.
-    pub(crate) fn new(lossy: Vec<NodeId>, may_be_late: bool, timeout: u64, stream: &mut Stream<'_>) -> Self {
+    pub(crate) fn new(allowed: Allowed, may_be_late: bool, timeout: u64, stream: &mut Stream<'_>) -> Self {
         Mishaps {
             random: Random::new(stream.next()),
             aim: if stream.below(2) == 0 { Aim::Kinds(stream.next()) } else { Aim::Rare },
             one_in: magnitude(stream, ONE_IN.0, ONE_IN.1),
-            lossy,
+            allowed,
             late: may_be_late.then(|| stream.below(3)),
             timeout,
             counts: [0; BUCKETS],
@@ -79,9 +77,10 @@ impl Mishaps {
             }
         };
         let Fate::Arrives { after, .. } = is_hit.then(fate)? else { return None };
-        let may_be_lost = address.from != address.to
-            && [address.from, address.to].iter().all(|node| self.lossy.binary_search(node).is_ok());
-        let change = match self.late {
+
+        let permits = |change| self.allowed.permits_edit(address.from, address.to, change);
+        let may_be_lost = permits(Change::Drop);
+        let change = match self.late.filter(|_| permits(Change::Delay(Duration::MAX))) {
             Some(late) if !may_be_lost || stream.below(2) < late => {
                 let by = magnitude(stream, self.timeout / 8 + 1, 3 * self.timeout);
                 Change::Delay(Duration::from_nanos(after.saturating_add(by)))

@@ -9,11 +9,13 @@
 //! **Each seed uses a random subset of the kinds**, because some faults hide the bugs that others would reveal (Groce et
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
+mod allowed;
 mod few;
 mod kind;
 mod mishaps;
 mod reactive;
 
+pub(crate) use allowed::Allowed;
 pub use few::for_programs;
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
@@ -413,18 +415,6 @@ impl Nemesis {
         &self.kinds() - &named.map(Action::to_string).collect()
     }
 
-    /// Returns whether its partitions can be so short and so narrow that they lose any single message between two nodes.
-    pub(crate) fn loses_single_messages(&self) -> bool {
-        let is_short =
-            |action: &Action| action.spans(nanoseconds_of(self.until)).0 <= nanoseconds_of(milliseconds(1));
-        self.actions.iter().any(|action| action.kind == AnyKind::Listed(Kind::Partitions) && is_short(action))
-    }
-
-    /// Returns the kinds of the faults without a target. Those of one kind follow each other, unless the kind is there twice.
-    pub(crate) fn fault_kinds(&self) -> impl Iterator<Item = FaultKind> {
-        self.actions.iter().filter(|action| action.target.is_none()).map(|action| action.kind.fault())
-    }
-
     /// Returns the names of the targets.
     pub(crate) fn targets(&self) -> impl Iterator<Item = &str> {
         self.actions.iter().filter_map(|action| action.target.as_deref())
@@ -465,7 +455,7 @@ impl Nemesis {
             let action @ Action { kind, .. } = &self.actions[index];
             let mut stream = Stream::new(random, Domain::Nemesis, place(index));
             let mut time = 0;
-            while whole >= SHORTEST && !action.victims.as_ref().map_or(nodes, |it| &it.nodes).is_empty() {
+            while whole >= SHORTEST && !action.nodes(nodes).is_empty() {
                 time += action.pause(&mut stream, whole);
                 let (shortest, longest) = action.spans(whole);
                 let end = (time + magnitude(&mut stream, shortest, longest)).min(whole);
@@ -527,7 +517,7 @@ impl Action {
     fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
         let mut faults = match &self.victims {
             None => self.kind.draw(stream, nodes, self.drifts),
-            Some(Victims { nodes, .. }) if !self.kind.hits_one_node() && nodes.len() > 1 => {
+            Some(Victims { nodes, .. }) if self.splits_victims() => {
                 self.kind.draw(stream, nodes, self.drifts)
             }
             Some(Victims { nodes, all, .. }) => {
@@ -546,6 +536,8 @@ impl Action {
                 self.beyond_timeout(),
             ));
         }
+
+        debug_assert!(faults.iter().all(|fault| self.permits(fault, nodes)), "{self} drew {faults:?}");
         faults
     }
 }

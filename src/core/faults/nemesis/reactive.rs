@@ -1,6 +1,6 @@
 //! A nemesis that draws its faults during a run, right after events, instead of before it.
 //!
-//! It keeps the bounds of the nemesis: its kinds, their durations, its end, and one fault of each kind at a time. So a seed could
+//! It keeps the bounds of the nemesis: its kinds, their nodes and durations, its end, and one fault of each kind at a time. So a seed could
 //! draw the same faults, but hardly ever does: they are dense, last about as long as a timeout, and hit the node that has just
 //! acted.
 
@@ -64,6 +64,7 @@ impl<'n> Reactive<'n> {
                 }
             }
         }
+        active.retain(|it| !it.action.nodes(nodes).is_empty());
         Reactive { active, nodes, timeout, until }
     }
 
@@ -101,11 +102,13 @@ impl<'n> Reactive<'n> {
             let span = magnitude(stream, low, high.clamp(low, longest));
             *free = at.saturating_add(span).min(self.until);
             let faults = action.faults(stream, self.nodes);
-            let target = target.filter(|target| action.target.is_some() || self.nodes.contains(target));
+            let target =
+                target.filter(|target| action.target.is_some() || action.nodes(self.nodes).contains(target));
             let swap = faults.first().map(|fault| fault.nodes()[0]).zip(target);
             for (from, to) in action.kind.phases(stream, at, *free) {
                 for fault in &faults {
                     let fault = swap.map_or(fault.clone(), |(drawn, target)| fault.swapped(drawn, target));
+                    debug_assert!(action.target.is_some() || action.permits(&fault, self.nodes));
                     add(Time::from_nanoseconds(from), Time::from_nanoseconds(to), fault.normalized());
                 }
             }

@@ -1,6 +1,7 @@
 //! Workloads: generators of the operations that clients invoke.
 
 use super::{Arrivals, Burst, RequestId};
+use crate::base::caught::expect_time;
 use crate::base::distribution::{Decimal, Distribution, Zipf};
 use crate::base::random::{NEXT_WRITTEN, OPEN_WRITTEN, TIME_WRITTEN, scale};
 use crate::base::time::Time;
@@ -113,7 +114,7 @@ impl<'a> Draws<'a> {
     /// Panics under exhaustive search, which has no time.
     #[track_caller]
     pub fn now(&self) -> Time {
-        self.environment.now().expect("draws.now() under exhaustive search, which has no time")
+        expect_time(self.environment.now(), "draws.now()")
     }
 
     /// Returns a number below `bound`, uniformly distributed.

@@ -5,6 +5,7 @@ use super::combinators::select;
 use super::inbox::{Accepts, Wanted};
 use super::runtime::{Action, Kind, Place, Receiving, Runtime, Waiting, Wakeup, with};
 use super::task::Task;
+use crate::base::caught::expect_time;
 use crate::base::distribution::Distribution;
 use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
@@ -201,7 +202,7 @@ impl<S: Value> Node<S> {
     /// Panics under exhaustive search, which has no time.
     #[track_caller]
     pub fn now(self) -> Time {
-        clocks(Action::Now).expect("node.now() under exhaustive search, which has no time")[0]
+        expect_time(clocks(Action::Now), "node.now()")[0]
     }
 
     /// Returns the time on the node's monotonic clock, which measures durations. Faults can make it drift, but it never jumps.
@@ -210,7 +211,7 @@ impl<S: Value> Node<S> {
     /// Panics under exhaustive search, which has no time.
     #[track_caller]
     pub fn monotonic(self) -> Time {
-        clocks(Action::Monotonic).expect("node.monotonic() under exhaustive search, which has no time")[1]
+        expect_time(clocks(Action::Monotonic), "node.monotonic()")[1]
     }
 
     // ---- Random numbers ----

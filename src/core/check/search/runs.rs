@@ -1,0 +1,159 @@
+//! The timed runs of the strategies: how they are interrupted, and what becomes of a violation that one of them shows.
+
+use super::remark::Remark;
+use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
+use crate::check::seeds::first_failing;
+use crate::check::shrink::Case;
+use crate::judging::judge::Checked;
+use crate::judging::property::When;
+use crate::simulation::Engine;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+/// Returns whether the search goes on. Once it is false, it stays so.
+pub(super) type GoesOn<'g> = &'g (dyn Fn() -> bool + Sync);
+
+/// A run, and the check that it violates.
+pub(super) type Seen = (Case, Checked);
+
+/// A run asks whether it goes on after so many events, because that may read a clock.
+const EVENTS_PER_POLL: u64 = 256;
+/// A violation counts as deterministic if it repeats so many times.
+const REPEATS: usize = 10;
+
+/// Counts the events of one run, and ends it when the search ends.
+pub(super) struct Watchdog<'g> {
+    goes_on: GoesOn<'g>,
+    events: AtomicU64,
+    has_fired: AtomicBool,
+}
+
+impl<'g> Watchdog<'g> {
+    pub(super) fn new(goes_on: GoesOn<'g>) -> Self {
+        Watchdog { goes_on, events: AtomicU64::new(0), has_fired: AtomicBool::new(false) }
+    }
+
+    /// Counts an event. Returns whether the run must end.
+    pub(super) fn tick(&self) -> bool {
+        // A run has one thread, so it needs no atomic increment.
+        let events = self.events() + 1;
+        self.events.store(events, Relaxed);
+
+        if events.is_multiple_of(EVENTS_PER_POLL) && !(self.goes_on)() {
+            self.has_fired.store(true, Relaxed);
+        }
+        self.has_fired()
+    }
+
+    pub(super) fn events(&self) -> u64 {
+        self.events.load(Relaxed)
+    }
+
+    pub(super) fn has_fired(&self) -> bool {
+        self.has_fired.load(Relaxed)
+    }
+
+    /// Runs a trial. Returns `None` if it is interrupted or cannot be set up.
+    pub(super) fn run(
+        &self,
+        experiment: &Experiment<'_>,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Option<Run> {
+        let run = experiment.run(&Trial { interrupted: Some(&|| self.tick()), ..*trial }, observe);
+        run.ok().filter(|_| !self.has_fired())
+    }
+}
+
+/// A strategy that samples runs, and cuts them short to save time.
+pub(super) trait Sampler: Sync {
+    /// Takes the run of a seed. Returns its violation.
+    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen>;
+
+    /// Returns a case whose complete run shows the violation of a sample.
+    fn confirm(&self, seen: &Seen, goes_on: GoesOn<'_>) -> Option<Seen>;
+
+    /// Returns the violation of the lowest seed that has one.
+    ///
+    /// A deterministic violation may be due to the cut: a later write can make a history sequentially consistent, and a checker
+    /// can give up on open operations. So it needs a complete run. One that does not repeat is returned as it was seen.
+    fn first_violation(
+        &self,
+        mut seeds: Range<u64>,
+        threads: usize,
+        goes_on: GoesOn<'_>,
+        say: &dyn Fn(Remark),
+    ) -> Option<Seen> {
+        let violations = Mutex::new(BTreeMap::new());
+        let lock = || violations.lock().expect("nothing panics while it is locked");
+        loop {
+            let fails = |task| {
+                let seed = seeds.start + task;
+                if let Some(seen) = self.sample(seed, goes_on) {
+                    lock().entry(seed).or_insert(seen);
+                    return true;
+                }
+                false
+            };
+            first_failing(seeds.end - seeds.start, threads, goes_on, &fails);
+            let (seed, seen) = lock().pop_first()?;
+
+            if let Some(confirmed) = self.confirm(&seen, goes_on) {
+                return Some(confirmed);
+            }
+            if is_flaky(&seen.1, goes_on, &|| Some(self.sample(seed, goes_on)?.1)) {
+                return Some(seen);
+            }
+            // There was no time to confirm it, but a violated state does not depend on the rest of its run.
+            if !goes_on() && seen.1.must_hold(When::Always) {
+                return Some(seen);
+            }
+
+            say(Remark::Unconfirmed { check: seen.1.name });
+            seeds.start = seed + 1;
+        }
+    }
+}
+
+/// Returns whether some repetition of a run lacks its violation. An interrupted one does not count.
+pub(super) fn is_flaky(
+    violated: &Checked,
+    goes_on: GoesOn<'_>,
+    repeat: &dyn Fn() -> Option<Checked>,
+) -> bool {
+    let time = |check: &Checked| check.breach.as_ref().map(|breach| breach.at);
+    let is_same = |again: Checked| again.name == violated.name && time(&again) == time(violated);
+    (0..REPEATS).take_while(|_| goes_on()).any(|_| !repeat().is_some_and(is_same)) && goes_on()
+}
+
+/// Returns whether `check` is the verdict on the property called `name`, or on its panic.
+pub(super) fn is_about(check: &Checked, name: &str) -> bool {
+    check.name == name || check.name == format!("{name}{PANICS}")
+}
+
+impl Experiment<'_> {
+    /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
+    pub(crate) fn is_unsafe(&self, check: &Checked) -> bool {
+        let mut properties = self.properties.iter().filter(|it| it.when != When::EventuallyAfterHeal);
+        !check.holds()
+            && (check.name == NO_PANIC
+                || check.must_hold(When::Always) && properties.any(|it| is_about(check, &it.name))
+                || self.promises.iter().any(|it| it.holds_before() && it.name() == check.name))
+    }
+
+    /// Runs a case up to its first violation of a check that must hold at every moment.
+    pub(super) fn first_unsafe(&self, case: &Case, goes_on: GoesOn<'_>) -> Option<Checked> {
+        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
+        let run = Watchdog::new(goes_on).run(self, &trial, &mut Engine::detach_all)?;
+        run.checks.into_iter().find(|check| self.is_unsafe(check))
+    }
+
+    /// Returns the verdict on the check called `name`, if a run of this case violates it.
+    pub(super) fn violated_by(&self, case: &Case, name: &str, goes_on: GoesOn<'_>) -> Option<Checked> {
+        let trial = Trial { stop: Stop::At(name), ..Trial::case(case) };
+        let run = Watchdog::new(goes_on).run(self, &trial, &mut Engine::detach_all)?;
+        run.checks.into_iter().find(|check| !check.holds() && check.name == name)
+    }
+}

@@ -1,0 +1,142 @@
+//! The rule for which faults and edits a sweep may have: their kinds, and the nodes and links that they hit.
+//!
+//! A protocol need not tolerate any others, so a violation that needs one is a false alarm.
+
+use super::kind::{AnyKind, DRIFTS, Kind};
+use super::{Action, Nemesis, Victims};
+use crate::base::node::NodeId;
+use crate::base::time::{milliseconds, nanoseconds_of};
+use crate::faults::fault::{Change, DiskFault, Fault, FaultPlan};
+use crate::network::links::Links;
+
+/// The faults and edits that a nemesis and a plan allow at any moment. A fault at a target is not among them, since its node
+/// depends on the state.
+#[derive(Clone)]
+pub(crate) struct Allowed {
+    /// The nodes that are not clients, in ascending order.
+    servers: Vec<NodeId>,
+    actions: Vec<Action>,
+    /// The end of the nemesis, in nanoseconds.
+    until: u64,
+    planned: Vec<Fault>,
+}
+
+impl Allowed {
+    pub(crate) fn new(nemesis: Option<&Nemesis>, servers: Vec<NodeId>) -> Self {
+        let actions = nemesis.iter().flat_map(|nemesis| &nemesis.actions);
+        Allowed {
+            servers,
+            actions: actions.filter(|action| action.target.is_none()).cloned().collect(),
+            until: nemesis.map_or(0, |nemesis| nanoseconds_of(nemesis.until)),
+            planned: Vec::new(),
+        }
+    }
+
+    /// Also allows the faults of `plan`, at any time.
+    pub(crate) fn with_plan(mut self, plan: &FaultPlan) -> Self {
+        self.planned.extend(plan.iter().map(|planned| planned.fault.normalized()));
+        self
+    }
+
+    pub(crate) fn permits(&self, fault: &Fault) -> bool {
+        self.actions.iter().any(|action| action.permits(fault, &self.servers))
+            || self.planned.contains(&fault.normalized())
+    }
+
+    /// Returns whether a fault of the link could do this to a single message. The length of a delay does not matter.
+    pub(crate) fn permits_edit(&self, from: NodeId, to: NodeId, change: Change) -> bool {
+        let reaches = |action: &Action| action.reaches(&[from], &[to], &self.servers);
+        let slows =
+            |fault: &Fault| matches!(fault, Fault::SlowLinks { links, .. } if links.contains(from, to));
+
+        match change {
+            Change::Drop => from != to && self.short_partitions().any(reaches),
+            // Without a limit, `slow_links` says that the protocol relies on no bound of delays, not even for clients.
+            Change::Delay(_) => {
+                self.of(Kind::SlowLinks).any(|action| action.victims.is_none() || reaches(action))
+                    || self.planned.iter().any(slows)
+            }
+            Change::Duplicate(_) => false,
+        }
+    }
+
+    /// Returns whether a pause could hold back any message to `node`.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn permits_waiting(&self, node: NodeId) -> bool {
+        self.of(Kind::Pauses).any(|action| action.victims.is_none()) || self.permits(&Fault::Pause(node))
+    }
+
+    /// Returns whether the nemesis may lose single messages of some link.
+    pub(crate) fn has_losses(&self) -> bool {
+        self.short_partitions().next().is_some()
+    }
+
+    /// Returns whether the nemesis may delay single messages of some link.
+    pub(crate) fn has_delays(&self) -> bool {
+        self.of(Kind::SlowLinks).next().is_some()
+    }
+
+    /// Returns the partitions that can be so short and so narrow that they lose a single message.
+    fn short_partitions(&self) -> impl Iterator<Item = &Action> {
+        self.of(Kind::Partitions)
+            .filter(|action| action.spans(self.until).0 <= nanoseconds_of(milliseconds(1)))
+    }
+
+    fn of(&self, kind: Kind) -> impl Iterator<Item = &Action> {
+        self.actions.iter().filter(move |action| action.kind == AnyKind::Listed(kind))
+    }
+}
+
+impl Action {
+    /// Returns the nodes that it may hit, unless it has a target.
+    pub(super) fn nodes<'n>(&'n self, servers: &'n [NodeId]) -> &'n [NodeId] {
+        self.victims.as_ref().map_or(servers, |victims| &victims.nodes)
+    }
+
+    pub(super) fn permits(&self, fault: &Fault, servers: &[NodeId]) -> bool {
+        self.has_kind_of(fault)
+            && match fault {
+                Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
+                    let Links { from, to, .. } = links;
+                    self.reaches(from, to, servers)
+                }
+                _ => fault.node().is_some_and(|node| self.nodes(servers).contains(&node)),
+            }
+    }
+
+    fn has_kind_of(&self, fault: &Fault) -> bool {
+        match fault {
+            Fault::JumpClock { .. } => self.kind == AnyKind::Listed(Kind::ClockJumps),
+            Fault::DriftClock { parts_per_million, .. } => {
+                // Only `max_drift` says that the protocol relies on a bound.
+                let is_within =
+                    self.drifts == DRIFTS || u64::from(parts_per_million.unsigned_abs()) <= self.drifts.1;
+                self.kind == AnyKind::Listed(Kind::ClockDrifts) && is_within
+            }
+            Fault::Disk { fault: DiskFault::Slow(_), .. } => self.kind == AnyKind::SlowDisks,
+            Fault::Disk { fault: DiskFault::WriteErrors, .. } => self.kind == AnyKind::WriteErrors,
+            Fault::Disk { fault: DiskFault::SyncErrors, .. } => self.kind == AnyKind::SyncErrors,
+            Fault::Disk { fault: DiskFault::Full, .. } => self.kind == AnyKind::FullDisks,
+            _ => fault.kind() == Some(self.kind.fault()),
+        }
+    }
+
+    /// Returns whether it may hit all links between two groups at once; see [`Nemesis::among`].
+    fn reaches(&self, one: &[NodeId], other: &[NodeId], servers: &[NodeId]) -> bool {
+        let mut ends = one.iter().chain(other);
+        match &self.victims {
+            None => ends.all(|node| servers.binary_search(node).is_ok()),
+            Some(Victims { nodes, .. }) if self.splits_victims() => ends.all(|node| nodes.contains(node)),
+            Some(Victims { nodes, all, .. }) => {
+                let is_victim = |side: &[NodeId]| matches!(side, [node] if nodes.contains(node));
+                (is_victim(one) || is_victim(other))
+                    && ends.all(|node| all.contains(node) || nodes.contains(node))
+            }
+        }
+    }
+
+    /// Returns whether it cuts links among its victims, instead of hitting one of them.
+    pub(super) fn splits_victims(&self) -> bool {
+        !self.kind.hits_one_node() && self.victims.as_ref().is_some_and(|victims| victims.nodes.len() > 1)
+    }
+}
