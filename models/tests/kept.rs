@@ -1,7 +1,7 @@
 //! Measures how many kept failures of the zoo still fail after an edit of their model. See `docs/replay.md`.
 
 use netsplit::check::experiment::{Experiment, Stop, Trial};
-use netsplit::check::kept::{EVENTS, Kept};
+use netsplit::check::regressions::{EVENTS, Kept};
 use netsplit::shrink::{Case, Options};
 use netsplit::simulation::Engine;
 use netsplit::time::{format_span, milliseconds, parse_span};

@@ -13,6 +13,7 @@ mod commands;
 mod consent;
 mod inspection;
 mod programs;
+mod released;
 mod results;
 mod system;
 
@@ -32,6 +33,7 @@ use commands::{
 };
 #[cfg(not(target_family = "wasm"))]
 use commands::{guide, lab};
+use netsplit::check::tally::Status;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::runner::or_aborted;
 use programs::with_programs;
@@ -92,6 +94,7 @@ Example: netsplit run paxos_aws --seed 7 --out out")]
     Run(WithImages<run::Options>),
     /// Run a scenario under many seeds
     #[command(after_help = "\
+Exit status: 3 if a check that you asked for was never judged, clients never got an answer, or a record was unreadable.
 Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
     Sweep(WithImages<sweep::Options>),
     /// Add up the parts of a sweep, or draw the figures of a finished sweep again
@@ -158,10 +161,21 @@ Example: netsplit zoo lock_no_fencing --repetitions 3")]
 enum Exit {
     Success = 0,
     Violated = 1,
-    /// A bound was reached before there was a verdict.
+    /// There is neither a violation nor the evidence for a pass.
     Undecided = 3,
     /// Stopped by a signal, after reporting what was finished.
     Interrupted = 130,
+}
+
+impl From<Status> for Exit {
+    fn from(status: Status) -> Exit {
+        match status {
+            Status::Passed => Exit::Success,
+            Status::Undecided => Exit::Undecided,
+            Status::Failed => Exit::Violated,
+            Status::Interrupted => Exit::Interrupted,
+        }
+    }
 }
 
 fn template(scenario: Option<&Path>) -> Result<Exit> {

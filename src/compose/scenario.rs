@@ -59,6 +59,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let mut scenario = Scenario::of_text(found, name, text)?;
     scenario.read_secrets(&environment.in_configs(&project, &files, directory, warnings));
     scenario.inputs.extend(files);
+    scenario.is_from_compose = true;
     warnings.extend(unshared_binds(&scenario).into_iter().chain(blind_spots(&scenario)));
     Ok(scenario)
 }

@@ -3,15 +3,15 @@
 use crate::maelstrom::NO_FLOOD;
 use crate::privacy::with_arguments;
 use anyhow::{Result, bail, ensure};
+use netsplit::check::driver::{Driver, Event, Job};
 use netsplit::check::experiment::{Stop, Trial};
-use netsplit::promise::GAVE_UP;
+use netsplit::check::tally::Extent;
 use netsplit_scenario::executables::Ending;
 use netsplit_scenario::file::grade::GradeEntry;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Observe, Runner, reason};
-use netsplit_scenario::seeds::SeedLoop;
 use netsplit_scenario::trust::Boundary;
 use serde_json::{Value, json};
 use std::fmt;
@@ -98,15 +98,19 @@ pub fn run(
     tick: &(dyn Fn() + Sync),
     goes_on: &(dyn Fn() -> bool + Sync),
 ) -> Result<()> {
-    let keep = |index: usize, seed: u64, finished: Finished| {
-        let mut failure = tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner);
-        if failure.as_ref().is_none_or(|(other, _)| seed < other.seed) {
-            *failure = Failure::of(seed, &finished).map(|new| (new, finished.ending)).or(failure.take());
+    let run = |index: usize, trial: &Trial<'_>| tests[index].run(trial);
+    let mut keep = |index: usize, event: Event<Finished>| {
+        // The first failing seed of a test is its last.
+        if let Event::Ran { seed, run } = event {
+            let failure = Failure::of(seed, &run).map(|failure| (failure, run.ending));
+            *tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
+            let skipped = if run.all_hold() { 0 } else { tests[index].seeds().end - seed - 1 };
+            (0..=skipped).for_each(|_| tick());
         }
     };
-    let runners = tests.iter().map(|test| (&test.runner, test.seeds())).collect();
-    let trial = Trial { stop: Stop::AtFirst, ..Trial::of(0) };
-    SeedLoop { each: Some(&keep), tick, trial, ..SeedLoop::new(runners, threads, goes_on) }.run()?;
+
+    let jobs: Vec<_> = tests.iter().map(|test| Job::new(&test.runner.experiment, test.seeds())).collect();
+    Driver::new(threads, &|| !goes_on()).run(&jobs, &run, &mut keep)?;
     tests.iter().take_while(|_| goes_on()).try_for_each(Test::confirm)
 }
 
@@ -129,14 +133,19 @@ impl Test {
         Ok(Test { grade, runner: Runner::new(models, scenario)?, failure: Mutex::new(None), slowness })
     }
 
+    /// Runs a seed up to its first violation. Fails if a checker cannot tell whether the program is right.
+    fn run(&self, trial: &Trial<'_>) -> Result<Finished> {
+        let finished = self.runner.run(&Trial { stop: Stop::AtFirst, ..*trial }, &Observe::METRICS)?;
+        match self.runner.verdicts(&finished.tally, Extent::Sample).gaps.first() {
+            Some(gap) if finished.all_hold() => bail!("{}: {gap}; lower the rate of the test", self.title()),
+            _ => Ok(finished),
+        }
+    }
+
     /// Returns an error if the program is not to blame for its failure.
     fn confirm(&self) -> Result<()> {
         let Some(failure) = self.failure() else { return Ok(()) };
-        let (title, Failure { seed, check, how }) = (self.title(), &failure);
-        ensure!(
-            !how.starts_with(GAVE_UP),
-            "{title}: `{check}` is undecided: {how}; lower the rate of the test"
-        );
+        let (title, Failure { seed, check, .. }) = (self.title(), &failure);
 
         // A program that kills itself does so again.
         if self.ending() == Some(Ending::Killed) {

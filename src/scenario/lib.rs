@@ -24,8 +24,6 @@ pub mod page;
 #[doc(hidden)]
 pub mod runner;
 #[doc(hidden)]
-pub mod seeds;
-#[doc(hidden)]
 pub mod shell;
 #[doc(hidden)]
 pub mod trust;

@@ -8,24 +8,22 @@ use crate::model::Count;
 use crate::models::{AnyModel, Models};
 use crate::names::Names;
 use anyhow::{Result, anyhow, bail};
-use netsplit::check::assertions::Assertions;
+use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
-use netsplit::check::scene::Scene;
 use netsplit::check::shrink::{Case, Heard, Listener};
+use netsplit::check::tally::{Allowed, Extent, Policy, Tally, Verdict, Verdicts};
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::{Band, Metrics};
-use netsplit::nemesis::Origin;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind, Recording};
 use netsplit::promise::Promise;
-use netsplit::property::{Property, When};
-use netsplit::simulation::{Caveats, Engine, Observed};
+use netsplit::property::Property;
+use netsplit::simulation::{Engine, Observed};
 use netsplit::time::Time;
 use netsplit::world::World;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A scenario with its model, ready to run.
@@ -46,7 +44,7 @@ pub struct Runner {
 /// The observers of a run, in addition to its metrics.
 #[derive(Clone, Default)]
 pub struct Observe {
-    /// The digest and the story.
+    /// The digest.
     pub story: bool,
     /// The messages and operations, for shrinking.
     pub heard: bool,
@@ -66,7 +64,7 @@ impl Observe {
 
 /// The results of a run.
 pub struct Finished {
-    /// Empty without [`Observe::story`], like the story.
+    /// Empty without [`Observe::story`].
     pub digest: String,
     pub metrics: Metrics,
     /// The end of the scenario, or earlier if something panicked.
@@ -74,10 +72,7 @@ pub struct Finished {
     /// The end of the start-up, from which the faults of the file count.
     pub ready: Time,
     pub impact: Impact,
-    pub caveats: Caveats,
-    pub assertions: Assertions,
-    /// For each kind of fault, whether one occurred, and whether one had an effect.
-    pub kinds: BTreeMap<String, (bool, bool)>,
+    pub tally: Tally,
     /// What the model counts at the end.
     pub counts: Vec<(&'static str, u64)>,
     /// See [`AnyModel::printed`].
@@ -93,12 +88,8 @@ pub struct Finished {
     pub others: Vec<Checked>,
     /// The gauges of [`Model::prices`](crate::model::Model::prices).
     pub prices: Vec<&'static str>,
-    /// Why some checks are not judged.
-    pub unjudged: Option<String>,
     /// The faults of the file without any effect, unless the file allows that.
     inert: Vec<String>,
-    /// A diagram of the last messages before a violation.
-    pub story: String,
     /// The edits without any effect.
     pub stale: Vec<Edit>,
     pub heard: Heard,
@@ -214,6 +205,29 @@ impl Runner {
         names(&self.experiment.properties, &self.experiment.promises)
     }
 
+    /// Returns the tally of no runs.
+    pub fn tally(&self) -> Tally {
+        let mut tally = Tally::new(&self.experiment);
+        tally.faults.extend(self.scenario.fault_kinds().into_iter().map(|kind| (kind, (0, 0))));
+        tally
+    }
+
+    /// Returns the verdicts on some runs, by the evidence that the scenario asks for.
+    pub fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
+        let content = &self.scenario.content;
+        // The user has asked for the checks that `checks` names, and for those that the keys of programs add. A compose file cannot
+        // tell whether its programs have assertions.
+        let is_guessed = |check: &str| self.scenario.is_from_compose && check == assertions::CHECK;
+        let is_required =
+            |check: &str| content.checks.is_some() || !content.nodes.is_empty() && !is_guessed(check);
+
+        let mut allowed = content.allow.clone();
+        if content.checks.as_ref().is_some_and(Vec::is_empty) {
+            allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
+        }
+        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+    }
+
     /// Runs a trial. Fails if its plan or its case does not fit the scenario.
     pub fn run(&self, trial: &Trial<'_>, observe: &Observe) -> Result<Finished> {
         self.run_with(trial, observe, &|_| {})
@@ -228,19 +242,18 @@ impl Runner {
     ) -> Result<Finished> {
         let mut observers = None;
         let mut attach = |sim: &mut Engine| {
+            sim.detach_all();
             let listener = observe.heard.then(|| sim.observe(Listener::default()));
-            if !observe.story && !observe.heard {
-                sim.detach_all();
-            }
             let (metrics, impact) = (sim.observe(self.metrics.clone()), sim.observe(Impact::default()));
             let digest = observe.story.then(|| sim.observe_digest());
             more(sim);
             let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
         };
-        let run = self.experiment.run(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
-        let (stale, unjudged) = (run.stale(), run.unjudged());
-        let Run { mut sim, plan, drawn, mut checks, story } = run;
+        let (run, mut tally) =
+            self.experiment.count(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
+        let stale = run.stale();
+        let Run { mut sim, plan, drawn, mut checks, .. } = run;
         for breach in checks.iter_mut().filter_map(|check| check.breach.as_mut()) {
             if !breach.moments.is_empty() {
                 breach.how = self.names.clients(&breach.how);
@@ -260,13 +273,20 @@ impl Runner {
         let others = others.map(|others| others.checks).unwrap_or_default();
         let ready = sim.world().ready_at().unwrap_or(end);
         let entries = self.file_faults_from(ready);
+        tally.add_drawn(&drawn, &impact);
+        for entry in &entries {
+            entry
+                .kind
+                .iter()
+                .for_each(|kind| tally.add_fault(&kind.to_string(), entry.effect(&plan, &impact)));
+        }
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
         let mut finished = Finished {
             digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
             metrics: Metrics::default(),
             end,
             ready,
-            kinds: Self::kinds(&entries, &drawn.origins, &plan, &impact),
+            tally,
             counts: self
                 .counts
                 .iter()
@@ -275,16 +295,12 @@ impl Runner {
             printed: self.model.printed(sim.world()),
             ending: self.model.ending(sim.world()),
             unsynced,
-            inert: Self::inert(&entries, &plan, &impact),
+            inert: self.inert(&entries, &plan, &impact),
             impact,
-            assertions: sim.assertions(),
-            caveats: sim.caveats().clone(),
             plan,
             checks,
             others,
             prices: self.model.prices(),
-            unjudged,
-            story,
             stale,
             heard: listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default(),
             recording,
@@ -303,11 +319,6 @@ impl Runner {
         Ok(finished)
     }
 
-    /// Describes the moment in which a case violates a check, and what led to it.
-    pub fn scene(&self, case: &Case, violated: &Checked) -> Scene {
-        self.experiment.scene(&Trial::case(case), violated)
-    }
-
     /// Returns the [account](Experiment::account) of a trial that violates `check`.
     pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
         let mut entries = self.experiment.account(trial, check);
@@ -322,36 +333,8 @@ impl Runner {
         entries
     }
 
-    /// Returns whether a check is violated in a trial.
-    pub(crate) fn breaks(&self, trial: &Trial<'_>) -> bool {
-        let trial = Trial { stop: Stop::AtFirst, ..*trial };
-        let run = self.experiment.run(&trial, &mut Engine::detach_all);
-        run.map_or(true, |run| !run.checks.iter().all(Checked::holds))
-    }
-
     fn file_faults_from(&self, ready: Time) -> Vec<FileFault> {
         self.file_faults.iter().map(|entry| entry.counted_from(ready)).collect()
-    }
-
-    /// Returns [`Finished::kinds`].
-    fn kinds(
-        entries: &[FileFault],
-        drawn: &[Origin],
-        plan: &FaultPlan,
-        impact: &Impact,
-    ) -> BTreeMap<String, (bool, bool)> {
-        let mut kinds: BTreeMap<String, (bool, bool)> = BTreeMap::new();
-        let mut add = |name: String, (occurred, had_effect): (bool, bool)| {
-            let kind = kinds.entry(name).or_default();
-            *kind = (kind.0 | occurred, kind.1 | had_effect);
-        };
-        for origin in drawn {
-            add(origin.name.clone(), impact.of_drawn(origin));
-        }
-        for entry in entries {
-            entry.kind.into_iter().for_each(|kind| add(kind.to_string(), entry.effect(plan, impact)));
-        }
-        kinds
     }
 
     /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.
@@ -367,10 +350,17 @@ impl Runner {
     }
 
     /// Returns [`Finished::inert`].
-    fn inert(entries: &[FileFault], plan: &FaultPlan, impact: &Impact) -> Vec<String> {
-        let judged = entries.iter().filter(|entry| !entry.may_be_inert && !entry.is_empty());
+    fn inert(&self, entries: &[FileFault], plan: &FaultPlan, impact: &Impact) -> Vec<String> {
+        let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
+        let judged = entries.iter().filter(|entry| !is_allowed && !entry.may_be_inert && !entry.is_empty());
         let inert = judged.filter(|entry| !entry.effect(plan, impact).1);
         inert.map(|entry| entry.label.clone()).collect()
+    }
+}
+
+impl AsRef<Tally> for Finished {
+    fn as_ref(&self) -> &Tally {
+        &self.tally
     }
 }
 
@@ -398,10 +388,21 @@ impl Finished {
 
     /// Returns why a check is violated or not judged, or an empty string if it holds.
     pub fn reason(&self, check: &Checked) -> String {
-        match &self.unjudged {
-            Some(why) if !check.is_judged() => why.clone(),
-            _ => reason(check),
+        self.inconclusive(check).map_or_else(|| reason(check), str::to_string)
+    }
+
+    /// Returns why the run has not exercised a check.
+    pub fn inconclusive(&self, check: &Checked) -> Option<&str> {
+        match self.verdict(check) {
+            Verdict::Inconclusive(unjudged) => Some(&unjudged.why),
+            _ => None,
         }
+    }
+
+    pub fn verdict(&self, check: &Checked) -> Verdict<'_> {
+        // Only the check of the faults has no tally, and it is only there if it is violated.
+        let mut tallies = self.checks.iter().zip(&self.tally.checks);
+        tallies.find(|(own, _)| *own == check).map_or(Verdict::Violated, |(_, tally)| tally.verdict())
     }
 
     /// Returns the check with this name if it is violated.
@@ -419,7 +420,7 @@ impl Finished {
 const IDLE: Time = Time::from_nanoseconds(10_000_000_000);
 
 /// The `when` of the check that every fault of the file has an effect.
-const OF_FAULTS: &str = "faults";
+pub(crate) const OF_FAULTS: &str = "faults";
 
 /// Returns why a check is violated, or an empty string if it holds.
 pub fn reason(check: &Checked) -> String {
@@ -427,18 +428,6 @@ pub fn reason(check: &Checked) -> String {
     match check.name.as_str() {
         NO_PANIC => format!("{}, at {}", breach.how, breach.at),
         _ => breach.how.clone(),
-    }
-}
-
-/// The verdict on a check that a run can neither confirm nor refute.
-pub const INCONCLUSIVE: &str = "inconclusive";
-
-pub fn verdict(check: &Checked) -> &'static str {
-    match check.holds() {
-        false => "violated",
-        true if !check.is_judged() => INCONCLUSIVE,
-        true if check.when == When::Reachable.word() && !check.reached => "not reached",
-        true => "holds",
     }
 }
 

@@ -2,16 +2,13 @@
 
 use crate::results::change::{Portable, page};
 use crate::results::document::escaped;
-use crate::results::failure::reduce;
-use crate::system::terminal::warn;
+use crate::results::failure::{of_seed, shrink};
 use anyhow::{Context, Result, bail};
-use netsplit::check::experiment::Trial;
+use netsplit::check::driver::Driver;
 use netsplit::check::shrink::Options as Search;
 use netsplit::page::Page;
-use netsplit_scenario::failure::Violation;
 use netsplit_scenario::models::{KnownBug, Models};
-use netsplit_scenario::runner::{Observe, Runner};
-use netsplit_scenario::seeds::SeedLoop;
+use netsplit_scenario::runner::Runner;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -124,12 +121,12 @@ const SHRINK_RUNS: u64 = 1_000;
 pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     let runner = Runner::new(models, exercise(models, number)?.scenario(&[])?)?;
     let search = Search { runs: SHRINK_RUNS, ..Search::default() };
-    let seed = SeedLoop::new(vec![(&runner, 0..MOST_SEEDS)], search.threads, &|| true).run()?.failing[0];
-    let seed = seed.with_context(|| format!("bug {number}: no run fails"))?;
-    let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
-    let check = finished.violated().context("the model is not deterministic")?;
-    let case = finished.case(seed);
-    let mut run = reduce(&runner, &Violation::Case(&case, check), search)?.runs(&warn)?.remove(0);
+    let outcome = Driver::new(search.threads, &|| false).find_in(&runner.experiment, 0..MOST_SEEDS);
+    let seed = outcome.tally.lowest_failing().with_context(|| format!("bug {number}: no run fails"))?;
+    let mut found = of_seed(&runner, seed)?;
+    shrink(&runner, &mut found, search);
+    let mut run =
+        found.page_run(&runner)?.with_context(|| format!("bug {number}: its failure does not shrink"))?;
     let mut page = page(&runner)?;
     run.tasks = page.runs.remove(0).tasks;
     for task in &mut run.tasks {

@@ -81,7 +81,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     let Some(explanation) = explanation else {
         bail!("the run is not reproduced by its faults and messages");
     };
-    for check in finished.checks.iter().filter(|check| !check.is_judged()) {
+    for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
     let text = runner.names.nodes(&explanation.to_string());

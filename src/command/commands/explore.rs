@@ -8,11 +8,12 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
-use crate::results::failure::{reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{progress_bar, report, report_lost, say, say_fitted, say_under, warn};
+use crate::system::terminal::{progress_bar, report, say, say_fitted, say_under, warn};
 use anyhow::{Result, bail};
+use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Case;
 use netsplit::check::timed::Obstacle;
@@ -20,11 +21,11 @@ use netsplit::explorer::{Bound, Explored, MOST_SPLIT, Messages, Progress, Verdic
 use netsplit::judge::Checked;
 use netsplit::promise::Promise;
 use netsplit::property::When;
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::{KnownBug, Models};
 use netsplit_scenario::page::{page, whole};
-use netsplit_scenario::runner::{Observe, Runner, reason};
+use netsplit_scenario::runner::{Observe, Runner};
 
 use serde_json::json;
 use std::path::PathBuf;
@@ -133,28 +134,24 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             }
         }
         Some(Ok((case, check))) => {
-            let violation = Violation::Case(case, check);
-            let found = reduce(&runner, &violation, options.shrink.search(&options.jobs));
-            let found = found.map_err(|error| report_lost(&error)).ok();
-            let shrunk = found.as_ref().and_then(|found| found.shrunk.as_ref());
-            let lines = shrunk.map_or(case, |shrunk| &shrunk.case).to_string();
+            let mut found = Counterexample::new(&runner, Way::Search, case.clone(), check.clone());
+            found.confirm(&runner, &found.rerun(&runner, false)?);
+            let search = options.shrink.search(&options.jobs);
+            let saved = save_and_shrink(&runner, &mut found, search, &mut |found| {
+                save(&runner, found, directory.as_mut())
+            });
             if !options.json {
-                say_fitted(&format!(
-                    "\n  timed    a simulated run violates \"{}\": {}",
-                    check.name,
-                    reason(check)
-                ));
-                lines
-                    .lines()
-                    .filter(|_| shrunk.is_none())
-                    .for_each(|line| say_fitted(&format!("    {line}")));
-                found.iter().for_each(|found| say_shrunk(&runner, found));
+                say_fitted("\n  timed    a simulated run violates it, too:\n");
+                tell(&runner, &mut found.finding, false);
+                if found.finding.shrunk.is_none() {
+                    say_fitted(&format!("\n{}", found.finding.describe_case()));
+                }
+                saved.iter().for_each(|path| say_replay(&replay_line(path)));
             }
-            let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
-            shown = found.filter(|_| directory.is_some()).map_or(shown, |found| found.runs(&warn));
-            if let (Some(path), false) = (&saved, options.json) {
-                say_fitted(&format!("\n  replay  {}", replay_line(path)));
+            if directory.is_some() {
+                shown = found.page_run(&runner).map(Vec::from_iter);
             }
+            let lines = found.finding.shrunk.as_ref().map_or(case, |shrunk| &shrunk.case).to_string();
             json["case"] = json!(lines.lines().collect::<Vec<&str>>());
             json["failure_file"] = json!(saved);
         }

@@ -3,7 +3,7 @@
 use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
-use crate::results::failure::{reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{replay_line, save, save_and_shrink, tell};
 use crate::results::operations::{Operations, three_digits};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
@@ -12,22 +12,22 @@ use crate::system::terminal::{
 };
 use anyhow::{Result, bail};
 use clap::builder::PossibleValuesParser;
+use netsplit::check::driver::{Driver, Event, Job};
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Options as Search;
+use netsplit::check::tally::{Extent, Status};
 use netsplit::time::format_span;
 use netsplit_course::executable;
 use netsplit_course::maelstrom::{NAME, NO_FLOOD};
 use netsplit_scenario::Models;
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner, reason};
-use netsplit_scenario::seeds::SeedLoop;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 const WORKLOADS: [&str; 10] = [
@@ -182,9 +182,13 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     let each = three_digits(sent as f64 / requests.max(1) as f64);
     say_under("messages", [format!("{sent} between nodes, {each} for each request")]);
     say_under("faults", runner.spans_of_faults(run).into_iter().filter(|_| first == last));
-    say_caveats(runs.values().map(|run| &run.caveats));
+    let mut tally = runner.tally();
+    runs.values().for_each(|run| tally.merge(&run.tally));
+    say_caveats([&tally.caveats]);
     let Some((seed, failed)) = runs.iter().find(|(_, run)| !run.all_hold()) else {
-        say("\nAll answers are right.");
+        let verdicts = runner.verdicts(&tally, Extent::Sample);
+        say(if verdicts.status == Status::Passed { "\nAll answers are right." } else { "" });
+        verdicts.gaps.iter().for_each(|gap| say(&format!("  undecided {gap}")));
         if let Some(out) = &options.out {
             let directory = Directory::for_page(out)?;
             let again = options.line(*first);
@@ -192,7 +196,7 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
         } else if first == last {
             say(&format!("\ndigest {}", run.digest));
         }
-        return Ok(if interrupt::happened() { Exit::Interrupted } else { Exit::Success });
+        return Ok(if interrupt::happened() { Exit::Interrupted } else { verdicts.status.into() });
     };
     // After a flood, nodes are not heard, which violates other checks.
     let flood = failed.violated().filter(|check| check.name == NO_FLOOD);
@@ -322,24 +326,21 @@ impl TestOptions {
     /// Runs the seeds until one fails, which is then the last.
     fn run(&self, runner: &Runner, seeds: &Range<u64>) -> Result<BTreeMap<u64, Finished>> {
         let count = seeds.end - seeds.start;
-        let (bar, runs) = (runs_bar(count), Mutex::new(BTreeMap::new()));
-        // An interrupt ends the runs in progress, and their checks mean nothing.
-        let keep = |_, seed, run| {
-            if !interrupt::happened() {
-                runs.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, run);
-            }
-        };
-        let trial = Trial { interrupted: Some(&interrupt::happened), ..Trial::of(0) };
         // The digest of a single run is printed.
         let observe = if count == 1 { Observe::STORY } else { Observe::METRICS };
-        let seeds = SeedLoop::new(vec![(runner, seeds.clone())], self.jobs.threads(), &interrupt::goes_on);
-        let swept = SeedLoop { observe, trial, each: Some(&keep), tick: &|| bar.inc(1), ..seeds }.run();
+
+        let (bar, mut runs) = (runs_bar(count), BTreeMap::new());
+        let mut keep = |_, event| {
+            if let Event::Ran { seed, run } = event {
+                runs.insert(seed, run);
+                bar.inc(1);
+            }
+        };
+        let jobs = [Job::new(&runner.experiment, seeds.clone())];
+        let driver = Driver::new(self.jobs.threads(), &interrupt::happened);
+        let ending = driver.run(&jobs, &|_, trial| runner.run(trial, &observe), &mut keep);
         bar.finish_and_clear();
-        let failing = swept?.failing[0].unwrap_or(u64::MAX);
-        let mut runs = runs.into_inner().unwrap_or_else(PoisonError::into_inner);
-        // Higher seeds may have ended before it, on other threads.
-        runs.retain(|seed, _| *seed <= failing);
-        Ok(runs)
+        ending.map(|_| runs)
     }
 
     /// Returns the command that runs a seed again.
@@ -369,17 +370,20 @@ pub(super) fn write(
     again: String,
 ) -> Result<()> {
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-    let (failure, runs) = if finished.all_hold() {
-        keep(runner, &Trial::of(seed), &mut directory)?;
-        (None, vec![whole(runner, &finished, seed, again.clone(), &warn)?])
+    let (mut failure, mut runs) = (None, Vec::new());
+    if let Some(violated) = finished.violated() {
+        let mut found = Counterexample::of_seed(runner, seed, &finished, violated);
+        failure = save_and_shrink(runner, &mut found, search, &mut |found| {
+            save(runner, found, Some(&mut directory))
+        });
+        say("");
+        tell(runner, &mut found.finding, false);
+        keep(runner, &found.finding.trial(), &mut directory)?;
+        runs.extend(found.page_run(runner)?);
     } else {
-        let violation = Violation::Seed { seed, finished: &finished, command: again.clone() };
-        let found = reduce(runner, &violation, search)?;
-        say_shrunk(runner, &found);
-        let saved = save(&found.file, Some(&mut directory));
-        keep(runner, &found.trial(), &mut directory)?;
-        (saved, found.runs(&warn)?)
-    };
+        keep(runner, &Trial::of(seed), &mut directory)?;
+    }
+    runs.push(whole(runner, &finished, seed, again.clone(), &warn)?);
     directory.add_runs(runner, runs)?;
     say("");
     say_written(&directory.finish()?);

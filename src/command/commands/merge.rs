@@ -5,16 +5,20 @@ use crate::Exit;
 use crate::arguments::PlotOptions;
 use crate::commands::sweep::figures;
 use crate::commands::sweep::part::{FINISHED, Progress, parts_in};
-use crate::commands::sweep::results::{ReportOptions, conclude};
-use crate::commands::sweep::running::search_merged;
-use crate::commands::sweep::tally::SweepResults;
+use crate::commands::sweep::results::ReportOptions;
+use crate::commands::sweep::running;
+use crate::commands::sweep::state::Shared;
 use crate::system::interrupt;
 use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, ensure};
+use netsplit::check::driver::Driver;
 use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+/// `netsplit merge` runs on one machine, and searches for at most as long as so many seeds take.
+const SEARCHED_SEEDS: u64 = 10_000;
 
 /// The arguments of `netsplit merge`.
 #[derive(clap::Args)]
@@ -58,14 +62,25 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
     sample.warn_of_engine(first);
     let directory = options.report.directory(plan, &rows)?;
-    interrupt::listen();
-    for (path, _) in parts.values() {
-        Progress::add_runs(path, &mut rows)?;
+    for (path, part) in parts.values() {
+        part.add_runs(path, &mut rows)?;
     }
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
-    let missing = ranges((1..=sample.part().of).filter(is_missing));
-    search_merged(&mut rows, &plan.seeds, &options.report);
-    conclude(SweepResults { plan, rows, missing, failed_fast: false }, directory, &options.report)
+    let shared = Shared::new(plan, rows, directory);
+    shared.lock().missing = ranges((1..=sample.part().of).filter(is_missing));
+
+    let report = &options.report;
+    let searched = plan.seeds.start..plan.seeds.end.min(plan.seeds.start.saturating_add(SEARCHED_SEEDS));
+    if searched != plan.seeds && report.search_states > 0 {
+        say_aside(&format!(
+            "netsplit: the other search strategies run for as long as {SEARCHED_SEEDS} of the seeds take"
+        ));
+    }
+    let work = || {
+        running::run(&shared, &Driver { turns: Driver::NO_TURNS, ..report.driver() }, &searched)?;
+        report.prepare(&shared)
+    };
+    interrupt::supervise(None, work, || report.conclude(&mut shared.lock()))
 }
 
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
@@ -80,7 +95,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Repo
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
     let mut rows = plan.rows(models, true, &plots)?;
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
-    Progress::add_runs(&path, &mut rows)?;
+    finished.add_runs(&path, &mut rows)?;
     let mut out = figures::prepare(options.out.as_deref().unwrap_or(directory), &[], plan, &rows)?;
     figures::add(&mut out, plan, &rows)?;
     say_written(&out.finish()?);

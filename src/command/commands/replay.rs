@@ -3,10 +3,11 @@
 use crate::Exit;
 use crate::consent::Consent;
 use crate::inspection::{gdb, keep, say_logs};
-use crate::results::failure::{account, drawn};
+use crate::results::failure::tell;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
+use netsplit::check::finding::Finding;
 use netsplit::shrink::Failure;
 use netsplit_scenario::failure::file::Saved;
 use netsplit_scenario::models::Models;
@@ -28,6 +29,9 @@ pub(crate) struct Options {
     /// First print the output of all nodes, in simulated order and with the faults
     #[arg(long)]
     logs: bool,
+    /// Print the whole states of the nodes involved
+    #[arg(short, long)]
+    verbose: bool,
     #[command(flatten)]
     debugger: gdb::Options,
 }
@@ -36,7 +40,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     let mut saved = options.consent.open(models, &options.file)?;
     if options.whole {
         if saved.file.violations.is_empty() {
-            bail!("--whole: {} was found by exhaustive search, without a seed", options.file.display());
+            bail!("--whole: {} was found by a search, without a seed", options.file.display());
         }
         (saved.case, saved.file.shrunk) = (None, None);
     }
@@ -52,10 +56,15 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         say_logs(runner, &saved.trial())?;
     }
     say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
-    let account = saved.violated(&finished).and_then(|check| {
-        Some(format!("`{}` is violated:\n{}\n", check.name, account(runner, &saved.trial(), &check.name)?))
-    });
-    account.iter().for_each(|account| say_fitted(account));
+    if let Some(violated) = saved.violated(&finished) {
+        let mut finding = Finding::new(&runner.experiment, None, saved.case(), violated.clone());
+        tell(runner, &mut finding, options.verbose);
+        saved
+            .case
+            .iter()
+            .for_each(|_| say_fitted(&format!("\n  the saved case:\n{}", finding.describe_case())));
+        say("");
+    }
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
     say_fitted(&match same_digest {
@@ -63,22 +72,13 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         false => format!("  differs  digest {}, was {digest}", finished.digest),
     });
     if let Some(case) = &saved.case {
-        runner.names.nodes(&case.to_string()).lines().for_each(|line| say_fitted(&format!("    {line}")));
         for (old, new) in edits.iter().zip(&case.edits).filter(|(old, new)| old != new) {
             say_fitted(&format!("  moved    {old}: the message is now {}", new.address));
         }
     }
     // A change of the model may change the digest of a shrunk case without fixing its violation.
     let reproduced = saved.compare(&finished, &say) && (same_digest || saved.case.is_some());
-    say_caveats([&finished.caveats]);
-    let story = match (&saved.case, saved.violated(&finished)) {
-        _ if account.is_some() => String::new(),
-        (Some(case), Some(violated)) => drawn(&saved.runner, &saved.runner.scene(case, violated)),
-        _ => finished.story.clone(),
-    };
-    if !story.is_empty() {
-        say_fitted(&format!("\n{story}"));
-    }
+    say_caveats([&finished.tally.caveats]);
     say_fitted(match (reproduced, same_digest) {
         (true, true) => "\nreproduced",
         (true, false) => "\nreproduced, with another digest",

@@ -3,7 +3,8 @@
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
-use crate::results::failure::{account, reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
+use crate::results::gaps;
 use crate::results::operations::{Operations, percent, three_digits};
 use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
@@ -14,6 +15,8 @@ use crate::system::terminal::{
 };
 use anyhow::{Result, ensure};
 use netsplit::check::experiment::Trial;
+use netsplit::check::finding::Finding;
+use netsplit::check::tally::{Extent, Verdict};
 use netsplit::judge::Checked;
 use netsplit::metrics::{Band, Gauge, Level, Measures, Metrics, Side, percentile};
 use netsplit::plot::sweep::{Runs, Warning};
@@ -21,11 +24,11 @@ use netsplit::plot::{self, Measure};
 use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
 use netsplit::time::{Time, format_span};
-use netsplit_scenario::failure::{Counterexample, Violation};
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::page::{warn_if_cut, whole};
-use netsplit_scenario::runner::{Finished, INCONCLUSIVE, Observe, Runner, verdict};
+use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -54,7 +57,7 @@ pub(crate) struct Options {
     /// First print the output of all nodes, in simulated order and with the faults
     #[arg(long, conflicts_with = "json")]
     logs: bool,
-    /// Also print the messages that each node has received
+    /// Also print the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
     #[arg(short, long)]
     verbose: bool,
     #[command(flatten)]
@@ -63,8 +66,6 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
-/// Prints the verdict first, so that it is not lost if shrinking is interrupted or a file cannot be written. The cause of a violation
-/// comes before the summary of the run.
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let runner = Runner::new(models, options.plots.apply(options.input.read(&[])?)?)?;
     let scenario = &*runner.scenario;
@@ -91,49 +92,50 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let finished = runner.run_with(&Trial::of(seed), &observe, &attach)?.with_inert_faults();
     interrupt::listen();
 
-    let (is_violated, command) = (!finished.all_hold(), options.input.run_line(seed, &[]));
+    let command = options.input.run_line(seed, &[]);
+    let violated = finished.violated().or(finished.checks.iter().find(|check| !check.holds()));
+    let mut found = violated.map(|violated| Counterexample::of_seed(&runner, seed, &finished, violated));
+    let saved = found.as_mut().and_then(|found| {
+        let search = options.shrink.search(&options.jobs);
+        save_and_shrink(&runner, found, search, &mut |found| save(&runner, found, directory.as_mut()))
+    });
+
+    let verdicts = runner.verdicts(&finished.tally, Extent::Sample);
     if !options.json {
         say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
-        if !is_violated {
+        if let Some(Counterexample { finding, .. }) = &mut found {
+            print_failure(&runner, finding, &finished, options.verbose);
+            say_replay(&saved.as_deref().map_or(command.clone(), replay_line));
+        } else {
             print_summary(&runner, &finished, options.verbose);
             say("");
-        }
-        match finished.violated().filter(|_| !runner.names.is_empty()) {
-            // The reason can change in shrinking, so it comes with the run that it belongs to.
-            Some(check) => say_fitted(&format!("  violated  {}: {}", check.when, check.name)),
-            None => print_verdicts(&finished),
+            print_verdicts(&finished);
+            gaps::print(&verdicts.gaps);
         }
     }
-    let violation = Violation::Seed { seed, finished: &finished, command: command.clone() };
-    let search = options.shrink.search(&options.jobs);
-    let found = is_violated.then(|| reduce(&runner, &violation, search)).transpose()?;
-    if let Some(found) = found.as_ref().filter(|_| !options.json) {
-        print_failure(&runner, found, &finished, seed);
-        print_summary(&runner, &finished, options.verbose);
-        say_fitted(&format!("\n  replay  {command}"));
-    }
-    let saved = found.as_ref().and_then(|found| save(&found.file, directory.as_mut()));
+
     let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
     runs.add(&finished.metrics, None);
     runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));
-    let summary = summary_json(scenario, seed, &finished, &runs);
+    let mut summary = summary_json(scenario, seed, &finished, &runs);
+    summary["undecided"] = json!(gaps::undecided(&verdicts.gaps));
     if options.json {
         let mut summary = summary.clone();
         if let Some(path) = &saved {
             summary["failure_file"] = json!(path);
         }
         say(&summary.to_string());
-    } else if let Some(path) = &saved {
-        say_fitted(&format!("  replay  {}", replay_line(path)));
     }
     if let Some(mut directory) = directory {
         let written = add_figures(&mut directory, scenario, &finished).and_then(|()| {
             directory.add("summary.json", format!("{summary:#}\n"))?;
-            keep(&runner, &found.as_ref().map_or(Trial::of(seed), |found| found.trial()), &mut directory)?;
-            let runs = match found {
-                Some(found) => found.runs(&warn)?,
-                None => vec![whole(&runner, &finished, seed, command, &warn)?],
-            };
+            keep(
+                &runner,
+                &found.as_ref().map_or(Trial::of(seed), |found| found.finding.trial()),
+                &mut directory,
+            )?;
+            let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
+            runs.push(whole(&runner, &finished, seed, command, &warn)?);
             directory.add_runs(&runner, runs)?;
             directory.finish()
         });
@@ -152,23 +154,24 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if !options.json {
         say(&format!("\ndigest {}", finished.digest));
     }
-    Ok(if is_violated { Exit::Violated } else { Exit::Success })
+    Ok(if found.is_some() { Exit::Violated } else { verdicts.status.into() })
 }
 
-/// Prints the cause of a violation, and the heading of the summary.
-fn print_failure(runner: &Runner, found: &Counterexample<'_>, finished: &Finished, seed: u64) {
-    if found.shrunk.is_none() {
-        let account = finished.violated().and_then(|check| account(runner, &Trial::of(seed), &check.name));
-        let story = account.as_ref().unwrap_or(&finished.story);
-        if !story.is_empty() {
-            say_fitted(&format!("\n{story}"));
-        }
-    }
-    say_shrunk(runner, found);
-    say("\nThe whole run:");
-    if finished.violated().is_some() && !runner.names.is_empty() {
+/// Tells a failure. The whole run follows only if it is the one that was told, or on request.
+fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is_verbose: bool) {
+    tell(runner, finding, is_verbose);
+    if is_verbose || finding.shrunk.is_none() {
+        say("\nThe whole run:");
         print_verdicts(finished);
+        return print_summary(runner, finished, is_verbose);
     }
+
+    say("");
+    for check in finished.checks.iter().filter(|check| !check.holds()) {
+        say_fitted(&format!("  violated  {}: {}", check.when, check.name));
+    }
+    say_caveats([&finished.tally.caveats]);
+    say("  --verbose adds the whole run, with its verdicts and measures, and the whole states");
 }
 
 fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
@@ -277,11 +280,11 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
     if let Some(processing) = metrics.measures_of_processing() {
         json["metrics"]["processing_latency"] = json!(latencies_json(&processing));
     }
-    if !finished.assertions.is_empty() {
-        json["assertions"] = crate::results::assertions::json(&finished.assertions);
+    if !finished.tally.assertions.is_empty() {
+        json["assertions"] = crate::results::assertions::json(&finished.tally.assertions);
     }
-    if !finished.caveats.is_empty() {
-        json["caveats"] = json!(finished.caveats);
+    if !finished.tally.caveats.is_empty() {
+        json["caveats"] = json!(finished.tally.caveats);
     }
     if !finished.counts.is_empty() {
         json["metrics"]["counts"] = json!(finished.counts.iter().copied().collect::<BTreeMap<_, _>>());
@@ -290,7 +293,10 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
 }
 
 fn check_json(finished: &Finished, check: &Checked) -> serde_json::Value {
-    let verdict = verdict(check).replace(INCONCLUSIVE, "not judged");
+    let verdict = match finished.verdict(check) {
+        Verdict::Inconclusive(_) => "not judged",
+        verdict => verdict.word(),
+    };
     let mut json = json!({"name": check.name, "when": check.when, "verdict": verdict});
     let reason = finished.reason(check);
     if !reason.is_empty() {
@@ -413,21 +419,21 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
     let inert = inert.map(|applied| format!("{} at {}", metrics.named(&applied.fault), applied.at));
     say_under("no effect", inert);
-    say_caveats([&finished.caveats]);
+    say_caveats([&finished.tally.caveats]);
 }
 
 fn print_verdicts(finished: &Finished) {
     for check in &finished.checks {
         let reason = Some(finished.reason(check)).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
-        say_fitted(&format!("  {:<9} {}: {}{reason}", verdict(check), check.when, check.name));
+        say_fitted(&format!(
+            "  {:<9} {}: {}{reason}",
+            finished.verdict(check).word(),
+            check.when,
+            check.name
+        ));
     }
-    crate::results::assertions::print(
-        &finished.assertions,
-        1,
-        "",
-        finished.checks.iter().map(|check| &check.name),
-    );
+    crate::results::assertions::print(&finished.tally.assertions, 1, "");
 }
 
 /// Describes how available a system was on both sides of a partition.

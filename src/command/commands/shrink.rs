@@ -3,14 +3,14 @@
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::consent::Consent;
-use crate::results::failure::{reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{self, replay_line, save, say_replay, tell};
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
 use anyhow::{Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit_scenario::Models;
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::page::rust_test;
 use std::path::PathBuf;
 
@@ -42,25 +42,29 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     };
     interrupt::listen();
     let runner = &saved.runner;
-    let violation = Violation::Saved(&saved, check);
-    let found = reduce(runner, &violation, search)?;
-    let Some(shrunk) = &found.shrunk else {
+    let mut found = Counterexample::of_saved(&saved, check);
+    failure::shrink(runner, &mut found, search);
+    let Some(shrunk) = found.finding.shrunk.clone() else {
         if interrupt::happened() {
             return Ok(Exit::Interrupted);
         }
-        bail!("{}: cannot shrink it: {}", options.file.display(), found.not_shrunk.unwrap_or_default());
+        bail!(
+            "{}: cannot shrink it: {}",
+            options.file.display(),
+            found.finding.not_shrunk.unwrap_or_default()
+        );
     };
-    say_shrunk(runner, &found);
+    let file = save(runner, &found, directory.as_mut());
+    tell(runner, &mut found.finding, false);
     say(&match rust_test::test(runner, &shrunk.case, &shrunk.failure) {
         Some(test) => format!("\nAs a test:\n\n{test}"),
         None => {
             "\nNo test: the scenario needs other files, is too long, or has programs as nodes.".to_string()
         }
     });
-    if let Some(path) = save(&found.file, directory.as_mut()) {
-        say(&format!("\n  replay  {}", replay_line(&path)));
-    }
-    report(directory.as_mut().map(|directory| directory.add_runs(runner, found.runs(&warn)?)).transpose());
+    file.iter().for_each(|file| say_replay(&replay_line(file)));
+    let runs = || saved.runs(Some((&shrunk.case, &shrunk.failure)), &warn);
+    report(directory.as_mut().map(|directory| directory.add_runs(runner, runs()?)).transpose());
     report(directory.map(Directory::finish).transpose());
     Ok(if interrupt::happened() { Exit::Interrupted } else { Exit::Success })
 }

@@ -8,22 +8,24 @@ use super::list::scenario_files;
 use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions, run_line};
 use crate::commands::sweep::plan::seeds;
-use crate::results::failure::{reduce, replay_line, save, say_shrunk};
+use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
+use crate::results::gaps;
 use crate::system::interrupt;
+use crate::system::progress::ProgressLog;
 use crate::system::terminal::{progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
-use netsplit::check::experiment::Trial;
-use netsplit::check::seeds::first_failing;
+use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase};
+use netsplit::check::opening::Found;
+use netsplit::check::tally::{Extent, Status, Tally, Verdict};
 use netsplit::fingerprint::fingerprint;
 use netsplit::promise::Promise;
 use netsplit::property::When;
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::shipped;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::{Observe, Runner, reason};
-use netsplit_scenario::seeds::SeedLoop;
+use netsplit_scenario::runner::Runner;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -56,76 +58,100 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
         files => files.to_vec(),
     };
     let Range { start, end } = options.seeds.clone().unwrap_or(0..u64::MAX);
-    let count = files.len() as u64;
-    let of = |task: u64| {
-        let first = start + task / count * SHARING;
-        (&*files[(task % count) as usize], first..end.min(first + SHARING))
-    };
-    let runner = |file: &Path, settings: &[String]| -> Result<Runner> {
-        let scenario = crate::arguments::read_scenario(file, &Setting::all(settings))?;
-        let mut runner = Runner::new(models, scenario)?;
-        runner.experiment.properties.retain(|property| property.when == When::Always);
-        runner.experiment.promises.retain(Promise::holds_before);
-        Ok(runner)
-    };
-    let settings = |seed| [&options.set[..], &harsh(seed)].concat();
-    for file in &files {
-        runner(file, &settings(start))?;
-    }
 
     interrupt::listen();
-    let bar = progress_bar(None, "{spinner} {pos} runs, {per_sec}");
-    let search = |runner: &Runner, first: u64| {
-        let is_due = (first - start).is_multiple_of(SEARCHED) && end - first >= SEARCHED;
-        let goes_on = || !interrupt::happened();
-        let search =
-            || runner.experiment.beside_seeds(STATES, &(first..first + SEARCHED), 1, &goes_on, &|_| {});
-        (is_due && goes_on()).then(search).flatten()
+    let (bar, log) = (progress_bar(None, "{spinner} {pos} runs, {per_sec}"), ProgressLog::start());
+    let progress = &|phase| {
+        bar.inc((phase == Phase::Seeds).into());
+        log.tick(|seconds| format!("{} runs in {seconds}s", bar.position()));
     };
-    let fails = |task| {
-        let (file, seeds) = of(task);
-        runner(file, &settings(seeds.start)).is_ok_and(|runner| {
-            // An interrupt also ends the runs in progress, since overloaded ones can take long. Checks that must always hold do not
-            // need a complete run.
-            let trial = Trial { interrupted: Some(&interrupt::happened), ..Trial::of(0) };
-            let batch = SeedLoop::new(vec![(&runner, seeds.clone())], 1, &interrupt::goes_on);
-            let swept = SeedLoop { trial, tick: &|| bar.inc(1), ..batch }.run();
-            swept.is_ok_and(|swept| swept.failing[0].is_some()) || search(&runner, seeds.start).is_some()
-        })
+    let driver = Driver {
+        fail_fast: FailFast::All,
+        progress,
+        ..Driver::new(options.jobs.threads(), &interrupt::happened)
     };
-    let tasks = (end - start).div_ceil(SHARING).saturating_mul(count);
-    let failing = first_failing(tasks, options.jobs.threads(), &|| !interrupt::happened(), &fails);
-    let runs = format!("{} runs of {count} scenario{}", bar.position(), if count == 1 { "" } else { "s" });
-    bar.finish_and_clear();
+    let search = Driver { turns: Driver::NO_TURNS, search_states: STATES, ..driver.clone() };
 
-    let Some(task) = failing else {
-        say_fitted(&format!("  holds     {runs}"));
-        return Ok(if interrupt::happened() { Exit::Interrupted } else { Exit::Success });
-    };
-    let (file, seeds) = of(task);
-    let (mut settings, runner) = (settings(seeds.start), runner(file, &settings(seeds.start))?);
-    let seed = SeedLoop::new(vec![(&runner, seeds.clone())], 1, &|| true).run()?.failing[0];
-    let (finished, searched);
-    let (violation, check, how) = if let Some(seed) = seed {
-        finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
-        let check = finished.violated().context("the model is not deterministic")?;
-        if runner.checks().iter().any(|(name, _)| *name == check.name) {
-            settings.push(format!("checks=[{:?}]", check.name));
+    let mut tallies = vec![Tally::default(); files.len()];
+    let mut runners = Vec::new();
+    for first in (start..end).step_by(SHARING as usize).take_while(|_| interrupt::goes_on()) {
+        let settings = [&options.set[..], &harsh(first)].concat();
+        runners = files.iter().map(|file| runner(models, file, &settings)).collect::<Result<_>>()?;
+
+        let is_due = (first - start).is_multiple_of(SEARCHED) && end - first >= SEARCHED;
+        for (driver, count) in [(&driver, SHARING)].into_iter().chain(is_due.then_some((&search, SEARCHED))) {
+            let seeds = first..end.min(first.saturating_add(count));
+            let jobs: Vec<_> =
+                runners.iter().map(|runner| Job::new(&runner.experiment, seeds.clone())).collect();
+            let outcomes = driver.find(&jobs);
+            tallies.iter_mut().zip(&outcomes).for_each(|(tally, outcome)| tally.merge(&outcome.tally));
+
+            for (index, Outcome { found, .. }) in outcomes.into_iter().enumerate() {
+                let Some(found) = found else { continue };
+                bar.finish_and_clear();
+                say_fitted(&format!("{}, after {}:\n", runners[index].scenario.name, runs(&tallies)));
+                return fail(&runners[index], found, options, &|seed| {
+                    run_line(&files[index], seed, &settings)
+                });
+            }
         }
-        let how = format!("after {runs}\n            replay  {}", run_line(file, seed, &settings));
-        (Violation::Seed { seed, finished: &finished, command: String::new() }, check, how)
-    } else {
-        searched = search(&runner, seeds.start).context("the model is not deterministic")?;
-        let how = format!("{}, after {runs}", searched.way);
-        (Violation::Case(&searched.case, &searched.violated), &searched.violated, how)
-    };
-    say_fitted(&format!("  violated  {}: {} ({})\n            {how}", check.when, check.name, reason(check)));
-    let found = reduce(&runner, &violation, options.shrink.search(&options.jobs))?;
-    say_shrunk(&runner, &found);
-    save(&found.file, None)
-        .iter()
-        .for_each(|saved| say_fitted(&format!("\n  replay  {}", replay_line(saved))));
+    }
+    bar.finish_and_clear();
+    Ok(conclude(&runners, &tallies).into())
+}
+
+/// Returns the runner of a scenario, with only the checks that must hold at every moment.
+fn runner(models: &Models, file: &Path, settings: &[String]) -> Result<Runner> {
+    let scenario = crate::arguments::read_scenario(file, &Setting::all(settings))?;
+    let mut runner = Runner::new(models, scenario)?;
+    runner.experiment.properties.retain(|property| property.when == When::Always);
+    runner.experiment.promises.retain(Promise::holds_before);
+    Ok(runner)
+}
+
+fn runs(tallies: &[Tally]) -> String {
+    let runs: u64 = tallies.iter().map(|tally| tally.seeds).sum();
+    format!("{runs} runs of {} scenario{}", tallies.len(), if tallies.len() == 1 { "" } else { "s" })
+}
+
+/// Reports a violation. `command` returns the command that runs a seed.
+fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) -> String) -> Result<Exit> {
+    let mut found = Counterexample::new(runner, found.way, found.case, found.violated);
+    let again = found.rerun(runner, false)?;
+    if !interrupt::is_cancelled() {
+        found.confirm(runner, &again);
+    }
+
+    let search = options.shrink.search(&options.jobs);
+    let file = save_and_shrink(runner, &mut found, search, &mut |found| save(runner, found, None));
+    tell(runner, &mut found.finding, false);
+    let replay = file.as_deref().map(replay_line).or_else(|| found.finding.seed().map(command));
+    replay.iter().for_each(|line| say_replay(line));
     Ok(Exit::Violated)
+}
+
+/// Reports a soak without a violation.
+fn conclude(runners: &[Runner], tallies: &[Tally]) -> Status {
+    let mut status = Status::Passed;
+    for (runner, tally) in runners.iter().zip(tallies) {
+        // An interrupt is the usual end of a soak, so the runs until then must be evidence.
+        let verdicts = runner.verdicts(tally, Extent::Whole);
+        let name = &runner.scenario.name;
+        verdicts
+            .gaps
+            .iter()
+            .for_each(|gap| say_fitted(&format!("  undecided {name}: {}", gaps::describe(gap))));
+        if verdicts.gaps.is_empty() && verdicts.checks.iter().all(|(_, verdict)| *verdict != Verdict::Holds) {
+            say_fitted(&format!("  note      {name}: no check that must always hold was exercised"));
+        }
+        status = status.max(verdicts.status);
+    }
+
+    let has_evidence =
+        tallies.iter().flat_map(|tally| &tally.checks).any(|check| check.verdict() == Verdict::Holds);
+    let word = if status == Status::Passed && has_evidence { "holds" } else { "finished" };
+    say_fitted(&format!("  {word:<9} {}", runs(tallies)));
+    if interrupt::happened() { Status::Interrupted } else { status }
 }
 
 /// Returns the scenarios of a directory that draw faults for each seed and lose messages. Models of the others need a reliable

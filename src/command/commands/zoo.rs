@@ -10,19 +10,18 @@ mod usual;
 use super::explore::{Looked, look_for as explore};
 use crate::Exit;
 use crate::arguments::Jobs;
-use crate::results::failure::{reduce, scene};
+use crate::results::failure::{of_seed, shrink};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, runs_bar, say};
 use anyhow::{Context, Result, bail};
-use netsplit::check::experiment::Trial;
-use netsplit::check::scene::Scene;
+use netsplit::check::driver::{Driver, Job, Outcome};
+use netsplit::check::finding::Finding;
 use netsplit::check::shrink::{Options as Search, Shrunk};
+use netsplit::check::tally::{Extent, Status};
 use netsplit_scenario::did_you_mean::unknown;
-use netsplit_scenario::failure::Violation;
 use netsplit_scenario::models::{KnownBug, Models};
-use netsplit_scenario::runner::{Observe, Runner};
-use netsplit_scenario::seeds::{SeedLoop, Swept};
+use netsplit_scenario::runner::Runner;
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -71,10 +70,10 @@ struct FoundBug {
     seeds: Vec<u64>,
     /// Whether all searches found the bug.
     always: bool,
-    /// The shrunk failures, sorted by size, with the digests of their runs.
-    shrunk: Vec<(Shrunk, String)>,
-    /// What led to the smallest failure.
-    scene: Scene,
+    /// The shrunk failures, sorted by size.
+    shrunk: Vec<Shrunk>,
+    /// The smallest failure, with the digest of its run.
+    smallest: Option<(Finding, String)>,
     /// The durations of shrinking.
     times: Vec<Duration>,
     /// The result of exhaustive search, or why it does not apply.
@@ -140,8 +139,9 @@ fn look_for(models: &Models, bug: KnownBug, options: &Options) -> Result<FoundBu
     let (mut seeds, mut all, mut times) = (Vec::new(), Vec::new(), Vec::new());
     for repetition in 0..options.repetitions.max(1) {
         let (start, count) = (repetition * SEEDS_APART, options.max_seeds.min(SEEDS_APART));
-        let search = SeedLoop::new(vec![(&runner, start..start + count)], threads, &interrupt::goes_on);
-        let failing = search.run()?.failing[0];
+        let outcome =
+            Driver::new(threads, &interrupt::happened).find_in(&runner.experiment, start..start + count);
+        let failing = outcome.tally.lowest_failing();
         seeds.push(failing.map_or(count, |seed| seed - start) + 1);
         if let Some(seed) = failing {
             let begin = Instant::now();
@@ -154,20 +154,22 @@ fn look_for(models: &Models, bug: KnownBug, options: &Options) -> Result<FoundBu
         }
     }
     seeds.sort_unstable();
-    all.sort_by_key(|(shrunk, _)| (shrunk.after.items(), shrunk.after.operations, shrunk.case.seed));
+    let size = |shrunk: &Shrunk| (shrunk.after.items(), shrunk.after.operations, shrunk.case.seed);
+    all.sort_by_key(|(finding, _)| finding.shrunk.as_ref().map(size));
     let always = all.len() == seeds.len();
-    let scene = all.first().and_then(|(shrunk, _)| scene(&runner, shrunk)).unwrap_or_default();
+    let shrunk = all.iter().filter_map(|(finding, _)| finding.shrunk.clone()).collect();
+    let mut smallest = all.into_iter().next();
+    smallest.iter_mut().for_each(|(finding, _)| finding.describe(&runner.experiment));
     let explored = explore(models, &bug, bug.search);
-    Ok(FoundBug { bug, seeds, always, shrunk: all, scene, times, explored })
+    Ok(FoundBug { bug, seeds, always, shrunk, smallest, times, explored })
 }
 
-fn shrink_seed(runner: &Runner, seed: u64, options: &Options) -> Result<Option<(Shrunk, String)>> {
-    let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
-    finished.violated().context("the model is not deterministic")?;
-    let search = Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() };
-    let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-    let found = reduce(runner, &violation, search)?;
-    Ok(found.shrunk.zip(found.file.shrunk.map(|saved| saved.digest)))
+/// Returns the finding of a seed and the digest of its shrunk run, if there is one.
+fn shrink_seed(runner: &Runner, seed: u64, options: &Options) -> Result<Option<(Finding, String)>> {
+    let mut found = of_seed(runner, seed)?;
+    shrink(runner, &mut found, Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() });
+    let saved = found.file(runner)?.and_then(|file| file.shrunk);
+    Ok(saved.map(|saved| (found.finding, saved.digest)))
 }
 
 /// The largest number of faults and messages that counts as small.
@@ -182,23 +184,23 @@ impl FoundBug {
         self.seeds[self.seeds.len() / 2]
     }
 
-    /// Returns the shrunk failure of median size, with its digest.
-    fn median_failure(&self) -> Option<&(Shrunk, String)> {
+    /// Returns the shrunk failure of median size.
+    fn median_failure(&self) -> Option<&Shrunk> {
         self.shrunk.get(self.shrunk.len() / 2)
     }
 
     /// Returns whether all searches found the bug, and the median failure is small.
     fn is_small(&self) -> bool {
         let most = MOST_ITEMS.min(self.bug.cause.len() + 2);
-        self.always && self.median_failure().is_some_and(|(shrunk, _)| shrunk.after.items() <= most)
+        self.always && self.median_failure().is_some_and(|shrunk| shrunk.after.items() <= most)
     }
 
     fn row(&self) -> String {
         let KnownBug { name, cause, .. } = self.bug;
         let (median, least) = (self.median_seeds(), cause.len());
-        let largest = self.shrunk.last().map_or(0, |(shrunk, _)| shrunk.after.items());
+        let largest = self.shrunk.last().map_or(0, |shrunk| shrunk.after.items());
         match self.median_failure() {
-            Some((Shrunk { before, after, runs, .. }, _)) => format!(
+            Some(Shrunk { before, after, runs, .. }) => format!(
                 "| {name} | {median} | {} | {} | {largest} | {least} | {} to {} | {runs} | {} |",
                 before.items(),
                 after.items(),
@@ -234,11 +236,12 @@ fn cases(all: &[FoundBug]) -> String {
         let _ = writeln!(text, "## {name}\n\n{source}\n\n*{question}*\n");
         let cause = if cause.is_empty() { "nothing has to go wrong".to_string() } else { cause.join("; ") };
         let _ = writeln!(text, "Smallest known cause: {cause}.\n");
-        if let Some((Shrunk { case, failure, .. }, digest)) = found.shrunk.first() {
-            let _ = writeln!(text, "    {}\n", case.to_string().replace('\n', "\n    "));
-            let _ =
-                writeln!(text, "`{}` is violated: {}. Digest `{digest}`.\n", failure.property, failure.how);
-            let _ = writeln!(text, "```text\n{}\n```\n", found.scene);
+        if let Some((finding, digest)) = &found.smallest {
+            let _ = writeln!(
+                text,
+                "```text\n{}\n```\n\nDigest `{digest}`.\n",
+                finding.document(false).render(None)
+            );
         }
     }
     text
@@ -266,32 +269,33 @@ fn correct(models: &Models, bugs: &[KnownBug], seeds: u64, walks: u64, threads: 
     let runners = bugs.iter().map(runner).collect::<Result<Vec<_>>>()?;
     let count = bugs.len() as u64;
     let bar = runs_bar(seeds.checked_mul(count).context("--correct: too many runs")?);
-    let all = SeedLoop::new(
-        runners.iter().map(|runner| (runner, 0..seeds)).collect(),
-        threads,
-        &interrupt::goes_on,
-    );
-    let Swept { turns: done, failing } = SeedLoop { tick: &|| bar.inc(1), ..all }.run()?;
+    let jobs: Vec<_> = runners.iter().map(|runner| Job::new(&runner.experiment, 0..seeds)).collect();
+    let outcomes =
+        Driver { progress: &|_| bar.inc(1), ..Driver::new(threads, &interrupt::happened) }.find(&jobs);
     bar.finish_and_clear();
-    let mut all_hold = true;
-    for (((bug, runner), failing), place) in bugs.iter().zip(&runners).zip(failing).zip(0..) {
-        let seeds = done / count + u64::from(place < done % count);
-        let verdict = match failing {
-            None if walks == 0 => Ok(format!("{seeds} seeds")),
-            None => walk(runner, walks, threads).map(|walks| format!("{seeds} seeds, {walks} walks")),
-            Some(seed) => Err(format!("seed {seed}")),
+
+    let mut worst = Status::Passed;
+    for ((bug, runner), Outcome { tally, .. }) in bugs.iter().zip(&runners).zip(outcomes) {
+        let verdicts = runner.verdicts(&tally, Extent::Whole);
+        let (status, detail) = match (tally.lowest_failing(), verdicts.gaps.first()) {
+            (Some(seed), _) => (verdicts.status, format!("seed {seed}")),
+            (None, Some(gap)) => (verdicts.status, gap.to_string()),
+            (None, None) if walks == 0 => (verdicts.status, format!("{} seeds", tally.seeds)),
+            (None, None) => match walk(runner, walks, threads) {
+                Ok(0) => (verdicts.status, format!("{} seeds, 0 walks", tally.seeds)),
+                Ok(walks) => (Status::Passed, format!("{} seeds, {walks} walks", tally.seeds)),
+                Err(run) => (Status::Failed, run),
+            },
         };
-        all_hold &= verdict.is_ok();
-        say(&match verdict {
-            Ok(extent) => format!("  holds     {} with {}: {extent}", bug.name, bug.correct),
-            Err(run) => format!("  violated  {} with {}: {run}", bug.name, bug.correct),
-        });
+        let word = match status {
+            Status::Passed => "holds",
+            Status::Failed => "violated",
+            Status::Undecided | Status::Interrupted => "undecided",
+        };
+        say(&format!("  {word:<9} {} with {}: {detail}", bug.name, bug.correct));
+        worst = worst.max(status);
     }
-    Ok(match all_hold {
-        _ if interrupt::happened() => Exit::Interrupted,
-        true => Exit::Success,
-        false => Exit::Violated,
-    })
+    Ok(if interrupt::happened() { Exit::Interrupted } else { worst.into() })
 }
 
 /// Takes random walks. Returns how many were taken, which is none if no check applies to them, or the case of a violation.

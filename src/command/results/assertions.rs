@@ -1,20 +1,12 @@
 //! The list of the assertions that programs have reported.
 
 use crate::system::terminal::{say, say_fitted};
-use netsplit::check::assertions::{Assertions, CHECK, Seeds};
+use netsplit::check::assertions::{Assertions, Seeds};
 use serde_json::{Value as Json, json};
 
-/// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep, and `checks` are the names of its checks.
-pub(crate) fn print<'c>(
-    assertions: &Assertions,
-    runs: u64,
-    setting: &str,
-    mut checks: impl Iterator<Item = &'c String>,
-) {
+/// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep.
+pub(crate) fn print(assertions: &Assertions, runs: u64, setting: &str) {
     if assertions.is_empty() {
-        if checks.any(|name| name == CHECK) {
-            say("  No program has reported an assertion.");
-        }
         return;
     }
     say(format!("\n  assertions {setting}").trim_end());

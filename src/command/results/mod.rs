@@ -4,6 +4,7 @@ pub(crate) mod assertions;
 pub(crate) mod change;
 pub(crate) mod document;
 pub(crate) mod failure;
+pub(crate) mod gaps;
 pub(crate) mod junit;
 pub(crate) mod lessons;
 #[cfg(not(target_family = "wasm"))]

@@ -1,7 +1,11 @@
-//! Ctrl-C, SIGTERM and SIGHUP.
+//! Ctrl-C, SIGTERM, SIGHUP and `--time`.
 //!
-//! They end a command at once, without leaving unfinished files behind. A command that can report partial results calls
-//! [`listen`]. It then asks whether a signal has [`happened`], and only a second signal ends it at once.
+//! Signals end a command at once, without leaving unfinished files behind. A command that can report partial results calls
+//! [`listen`]. It then ends in steps, or at once on a second signal:
+//!
+//! 1. The signal has [`happened`]: no search goes on, but a few runs may explain what was found.
+//! 2. It [is cancelled](is_cancelled): programs are killed, and no run counts any more.
+//! 3. The handler of a model cannot be killed. If one spins, [`supervise`] reports from another thread, or the process just ends.
 //!
 //! Under `nohup`, SIGHUP has no effect.
 
@@ -11,14 +15,27 @@
 use super::no_terminal::ctrlc;
 use super::output::leave;
 use crate::Exit;
+use netsplit::check::driver::TimeLimit;
 #[cfg(unix)]
 use nix::sys::signal::{SigSet, Signal};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::thread;
 use std::time::{Duration, Instant};
 
 static LISTENS: AtomicBool = AtomicBool::new(false);
 static HAPPENED: AtomicBool = AtomicBool::new(false);
+static IS_SUPERVISED: AtomicBool = AtomicBool::new(false);
+static CANCELLED: OnceLock<Instant> = OnceLock::new();
+static TIME_LIMIT: OnceLock<TimeLimit> = OnceLock::new();
 
+/// The time from a signal to the cancellation.
+const UNTIL_CANCELLED: Duration = Duration::from_millis(800);
+/// The time from the cancellation until another thread reports, and until a command without one ends.
+const UNTIL_REPORTED: Duration = Duration::from_millis(500);
+const UNTIL_ENDED: Duration = Duration::from_millis(1_000);
+const TICK: Duration = Duration::from_millis(100);
 /// Signals within this time count as one. `timeout` sends two.
 const ONE_SIGNAL: Duration = Duration::from_millis(500);
 
@@ -36,9 +53,57 @@ pub(crate) fn handle_signals() {
         if !LISTENS.load(Ordering::SeqCst) || first.elapsed() > ONE_SIGNAL {
             leave(Exit::Interrupted);
         }
+        thread::spawn(enforce);
     };
     // Without a handler, signals end the process as usual.
     let _ = ctrlc::set_handler(handler);
+}
+
+/// Ends a command that does not finish soon after a signal.
+fn enforce() {
+    thread::sleep(UNTIL_CANCELLED);
+    cancel();
+    thread::sleep(UNTIL_ENDED);
+    if !IS_SUPERVISED.load(Ordering::SeqCst) {
+        leave(Exit::Interrupted);
+    }
+}
+
+fn cancel() {
+    CANCELLED.get_or_init(Instant::now);
+    netsplit_host::cancel();
+}
+
+/// Calls `work` and then `report`, which must start no run. If the work goes on after a cancellation, another thread reports and
+/// ends the process.
+pub(crate) fn supervise(
+    time: Option<TimeLimit>,
+    work: impl FnOnce() -> anyhow::Result<()>,
+    report: impl Fn() -> Exit + Sync,
+) -> anyhow::Result<Exit> {
+    IS_SUPERVISED.store(true, Ordering::SeqCst);
+    time.into_iter().for_each(|time| _ = TIME_LIMIT.set(time));
+    listen();
+
+    let tick = || match CANCELLED.get() {
+        Some(cancelled) if cancelled.elapsed() > UNTIL_REPORTED => leave(report()),
+        None if time.is_some_and(|time| time.is_overdue()) => cancel(),
+        _ => {}
+    };
+    ticking(tick, work).map(|()| report())
+}
+
+/// Calls `work`, while another thread calls `tick` several times in each second.
+pub(crate) fn ticking<T>(mut tick: impl FnMut() + Send, work: impl FnOnce() -> T) -> T {
+    thread::scope(|scope| {
+        let (_is_working, ended) = channel::<()>();
+        scope.spawn(move || {
+            while ended.recv_timeout(TICK) == Err(RecvTimeoutError::Timeout) {
+                tick();
+            }
+        });
+        work()
+    })
 }
 
 /// Returns whether SIGHUP is ignored.
@@ -73,4 +138,14 @@ pub(crate) fn happened() -> bool {
 /// Returns whether the command should go on.
 pub(crate) fn goes_on() -> bool {
     !happened()
+}
+
+/// Returns whether a signal or the time limit asks for the results so far.
+pub(crate) fn is_hurried() -> bool {
+    happened() || TIME_LIMIT.get().is_some_and(TimeLimit::is_up)
+}
+
+/// Returns whether runs may have been cut off, so that they mean nothing.
+pub(crate) fn is_cancelled() -> bool {
+    CANCELLED.get().is_some()
 }

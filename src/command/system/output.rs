@@ -173,7 +173,7 @@ fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
 }
 
 /// Writes a directory at a path, and returns whether there was anything to write.
-type WriteTree = Box<dyn FnOnce(&Path) -> Result<bool>>;
+type WriteTree = Box<dyn FnOnce(&Path) -> Result<bool> + Send>;
 
 /// The directory of `--out`. Its files appear together when it is finished.
 pub(crate) struct Directory {
@@ -262,7 +262,11 @@ impl Directory {
     }
 
     /// Adds a directory of results, which [`Directory::finish`] lets `write` create.
-    pub(crate) fn add_tree(&mut self, name: &str, write: impl FnOnce(&Path) -> Result<bool> + 'static) {
+    pub(crate) fn add_tree(
+        &mut self,
+        name: &str,
+        write: impl FnOnce(&Path) -> Result<bool> + Send + 'static,
+    ) {
         self.tree = Some((self.path.join(name), Box::new(write)));
     }
 

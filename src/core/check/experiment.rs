@@ -3,14 +3,17 @@
 use super::faults::{Aimed, FaultSchedule};
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrunk, Subject, shrink};
 use crate::base::caught::caught;
+use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time, format_span, seconds};
 use crate::faults::fault::{Edit, FaultPlan};
 use crate::faults::nemesis::Drawn;
+use crate::judging::inconclusive::{Inconclusive, Lack};
 use crate::judging::judge::{Breach, CUT, Checked, Judge, first_violated};
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 use crate::simulation::programs::Programs;
+use crate::world::Lookups;
 use std::any::Any;
 
 /// A scenario with its faults and with what must hold.
@@ -93,6 +96,22 @@ pub struct Run {
     pub story: String,
 }
 
+/// What the verdicts of a run rest on.
+#[derive(Default)]
+pub(crate) struct Evidence {
+    /// For each verdict, why the run has not exercised its check.
+    pub(crate) inconclusive: Vec<Option<Inconclusive>>,
+    /// The process types that properties have looked up in vain.
+    pub(crate) absent_types: Set<&'static str>,
+}
+
+/// The verdicts of a run; see [`Run`].
+pub(crate) struct Judgement {
+    pub(crate) checks: Vec<Checked>,
+    story: String,
+    evidence: Evidence,
+}
+
 /// The name of the check that fails if a handler panics.
 pub const NO_PANIC: &str = "nothing panics";
 /// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
@@ -168,16 +187,39 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns a failed check if setting up the scenario panics or the case does not fit the scenario.
     pub fn run(&self, trial: &Trial<'_>, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
+        self.run_with_evidence(trial, observe).map(|(run, _)| run)
+    }
+
+    pub(super) fn run_with_evidence(
+        &self,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Run, Evidence), Checked> {
         let (mut sim, mut plan, mut drawn, healed) = self.start(trial, observe)?;
-        let (checks, story) = self.judge(&mut sim, trial, healed);
+        let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
+        let Judgement { checks, story, mut evidence } = self.judgement(&mut sim, trial, healed);
+
+        for ((property, unmet), inconclusive) in
+            self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
+        {
+            if let Some(why) = unmet.filter(|_| property.unmet_precondition(sim.world()).is_some()) {
+                *inconclusive = Some(Lack::Precondition.because(why));
+            }
+        }
+
         plan.extend(&sim.resolved());
         drawn.count_from(sim.world().ready_at().unwrap_or(Time::ZERO));
         drawn.origins.extend(sim.sampled_failures());
-        Ok(Run { sim, plan, drawn, checks, story })
+        Ok((Run { sim, plan, drawn, checks, story }, evidence))
     }
 
     /// Runs a simulation to its end and judges it. Everything is repaired at `healed`.
     pub fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
+        let Judgement { checks, story, .. } = self.judgement(sim, trial, healed);
+        (checks, story)
+    }
+
+    fn judgement(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> Judgement {
         let seen: Vec<usize> =
             self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect();
         let judge = Judge::new(&self.properties, healed);
@@ -187,12 +229,12 @@ impl Experiment<'_> {
 
         let interrupted = || is_cancelled() || trial.interrupted.is_some_and(|interrupted| interrupted());
         let trial = Trial { interrupted: Some(&interrupted), ..*trial };
-        let (mut checks, story) = self.finish(sim, &trial, healed, judge, &seen);
+        let mut judgement = self.finish(sim, &trial, healed, judge, &seen);
         // The programs were stopped in the middle of a turn, so the run proves nothing.
         if is_cancelled() {
-            checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
+            judgement.checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
         }
-        (checks, story)
+        judgement
     }
 
     /// Runs a simulation on to its end. `judge` has judged what has happened so far, and `seen` are the observers of the
@@ -204,7 +246,7 @@ impl Experiment<'_> {
         healed: Time,
         mut judge: Judge<'_>,
         seen: &[usize],
-    ) -> (Vec<Checked>, String) {
+    ) -> Judgement {
         let (mut story, mut cut) = (String::new(), false);
         let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
             if !judge.ask(sim.world(), sim.now()) {
@@ -226,6 +268,7 @@ impl Experiment<'_> {
         let (is_starting, healed) = (world.ready_at().is_none(), sim.quiet_from(healed));
         let healed = if is_starting { now } else { healed };
         let is_cut = cut || ran.is_err() || is_starting || sim.keeps_failing();
+        let lookups = judge.lookups();
         let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
         if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
         {
@@ -239,20 +282,18 @@ impl Experiment<'_> {
             let name = property.unwrap_or_else(|| NO_PANIC.to_string());
             checks.push(Checked::violated(&name, When::Always.word(), panic, now));
         }
+
+        let mut evidence = Evidence::of_properties(&checks, &lookups, sim);
         for (promise, seen) in self.promises.iter().zip(seen) {
-            let judge =
-                |healed| promise.judge(sim.observer_at(*seen) as &dyn Any, &Ended { world, now, healed });
-            let breach = judge(healed);
-            // While a fault is in force, only a violation counts that does not depend on the repairs.
-            let is_repaired = world.is_whole() && !sim.keeps_failing();
-            let reached = breach.is_none() || promise.holds_before() || is_repaired || judge(now).is_some();
-            let breach = breach.filter(|_| reached);
-            checks.push(Checked { reached, ..Checked::new(promise.name(), Promise::WHEN, breach) });
+            let (check, inconclusive) = judge_promise(promise, sim.observer_at(*seen), sim, healed);
+            checks.push(check);
+            evidence.inconclusive.push(inconclusive);
         }
+
         if story.is_empty() && !checks.iter().all(Checked::holds) {
             story = sim.story();
         }
-        (checks, story)
+        Judgement { checks, story, evidence }
     }
 
     /// Runs a simulation to its end, or to `limit`. After each event, `is_over` asks the judge and returns whether the run
@@ -392,23 +433,66 @@ impl Experiment<'_> {
     }
 }
 
+/// Judges the history that the observer of a promise has `seen`.
+fn judge_promise(
+    promise: &Promise<'_>,
+    seen: &dyn Any,
+    sim: &Engine,
+    healed: Time,
+) -> (Checked, Option<Inconclusive>) {
+    let (world, now) = (sim.world(), sim.now());
+    let judge = |healed| promise.judge(seen, &Ended { world, now, healed });
+    let verdict = |breach| Checked::new(promise.name(), Promise::WHEN, breach);
+    let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
+
+    // While a fault is in force, only a violation counts that does not depend on the repairs.
+    let is_repaired = world.is_whole() && !sim.keeps_failing();
+    let counts = || promise.holds_before() || is_repaired || matches!(judge(now), Ok(Some(_)));
+    match judge(healed) {
+        Ok(None) if !promise.is_exercised(seen) => (
+            verdict(None),
+            Some(Lack::Operations.because("the history has no finished operation for it to check")),
+        ),
+        Ok(Some(_)) if !counts() => unjudged(unrepaired(sim)),
+        Ok(breach) => (verdict(breach), None),
+        Err(gave_up) => unjudged(gave_up),
+    }
+}
+
+/// Returns why a run has had no time after its last fault.
+fn unrepaired(sim: &Engine) -> Inconclusive {
+    let otherwise = if sim.keeps_failing() { "failures go on to the end" } else { CUT };
+    Lack::Repair.because(sim.world().lasting_faults().unwrap_or_else(|| otherwise.to_string()))
+}
+
+impl Evidence {
+    /// The `lookups` belong to the first checks. The others are built in.
+    fn of_properties(checks: &[Checked], lookups: &[Lookups], sim: &Engine) -> Evidence {
+        let inconclusive = |(index, check): (usize, &Checked)| match lookups.get(index) {
+            Some(Lookups { found: false, absent }) if !absent.is_empty() => {
+                let types = Vec::from_iter(absent.iter().copied()).join("`, `");
+                Some(Lack::Nodes.because(format!("it is about `{types}`, which no node runs")))
+            }
+            _ => (!check.is_judged()).then(|| unrepaired(sim)),
+        };
+        Evidence {
+            inconclusive: checks.iter().enumerate().map(inconclusive).collect(),
+            absent_types: lookups.iter().flat_map(|lookups| lookups.absent.iter().copied()).collect(),
+        }
+    }
+}
+
 impl Run {
     /// Returns the violation to report.
     pub fn violated(&self) -> Option<&Checked> {
         first_violated(&self.checks)
     }
 
-    /// Returns whether the check with this name is not judged.
-    pub(super) fn is_unjudged(&self, name: &str) -> bool {
-        self.checks.iter().any(|check| check.name == name && !check.is_judged())
-    }
-
     /// Returns why some checks are not [judged](Checked::is_judged), such as `crash of replica-2 lasts to the end`.
     /// Returns `None` if all are.
     pub fn unjudged(&self) -> Option<String> {
         let is_partly = !self.checks.iter().all(Checked::is_judged);
-        let otherwise = if self.sim.keeps_failing() { "failures go on to the end" } else { CUT };
-        is_partly.then(|| self.sim.world().lasting_faults().unwrap_or_else(|| otherwise.to_string()))
+        is_partly.then(|| unrepaired(&self.sim).why)
     }
 
     /// Returns the edits that changed nothing.

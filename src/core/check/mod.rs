@@ -6,21 +6,19 @@
 //! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
 //! failure, so the report is the same for any number of threads.
 
-mod coverage;
+#[doc(hidden)]
+pub mod driver;
 #[doc(hidden)]
 pub mod experiment;
 pub mod explain;
 pub mod faults;
 #[doc(hidden)]
-pub mod kept;
-mod page;
+pub mod finding;
+mod harness;
 mod programs;
-mod progress;
-#[cfg(feature = "checker")]
-mod promises;
-mod regressions;
+#[doc(hidden)]
+pub mod regressions;
 mod released;
-mod replay;
 #[doc(hidden)]
 pub mod report;
 pub mod scene;
@@ -29,9 +27,11 @@ pub mod search;
 #[doc(hidden)]
 pub mod seeds;
 pub mod shrink;
-mod small;
 #[cfg(feature = "proptest")]
 pub mod strategies;
+mod sweep;
+#[doc(hidden)]
+pub mod tally;
 #[cfg(feature = "explorer")]
 pub mod timed;
 pub mod twice;
@@ -40,33 +40,26 @@ pub mod twice;
 pub use crate::base::caught::catch_abort;
 #[doc(hidden)]
 pub use crate::judging::assertions;
-use released::planned;
-pub use released::{Report, Violation, Way};
+pub use released::{Report, Small, Violation, Way};
 #[doc(hidden)]
 pub use released::{opening, spread};
-use report::terminal;
 pub use scene::Scene;
-pub use small::Small;
 
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
-use crate::judging::judge::Checked;
-use crate::judging::property::{Answer, Property, When};
-use crate::observe::impact::Impact;
-use crate::observe::story::Story;
+use crate::judging::property::{Answer, Property};
 use crate::protocol::process::{Process, Value};
 use crate::simulation::{Checks, Engine, Target};
 use crate::world::World;
-use experiment::{End, Experiment, Run, Stop, Trial};
+use experiment::{End, Experiment};
 use faults::FaultSchedule;
-use seeds::Part;
 use shrink::Options as Search;
 use std::ops::Range;
-use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
+use tally::Allowed;
 
 /// A sweep of a scenario over many seeds. Created by [`check()`].
 pub struct Sweep<'a> {
@@ -76,8 +69,7 @@ pub struct Sweep<'a> {
     duration: Duration,
     within: Duration,
     threads: usize,
-    allow_inert: bool,
-    coverage: coverage::Coverage,
+    allowed: Vec<Allowed>,
     twice: bool,
     shrinking: Search,
     regression_events: u64,
@@ -86,7 +78,6 @@ pub struct Sweep<'a> {
     /// Whether [`seeds`](Self::seeds) was called.
     has_seeds: bool,
     time_limit: Option<Duration>,
-    part: Part,
 }
 
 #[doc(hidden)]
@@ -143,15 +134,13 @@ impl<'a> Sweep<'a> {
             duration: seconds(10),
             within: seconds(60),
             threads: thread::available_parallelism().map_or(1, usize::from),
-            allow_inert: false,
-            coverage: Default::default(),
+            allowed: Vec::new(),
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
-            regression_events: kept::EVENTS,
+            regression_events: regressions::EVENTS,
             search_states: SEARCH_STATES,
             has_seeds: false,
             time_limit: None,
-            part: Part::WHOLE,
         };
         sweep.ending()
     }
@@ -165,7 +154,7 @@ impl<'a> Sweep<'a> {
     /// Sets the seeds to run. `0..100` by default.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        (self.seeds, self.has_seeds) = (replay::seeds(seeds), true);
+        (self.seeds, self.has_seeds) = (sweep::replay::seeds(seeds), true);
         self
     }
 
@@ -227,7 +216,41 @@ impl<'a> Sweep<'a> {
     /// under any seed, or if a target never matches: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
     #[must_use]
     pub fn allow_inert_faults(mut self) -> Self {
-        self.allow_inert = true;
+        self.allowed.push(Allowed::InertFaults);
+        self
+    }
+
+    /// Accepts checks without a verdict. By default, a sweep fails if no seed exercises a check, or if a consistency checker gives up.
+    #[must_use]
+    pub fn allow_inconclusive(mut self) -> Self {
+        self.allowed.push(Allowed::Inconclusive);
+        self
+    }
+
+    /// Accepts requests without an answer. By default, a sweep fails if the clients of async nodes or programs get none under any seed.
+    #[must_use]
+    pub fn allow_unanswered(mut self) -> Self {
+        self.allowed.push(Allowed::Unanswered);
+        self
+    }
+
+    /// Accepts that programs report assertions or operations that cannot be read. By default, a sweep then fails.
+    #[must_use]
+    pub fn allow_unreadable(mut self) -> Self {
+        self.allowed.push(Allowed::Unreadable);
+        self
+    }
+
+    /// Ends the sweep after this much real time, or at its first failure as always. Without [`seeds`](Self::seeds), it runs until then.
+    ///
+    /// How far the sweep gets depends on the machine, but a failure replays anywhere. Shrinking may exceed the limit by a tenth, or by
+    /// five seconds.
+    #[must_use]
+    pub fn time(mut self, limit: Duration) -> Self {
+        self.time_limit = Some(limit);
+        if !self.has_seeds {
+            self.seeds = 0..u64::MAX;
+        }
         self
     }
 
@@ -353,160 +376,5 @@ impl<'a> Sweep<'a> {
     pub fn properties(mut self, properties: impl IntoIterator<Item = Property<'a>>) -> Self {
         properties.into_iter().for_each(|property| self.experiment.add_property(property));
         self
-    }
-
-    /// Runs the sweep.
-    ///
-    /// With `NETSPLIT_PART=7/100`, only runs the seventh of a hundred equal parts of the seeds, so that several machines can
-    /// share a test. Saved failures and the exhaustive search run in the first part. Parts do not judge whether properties
-    /// are reached and faults make a difference, because this takes all seeds.
-    ///
-    /// # Panics
-    /// Panics if a property is violated, and describes the failure of the lowest failing seed. Also panics if
-    /// no seed reaches a [`reachable`](Self::reachable) property, if a fault that lasts to the end keeps every seed from
-    /// judging an [eventual](Self::eventually_after_heal) one, if a kind of fault never makes a difference,
-    /// if a property finds no node of its types, if a promise has no operation to check, if a target never matches,
-    /// if the nemesis aims at an unknown target, if the scenario is not a function of its seed, or if a process
-    /// [aborts](crate::process::Context::abort) a run.
-    #[track_caller]
-    pub fn run(mut self) {
-        let alone = replay::seed();
-        if let Some(seed) = alone {
-            self.seeds = seed..seed + 1;
-            eprintln!("netsplit: seed {seed} alone\n{}", self.whole_story(seed));
-        }
-        let part = if alone.is_some() { Part::WHOLE } else { Part::of_environment() };
-        self.seeds = part.share(self.seeds);
-        let folder = regressions::Place::of(std::panic::Location::caller());
-        if part.number == 1 {
-            self.run_regressions(&folder);
-        }
-        if alone.is_some() {
-            self.search_states = 0;
-        }
-        self.part = part;
-        let is_whole = part == Part::WHOLE;
-        if !is_whole && self.seeds.is_empty() {
-            return;
-        }
-        let report = self.report();
-        if let Some(violation) = report.violation {
-            self.fail(violation, &folder);
-        }
-        // Other seeds may reach the rest.
-        if alone.is_some() || !is_whole {
-            return;
-        }
-        if let Some(gap) = self.gap(&report) {
-            terminal::fail(format!("netsplit: {gap}").into());
-        }
-        terminal::say(&format!("netsplit: {}", self.summary(&report)).into());
-    }
-
-    /// Shrinks a violation, saves it, and panics with it.
-    #[track_caller]
-    fn fail(&self, mut violation: Violation, folder: &regressions::Place) -> ! {
-        violation.small = self.shrink_aloud(&violation);
-        if let Some(small) = &violation.small {
-            self.keep(small, folder);
-        }
-        violation.page = self.write_page(&violation);
-        let trial = violation.case.as_ref().map_or(Trial::of(violation.seed), Trial::case);
-        // `Violation` cannot get another field, so the caveats come from another run.
-        let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..trial }, &mut Engine::detach_all);
-        match run.ok().filter(|run| !run.sim.caveats().is_empty()) {
-            Some(run) => terminal::fail(format!("{violation}\n{}", run.sim.caveats()).into()),
-            None => terminal::fail(violation.to_string().into()),
-        }
-    }
-
-    /// Runs the sweep with all its search strategies, and returns a report instead of panicking. Does not shrink the failure.
-    ///
-    /// # Panics
-    /// Panics if the range of seeds is empty, the nemesis aims at an unknown target, or the scenario is not a
-    /// function of its seed.
-    #[track_caller]
-    pub fn report(&self) -> Report {
-        assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
-        let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
-        for target in nemesis.iter().flat_map(Nemesis::targets) {
-            assert!(
-                targets.iter().any(|(name, _)| name == target),
-                "check: the nemesis is aimed at `{target}`: no target has this name; \
-                 add one with `.target(\"{target}\", find)`"
-            );
-        }
-        let properties = self.experiment.properties.iter().filter(|property| property.when != When::Always);
-        let promises = self.experiment.promises.iter().map(|promise| promise.name().to_string());
-        let unreached: Vec<String> =
-            properties.map(|property| property.name.clone()).chain(promises).collect();
-        let inert = nemesis.iter().flat_map(Nemesis::kinds).collect();
-        // The checks and the kinds of faults that no seed has reached or touched yet.
-        let open = Mutex::new((unreached, inert));
-        let (seeds, violation) = self.rounds(&|seed| self.fails(seed, &open));
-        // After a violation, the progress of other seeds depends on the number of threads.
-        let (mut unreached, inert): (Vec<String>, _) = match violation {
-            None => open.into_inner().expect("a panic ends the sweep"),
-            Some(_) => Default::default(),
-        };
-        let vacuous =
-            self.experiment.vacuous().filter(|name| violation.is_none() && !unreached.contains(name));
-        unreached.extend(vacuous.collect::<Vec<_>>());
-        // Each seed uses a part of the kinds, and three seeds in succession use all of them.
-        let inert = if seeds < 3 { Vec::new() } else { inert };
-        Report { seeds, violation, unreached, inert }
-    }
-
-    /// Runs a seed and returns whether it fails. Removes the properties it reaches and the faults it touches
-    /// from `open`.
-    fn fails(&self, seed: u64, open: &Mutex<(Vec<String>, Vec<String>)>) -> bool {
-        let lock = || open.lock().expect("a panic ends the sweep");
-        let asks_impact = !lock().1.is_empty();
-        let (mut impact, mut digest) = (None, None);
-        let run = self.run_seed(seed, &mut |sim| {
-            sim.detach_all();
-            impact = asks_impact.then(|| sim.observe(Impact::default()));
-            digest = self.twice.then(|| sim.observe_digest());
-        });
-        let Ok(Run { sim, drawn, checks, .. }) = run else { return true };
-        if let Some(first) = digest {
-            let again = self.run_seed(seed, &mut |sim| {
-                sim.detach_all();
-                digest = Some(sim.observe_digest());
-            });
-            let states = |sim: &Engine| sim.world().ids().map(|id| sim.world().state(id)).collect::<Vec<_>>();
-            let is_same = |Run { sim: again, .. }: Run| {
-                let second = digest.map(|digest| again.observer(digest).value());
-                second == Some(sim.observer(first).value()) && states(&again) == states(&sim)
-            };
-            if !again.is_ok_and(is_same) {
-                return true;
-            }
-        }
-        self.coverage.add(&sim);
-        let reached = |name: &String| checks.iter().any(|check| check.reached && check.name == *name);
-        lock().0.retain(|name| !reached(name));
-        if let Some(impact) = impact {
-            let impact = sim.observer(impact);
-            for origin in drawn.origins.iter().filter(|origin| impact.of_drawn(origin).1) {
-                lock().1.retain(|kind| *kind != origin.name);
-            }
-        }
-        !checks.iter().all(|check| check.holds())
-    }
-
-    fn whole_story(&self, seed: u64) -> String {
-        let mut story = None;
-        match self.run_seed(seed, &mut |sim| story = Some(sim.observe(Story::whole()))) {
-            Ok(Run { sim, plan, .. }) => {
-                let story = story.map(|story| sim.observer(story).draw()).unwrap_or_default();
-                format!("plan: {}\n{story}", planned(&plan, sim.now()))
-            }
-            Err(_) => String::new(),
-        }
-    }
-
-    fn run_seed(&self, seed: u64, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
-        self.experiment.run(&Trial { stop: Stop::AtFirst, ..Trial::of(seed) }, observe)
     }
 }

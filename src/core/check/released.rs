@@ -1,12 +1,19 @@
-//! The result of a sweep.
+//! The released results of a sweep, built from its tally and its finding.
 
-use super::experiment::{Stop, Trial};
-use super::page::is_test;
-use super::shrink::{Case, Failure};
-use super::{Scene, Small, Sweep, regressions, replay};
+use super::driver::Driver;
+use super::experiment::{Experiment, Trial};
+use super::finding::{Finding, Shrinking};
+use super::harness::is_test;
+use super::search::rounds::Found;
+use super::shrink::{Case, Failure, Shrunk};
+use super::sweep::{Swept, replay};
+use super::tally::{Extent, Gap, SEEDS_FOR_ALL_KINDS};
+use super::{Scene, Sweep, regressions};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
+use crate::simulation::Engine;
 use std::fmt;
+use std::ops::Range;
 use std::path::PathBuf;
 
 /// The result of a sweep.
@@ -17,8 +24,8 @@ pub struct Report {
     /// The violation of the lowest failing seed, or one that another search strategy has found before it.
     pub violation: Option<Violation>,
     /// Reachable properties that no seed reached, and other checks that no seed
-    /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Empty
-    /// if there is a violation.
+    /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Also
+    /// describes requests without any answer, and unreadable records. Empty if there is a violation.
     pub unreached: Vec<String>,
     /// The [kinds of faults](crate::nemesis::Nemesis::kinds) that made no difference under any seed. Empty if
     /// there is a violation.
@@ -70,50 +77,143 @@ pub struct Violation {
     pub digest: String,
     /// The state of the nodes involved, and what led to the violation.
     pub scene: Scene,
-    /// The shrunk failure. [`Sweep::run`](super::Sweep::run) sets it, [`Sweep::report`](super::Sweep::report)
-    /// does not.
+    /// The shrunk failure, if the caller adds it from [`Sweep::shrink`].
     pub small: Option<Small>,
-    /// The path of the page of this failure. [`Sweep::run`](super::Sweep::run) writes it.
+    /// The path of the page of this failure, if the caller adds one.
     pub page: Option<PathBuf>,
 }
 
+/// A shrunk failure, with a drawing of what led to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Small {
+    /// The smallest case found.
+    pub shrunk: Shrunk,
+    /// The digest of the run of this case, up to the violation.
+    pub digest: String,
+    /// The state of the nodes involved, and what led to the violation.
+    pub scene: Scene,
+    /// A Rust test that reproduces the failure, to be pasted next to the check. It has a `todo!` for each
+    /// closure of the check.
+    pub test: String,
+}
+
 impl Sweep<'_> {
-    /// Runs a failing seed or case again and describes its violation. This takes four runs: two are compared, one has the
-    /// digest, and one draws the scene.
+    /// Runs the sweep with all its search strategies, and returns a report instead of panicking. Does not shrink the failure.
     ///
     /// # Panics
-    /// Panics if it is not the same run.
+    /// Panics if the range of seeds is empty, the nemesis aims at an unknown target, or the scenario is not a
+    /// function of its seed.
     #[track_caller]
-    pub(super) fn violation(&self, trial: &Trial<'_>) -> Violation {
-        let seed = trial.seed;
-        if let Ok(Some(difference)) = self.experiment.run_twice(trial) {
-            panic!(
-                "check: the scenario is not a function of its seed: two runs of seed {seed} differ\n{difference}"
-            );
+    pub fn report(&self) -> Report {
+        let Swept { tally, finding, .. } = self.sweep(&self.driver());
+        let seeds = if self.time_limit.is_some() { tally.seeds } else { self.seeds.end - self.seeds.start };
+        if let Some(finding) = finding {
+            return Report {
+                seeds,
+                violation: Some(self.violation(finding)),
+                unreached: Vec::new(),
+                inert: Vec::new(),
+            };
         }
-        let mut digest = None;
-        let run = self.experiment.run(&Trial { stop: Stop::AtFirst, ..*trial }, &mut |sim| {
-            sim.detach_all();
-            digest = Some(sim.observe_digest());
+
+        let unreached = self.verdicts(&tally, Extent::Whole).gaps.into_iter().filter_map(|gap| match gap {
+            Gap::Inconclusive { check, .. } | Gap::Unreached { check } => Some(check.to_string()),
+            Gap::InertFaults { .. } | Gap::UnmatchedTarget { .. } => None,
+            other => Some(other.to_string()),
         });
-        let (failure, plan, digest, scene) = match &run {
-            Err(check) => (Failure::of(check), FaultPlan::default(), "none".to_string(), Scene::default()),
-            Ok(run) => {
-                let Some(violated) = run.violated() else {
-                    panic!(
-                        "check: seed {seed} failed once and holds when it is run again: the scenario is not a \
-                         function of its seed"
-                    );
-                };
-                let digest = digest.map(|digest| run.sim.observer(digest).to_string()).unwrap_or_default();
-                let scene = self.experiment.scene(trial, violated);
-                (Failure::of(violated), run.plan.clone(), digest, scene)
-            }
-        };
-        let Failure { property, how, time } = failure;
-        let case = trial.as_case().cloned();
-        let way = Way::Seed;
-        Violation { property, how, seed, way, case, time, plan, digest, scene, small: None, page: None }
+        let inert = tally.inert_kinds().filter(|_| seeds >= SEEDS_FOR_ALL_KINDS).map(str::to_string);
+        Report { seeds, violation: None, unreached: unreached.collect(), inert: inert.collect() }
+    }
+
+    /// Shrinks the failure of `seed`. Returns `None` if the seed does not fail or shrinking is disabled. See
+    /// [`shrink`](mod@super::shrink).
+    pub fn shrink(&self, seed: u64) -> Option<Small> {
+        let experiment = &self.experiment;
+        let run = self.run_seed(seed, &mut Engine::detach_all).ok()?;
+        let case = Case::new(seed, &run.plan, &[]);
+        let mut finding = Finding::new(experiment, Some(Way::Seed), case, run.violated()?.clone());
+        finding.shrink(
+            experiment,
+            &Shrinking { options: self.shrinking, progress: &|_| {}, is_stopped: &|| false },
+        );
+
+        let shrunk = finding.shrunk.clone()?;
+        finding.repeat(experiment, 1, &|| false);
+        let scene = Scene::from(&finding.cause(experiment)?);
+        let test = self.as_test(&shrunk.case, &shrunk.failure);
+        Some(Small { shrunk, digest: finding.digest?, scene, test })
+    }
+
+    #[track_caller]
+    fn violation(&self, mut finding: Finding) -> Violation {
+        finding.repeat(&self.experiment, 2, &|| false);
+        Self::assert_repeats(&finding);
+
+        let run = self.experiment.run(&finding.up_to_violation(), &mut Engine::detach_all);
+        let Failure { property, how, time } = finding.failure();
+        Violation {
+            property,
+            how,
+            seed: finding.case.seed,
+            way: finding.way.unwrap_or(Way::Seed),
+            case: finding.original().as_case().cloned(),
+            time,
+            plan: run.map(|run| run.plan).unwrap_or_default(),
+            scene: finding.cause(&self.experiment).as_ref().map(Scene::from).unwrap_or_default(),
+            digest: finding.digest.unwrap_or_else(|| "none".to_string()),
+            small: None,
+            page: None,
+        }
+    }
+}
+
+impl Experiment<'_> {
+    /// Like [`beside_seeds`](Self::beside_seeds), and prints the remarks to stderr.
+    #[deprecated(note = "use `beside_seeds`")]
+    pub fn before_seeds(
+        &self,
+        states: usize,
+        seeds: &Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Found> {
+        self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
+    }
+
+    /// Searches with each strategy for about as long as these seeds take, without running them. Returns a run that violates a
+    /// property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns false.
+    pub fn beside_seeds(
+        &self,
+        states: usize,
+        seeds: &Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+        say: &dyn Fn(&str),
+    ) -> Option<Found> {
+        let is_cancelled = || !goes_on();
+        let driver =
+            Driver { turns: Driver::NO_TURNS, search_states: states, ..Driver::new(threads, &is_cancelled) };
+        let outcome = driver.find_in(self, seeds.clone());
+        outcome.remarks.iter().for_each(|remark| say(&remark.to_string()));
+        outcome.found
+    }
+}
+
+impl fmt::Display for Small {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Shrunk { case, before, after, runs, is_minimal, .. } = &self.shrunk;
+        let (items, operations) = (after.items(), after.operations);
+        writeln!(
+            f,
+            "  shrunk  from {} faults and messages, {} operations to {items} and {operations}, in {runs} runs{}",
+            before.items(),
+            before.operations,
+            if *is_minimal { "" } else { "; raise `shrink_runs` to continue" }
+        )?;
+        for line in case.to_string().lines() {
+            writeln!(f, "    {line}")?;
+        }
+        write!(f, "\n  as a test, to be pasted beside it:\n\n{}", self.test)
     }
 }
 
@@ -148,7 +248,7 @@ impl fmt::Display for Violation {
             )?;
         }
         // The line ends here, because proptest appends its own text.
-        writeln!(f, "  replay  {}", replay::line(case.is_none().then_some(*seed)))
+        writeln!(f, "  replay  {}", replay::line(&case.as_ref().map_or(Trial::of(*seed), Trial::case), 1))
     }
 }
 
@@ -171,7 +271,7 @@ fn in_lines(plan: &str, is_brief: bool) -> String {
 }
 
 /// Describes the part of a plan that has happened by `end`.
-pub(super) fn planned(plan: &FaultPlan, end: Time) -> String {
+fn planned(plan: &FaultPlan, end: Time) -> String {
     let mut happened = FaultPlan::default();
     for PlannedFault { at, fault } in plan.iter().filter(|planned| planned.at <= end) {
         happened.add(*at, fault.clone());
@@ -181,7 +281,7 @@ pub(super) fn planned(plan: &FaultPlan, end: Time) -> String {
 
 /// The released path of these items.
 pub mod opening {
-    pub use crate::check::search::rounds::{Found, Rounds};
+    pub use crate::check::search::rounds::Found;
 }
 
 /// The released path of this item.

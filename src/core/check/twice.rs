@@ -10,6 +10,10 @@ use crate::observe::state;
 use crate::simulation::Engine;
 use std::fmt;
 
+/// The usual sources of nondeterminism, and their remedies.
+pub(super) const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
+     of a HashMap or of an unbiased select!; use ctx.now(), ctx.choose() and BTreeMap";
+
 /// The first difference of two runs of the same seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
@@ -142,10 +146,6 @@ impl fmt::Display for Difference {
             None => writeln!(f, "  {node} differs from the start:")?,
         }
         writeln!(f, "    one run    {one}\n    the other  {other}")?;
-        write!(
-            f,
-            "  a process must not read the system's clock or randomness, nor the order of a HashMap or of an unbiased select!; \
-             use ctx.now(), ctx.choose() and BTreeMap"
-        )
+        write!(f, "  {SOURCES}")
     }
 }

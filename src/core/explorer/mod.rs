@@ -114,8 +114,7 @@ pub struct Exploration<'a> {
     properties: Vec<Property<'a>>,
     eventual: Vec<Property<'a>>,
     history_properties: Vec<HistoryProperty<'a>>,
-    /// Each promise, and whether it has left out calls of servers that it could have checked.
-    promises: Vec<Arc<(Promise<'a>, AtomicBool)>>,
+    promises: Vec<Arc<Promised<'a>>>,
     symmetry: Option<symmetry::Symmetry>,
     reduces: bool,
     /// The names of the properties that a partial-order reduction preserves.
@@ -144,6 +143,14 @@ pub fn explore_from<'a>(sim: impl Into<Engine>) -> Exploration<'a> {
     let sim = sim.into();
     let checks = sim.checks();
     Exploration::new(sim).properties(checks.properties).promises(checks.promises)
+}
+
+/// A promise, and what the states so far have given it to check.
+struct Promised<'a> {
+    promise: Promise<'a>,
+    is_exercised: AtomicBool,
+    /// Whether the calls of servers would have exercised it.
+    omits_calls: AtomicBool,
 }
 
 impl<'a> Exploration<'a> {
@@ -352,18 +359,22 @@ impl<'a> Exploration<'a> {
     pub fn promises(mut self, promises: impl IntoIterator<Item = Promise<'a>>) -> Self {
         for promise in promises.into_iter().filter(Promise::holds_before) {
             let name = promise.name().to_string();
-            let shared = Arc::new((promise, AtomicBool::new(false)));
+            let shared =
+                Arc::new(Promised { promise, is_exercised: false.into(), omits_calls: false.into() });
             self.promises.push(shared.clone());
             self = self.always_of_history(&name, move |history| {
-                let (promise, omits_calls) = &*shared;
-                if promise.is_vacuous() && promise.has_enough_with_server_calls(|all| history.replay(all)) {
-                    omits_calls.store(true, Ordering::Relaxed);
-                }
-
+                let Promised { promise, is_exercised, omits_calls } = &*shared;
                 let mut observer = promise.observer();
                 history.replay(&mut *observer);
+
+                if !is_exercised.load(Ordering::Relaxed) {
+                    is_exercised.fetch_or(promise.is_exercised(&*observer), Ordering::Relaxed);
+                    let has_calls = promise.has_enough_with_server_calls(|all| history.replay(all));
+                    omits_calls.fetch_or(has_calls, Ordering::Relaxed);
+                }
+
                 let (world, now, healed) = (&World::new(), Time::ZERO, Time::ZERO);
-                promise.judge(&*observer, &Ended { world, now, healed }).is_none()
+                promise.judge(&*observer, &Ended { world, now, healed }) == Ok(None)
             });
         }
         self
@@ -450,8 +461,8 @@ impl<'a> Exploration<'a> {
         }
 
         let mut explored = search::StateSearch::new(&self).run();
-        for (promise, omits_calls) in self.promises.iter().map(|shared| &**shared) {
-            if promise.is_vacuous() && omits_calls.load(Ordering::Relaxed) {
+        for Promised { promise, is_exercised, omits_calls } in self.promises.iter().map(|shared| &**shared) {
+            if !is_exercised.load(Ordering::Relaxed) && omits_calls.load(Ordering::Relaxed) {
                 let (name, advice) = (promise.name(), "to check those of servers, call with_server_calls()");
                 explored.unreached.push(format!("an operation of a client for `{name}`; {advice}"));
             }

@@ -57,7 +57,8 @@ impl Assertions {
         self.0.is_empty()
     }
 
-    pub fn has_missed(&self) -> bool {
-        self.iter().any(|(.., seeds)| seeds.is_missed())
+    /// Returns the messages of those that had to pass in some run, and never did.
+    pub(crate) fn missed(&self) -> impl Iterator<Item = &str> {
+        self.iter().filter(|(.., seeds)| seeds.is_missed()).map(|(_, message, _)| message)
     }
 }

@@ -1,7 +1,8 @@
 //! Promises that are decided by the consistency checkers (feature `checker`).
 
+use super::inconclusive::Lack;
 use super::judge::Breach;
-use super::promise::{GAVE_UP, Promise, copy_of};
+use super::promise::{Decision, Promise, copy_of};
 use super::source;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
@@ -17,7 +18,6 @@ use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
 use crate::protocol::process::Value;
 use std::any::{Any, type_name};
-use std::sync::atomic::AtomicBool;
 
 impl<'a> Promise<'a> {
     /// Promises that the history is linearizable. Only operations of the specification's type are considered.
@@ -125,7 +125,7 @@ impl<'a> Promise<'a> {
             has_enough: |seen| {
                 seen.downcast_ref::<History<O, R>>().is_some_and(|history| !history.is_empty())
             },
-            is_exercised: AtomicBool::new(false),
+            may_be_empty: false,
         }
     }
 
@@ -156,10 +156,10 @@ impl<'a> Promise<'a> {
     }
 }
 
-fn breach(verdict: Verdict, now: Time) -> Option<Breach> {
-    let mut moments = Box::default();
+fn breach(verdict: Verdict, now: Time) -> Decision {
+    let moments;
     let (how, at, drawing) = match verdict {
-        Verdict::Holds => return None,
+        Verdict::Holds => return Ok(None),
         Verdict::Violated(witness) => {
             let impossible = witness.bars.iter().find(|bar| bar.impossible);
             let at = impossible.and_then(|bar| bar.responded?.time);
@@ -170,7 +170,9 @@ fn breach(verdict: Verdict, now: Time) -> Option<Breach> {
             let drawing = witness.draw().unwrap_or_default().trim_end().to_string();
             (witness.sentence, at, drawing)
         }
-        Verdict::Unknown(progress) => (format!("{GAVE_UP}: {progress}"), None, String::new()),
+        Verdict::Unknown(progress) => {
+            return Err(Lack::Budget.because(format!("the checker gave up: {progress}")));
+        }
     };
-    Some(Breach { how, at: at.unwrap_or(now), drawing, moments })
+    Ok(Some(Breach { how, at: at.unwrap_or(now), drawing, moments }))
 }

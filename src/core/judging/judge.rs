@@ -3,7 +3,7 @@
 use super::property::{Memory, Property, When};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::world::World;
+use crate::world::{Lookups, World, record_lookups};
 
 /// The verdict on one property or promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,8 +99,8 @@ struct Judged<'j> {
     first: Option<Time>,
     /// Why it was violated, or an empty string.
     reason: String,
-    /// Whether its lookups of process types are still recorded.
-    is_recorded: bool,
+    /// The process types that it has looked up, until it has found one.
+    lookups: Lookups,
 }
 
 impl<'j> Judge<'j> {
@@ -111,7 +111,7 @@ impl<'j> Judge<'j> {
             memory: property.start(),
             first: None,
             reason: String::new(),
-            is_recorded: true,
+            lookups: Lookups { found: !property.needs_types, ..Lookups::default() },
         };
         Judge {
             healed,
@@ -148,16 +148,15 @@ impl<'j> Judge<'j> {
         }
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
-        for Judged { property, memory, first, reason, is_recorded } in &mut self.judged {
+        for Judged { property, memory, first, reason, lookups } in &mut self.judged {
             let is_eventual = property.when == When::EventuallyAfterHeal;
             let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
             if !is_asked {
                 continue;
             }
-            let answer;
-            (answer, *is_recorded) = match *is_recorded {
-                true => property.ask_recording(memory, world),
-                false => (property.ask(memory, world), false),
+            let answer = match lookups.found {
+                true => property.ask(memory, world),
+                false => record_lookups(lookups, || property.ask(memory, world)),
             };
             let holds = answer.is_ok();
             if holds != (property.when == When::Always) {
@@ -182,6 +181,11 @@ impl<'j> Judge<'j> {
         self.judged.iter().any(|Judged { property, first, .. }| {
             property.when == When::Always && first.is_some() && property.name == name
         })
+    }
+
+    /// Returns the lookups of each property.
+    pub(crate) fn lookups(&self) -> Vec<Lookups> {
+        self.judged.iter().map(|judged| judged.lookups.clone()).collect()
     }
 
     /// Ends the run. `never` returns why an eventual property is violated, given whether it has ever held. If the run was

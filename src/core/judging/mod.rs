@@ -5,6 +5,7 @@ pub mod assertions;
 pub(crate) mod blame;
 #[cfg(feature = "checker")]
 mod histories;
+pub(crate) mod inconclusive;
 pub(crate) mod involved;
 pub mod judge;
 pub mod promise;

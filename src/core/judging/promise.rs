@@ -1,18 +1,17 @@
 //! Promises: conditions on the history that clients observe.
 
+use super::inconclusive::Inconclusive;
 use super::judge::Breach;
 use crate::base::time::{Duration, Time};
 use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
 use crate::world::World;
 use std::any::Any;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Option<Breach> + Send + Sync + 'a>;
+type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Decision + Send + Sync + 'a>;
 
-/// The start of the reason if a checker has reached its limits.
-#[doc(hidden)]
-pub const GAVE_UP: &str = "the checker gave up";
+/// The violation of a promise, if there is one, or why the checker cannot tell.
+pub(super) type Decision = Result<Option<Breach>, Inconclusive>;
 
 /// The end of a run.
 #[cfg_attr(not(feature = "checker"), allow(dead_code, reason = "only histories are judged by times"))]
@@ -42,8 +41,7 @@ pub struct Promise<'a> {
     pub(crate) needs: String,
     /// Returns whether the observer has seen that.
     pub(super) has_enough: fn(&dyn Any) -> bool,
-    /// Whether some run had that, or need not have it.
-    pub(super) is_exercised: AtomicBool,
+    pub(super) may_be_empty: bool,
 }
 
 impl Promise<'_> {
@@ -53,7 +51,7 @@ impl Promise<'_> {
     /// Promises that no read of a key-value store is [stale](crate::staleness): no client reads a value that
     /// was overwritten before the read began.
     pub fn no_read_is_stale() -> Self {
-        let verdict: Decide<'_> = Box::new(|seen, ended| {
+        let breach = |seen: &dyn Any, ended: &Ended<'_>| {
             let reads = seen.downcast_ref::<Staleness>()?.reads();
             let (read, stale) = reads.iter().find_map(|read| Some((read, read.stale?)))?;
             let (at, client, key) = (read.responded, ended.world.name(read.client), read.key);
@@ -64,7 +62,7 @@ impl Promise<'_> {
             );
             let moments = Box::new([(newer.client, overwritten), (read.client, at)]);
             Some(Breach { how, at, moments, ..Breach::default() })
-        });
+        };
         let observer = |_| Box::new(Staleness::default()) as Box<dyn Observer>;
         Promise {
             name: "no read is stale".to_string(),
@@ -74,10 +72,10 @@ impl Promise<'_> {
             observer,
             keeps_server_calls: false,
             copy: copy_of::<Staleness>,
-            verdict,
+            verdict: Box::new(move |seen, ended| Ok(breach(seen, ended))),
             needs: "completed read of a key-value store".to_string(),
             has_enough: |seen| seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty()),
-            is_exercised: AtomicBool::new(false),
+            may_be_empty: false,
         }
     }
 
@@ -106,12 +104,12 @@ impl Promise<'_> {
     /// Accepts that no run has an operation to check. By default, a sweep then fails, because the promise checks nothing.
     #[must_use]
     pub fn allow_empty_history(self) -> Self {
-        Promise { is_exercised: AtomicBool::new(true), ..self }
+        Promise { may_be_empty: true, ..self }
     }
 
-    /// Returns whether no run has had an operation to check.
-    pub(crate) fn is_vacuous(&self) -> bool {
-        !self.is_exercised.load(Ordering::Relaxed)
+    /// Returns whether its observer has seen an operation to check, or need not.
+    pub(crate) fn is_exercised(&self, seen: &dyn Any) -> bool {
+        self.may_be_empty || (self.has_enough)(seen)
     }
 
     /// Returns the name, such as "the history is linearizable".
@@ -138,7 +136,7 @@ impl Promise<'_> {
     pub(crate) fn borrowed(&self) -> Promise<'_> {
         let verdict = Box::new(|seen: &dyn Any, ended: &Ended<'_>| (self.verdict)(seen, ended));
         let (name, call, needs) = (self.name.clone(), self.call.clone(), self.needs.clone());
-        Promise { name, call, needs, verdict, is_exercised: AtomicBool::new(true), ..*self }
+        Promise { name, call, needs, verdict, may_be_empty: true, ..*self }
     }
 
     /// Returns a copy of its observer.
@@ -147,10 +145,7 @@ impl Promise<'_> {
     }
 
     /// Judges the records of its [`observer`](Self::observer).
-    pub(crate) fn judge(&self, seen: &dyn Any, ended: &Ended<'_>) -> Option<Breach> {
-        if self.is_vacuous() && (self.has_enough)(seen) {
-            self.is_exercised.store(true, Ordering::Relaxed);
-        }
+    pub(crate) fn judge(&self, seen: &dyn Any, ended: &Ended<'_>) -> Decision {
         (self.verdict)(seen, ended)
     }
 }

@@ -3,13 +3,14 @@
 use super::blame::blame;
 use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::Map;
 use crate::protocol::process::{AnyValue, Process, Value};
-use crate::world::{Checkpoint, Lookups, World, record_lookups};
+use crate::world::{Checkpoint, World};
 use std::any::Any;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 type Condition<'a> = Box<dyn Fn(&mut Memory, &World) -> Result<(), String> + Send + Sync + 'a>;
+type Precondition<'a> = Box<dyn Fn(&World) -> Result<(), String> + Send + Sync + 'a>;
 
 /// The answer of a property: `bool`, or a `Result` whose error says why the property is violated.
 ///
@@ -85,8 +86,10 @@ pub struct Property<'a> {
     /// Whether a sweep has it without being asked. A property of the same name replaces it.
     pub(crate) is_default: bool,
     holds: Condition<'a>,
-    /// The types that it has looked up in all runs so far. `None` if they may be absent.
-    lookups: Option<Mutex<Lookups>>,
+    /// Whether it checks nothing unless some node runs a process type that it reads.
+    pub(super) needs_types: bool,
+    /// See [`exercised_if`](Self::exercised_if).
+    precondition: Option<Precondition<'a>>,
 }
 
 /// The value that a property carries from one evaluation to the next, if it does.
@@ -116,7 +119,7 @@ impl<'a> Property<'a> {
     pub fn new<A: Answer>(when: When, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
         let condition = std::any::type_name_of_val(&holds);
         let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
-        let (start, lookups) = (Memory::default(), Some(Mutex::default()));
+        let start = Memory::default();
         Property {
             name: name.to_string(),
             when,
@@ -125,7 +128,8 @@ impl<'a> Property<'a> {
             is_cache: false,
             is_default: false,
             holds,
-            lookups,
+            needs_types: true,
+            precondition: None,
         }
     }
 
@@ -155,7 +159,7 @@ impl<'a> Property<'a> {
         let condition = std::any::type_name_of_val(&holds);
         let holds =
             Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
-        let (start, lookups) = (Memory(Some(Arc::new(start))), Some(Mutex::default()));
+        let start = Memory(Some(Arc::new(start)));
         Property {
             name: name.to_string(),
             when,
@@ -164,7 +168,8 @@ impl<'a> Property<'a> {
             is_cache: false,
             is_default: false,
             holds,
-            lookups,
+            needs_types: true,
+            precondition: None,
         }
     }
 
@@ -282,36 +287,20 @@ impl<'a> Property<'a> {
     /// the property checks nothing. Use it for nodes that exist only with some parameters.
     #[must_use]
     pub fn allow_absent_types(self) -> Self {
-        Property { lookups: None, ..self }
+        Property { needs_types: false, ..self }
     }
 
-    /// Like [`ask`](Self::ask), and records the types that the condition looks up. Also returns whether to go on recording
-    /// in this run.
-    pub(crate) fn ask_recording(&self, memory: &mut Memory, world: &World) -> (Result<(), String>, bool) {
-        if self.lookups.is_none() {
-            return (self.ask(memory, world), false);
-        }
-        let (answer, new) = record_lookups(|| self.ask(memory, world));
-        let Some((new, mut all)) = new.and_then(|new| Some((new, self.lookups()?))) else {
-            return (answer, true);
-        };
-        all.found |= new.found;
-        all.absent.extend(new.absent);
-        (answer, !new.found)
+    /// Counts a run as evidence for the property only if `precondition` holds at its start or at its end. Use it for a property
+    /// that some parameters turn off. It is then inconclusive, with the error as the reason.
+    #[must_use]
+    pub fn exercised_if<A: Answer>(self, precondition: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
+        Property { precondition: Some(Box::new(move |world| precondition(world).into_result())), ..self }
     }
 
-    fn lookups(&self) -> Option<MutexGuard<'_, Lookups>> {
-        self.lookups.as_ref()?.lock().ok()
-    }
-
-    /// Returns the types that it has looked up in vain, in some run.
-    pub(crate) fn absent_types(&self) -> Set<&'static str> {
-        self.lookups().map(|lookups| lookups.absent.clone()).unwrap_or_default()
-    }
-
-    /// Returns whether it has looked up types, and has found none of them in any run.
-    pub(crate) fn is_vacuous(&self) -> bool {
-        self.lookups().is_some_and(|lookups| !lookups.found && !lookups.absent.is_empty())
+    /// Returns why the precondition does not hold, if that is so.
+    pub(crate) fn unmet_precondition(&self, world: &World) -> Option<String> {
+        let why = self.precondition.as_ref()?(world).err()?;
+        Some(if why.is_empty() { "its precondition does not hold".to_string() } else { why })
     }
 
     /// Returns a property with the same condition, which it borrows.
@@ -319,7 +308,7 @@ impl<'a> Property<'a> {
     pub(crate) fn borrowed(&self) -> Property<'_> {
         let (name, start) = (self.name.clone(), self.start.clone());
         let holds = Box::new(|memory: &mut Memory, world: &World| self.ask(memory, world));
-        Property { name, start, holds, lookups: None, ..*self }
+        Property { name, start, holds, needs_types: false, precondition: None, ..*self }
     }
 
     /// Returns whether the condition reads the time of `world`, which has none.

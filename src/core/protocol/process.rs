@@ -22,6 +22,23 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// How the behaviour of a process is written.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Style {
+    StateMachine,
+    Async,
+    /// With its `simulation::programs::Programs`, whose type this layer cannot name.
+    Program(&'static dyn std::any::Any),
+}
+
+impl Style {
+    pub(crate) fn is_program(self) -> bool {
+        matches!(self, Style::Program(_))
+    }
+}
+
 /// The behaviour of a node: a state machine that handles one event at a time.
 ///
 /// A process is a plain [`Value`]. Its handlers run to completion and act on the outside world only through their
@@ -95,10 +112,9 @@ pub trait Process: Value {
         &mut []
     }
 
-    /// Returns what this type of process brings into the layers above, which know its type: see `simulation::programs`.
     #[doc(hidden)]
-    fn extension() -> Option<&'static dyn std::any::Any> {
-        None
+    fn style() -> Style {
+        Style::StateMachine
     }
 
     /// Returns a line for each place where tasks of an async node wait.

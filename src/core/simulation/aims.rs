@@ -97,6 +97,11 @@ impl Engine {
         aimed.chain(self.triggers.iter().map(|trigger| (&*trigger.target, false)))
     }
 
+    /// Returns whether a fault or an edit has been scheduled.
+    pub(crate) fn has_faults(&self) -> bool {
+        !self.planned.is_empty() || !self.edits.is_empty()
+    }
+
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
     /// instead of the aimed faults gives the same run.
     pub fn resolved(&self) -> FaultPlan {

@@ -7,10 +7,11 @@ use crate::judging::judge::Checked;
 use crate::judging::property::Property;
 use crate::observe::record::Observer;
 use crate::page::Entry;
+use crate::protocol::process::Style;
 use crate::world::World;
 use std::any::Any;
 
-/// The [extension](crate::process::Process::extension) of a type of process that runs real programs.
+/// The hooks of a type of process that runs real programs.
 pub struct Programs {
     /// Returns the default checks for the nodes of a new simulation.
     pub checks: fn(&World) -> Vec<Property<'static>>,
@@ -37,7 +38,10 @@ pub struct Violated<'a> {
 
 impl Programs {
     pub(crate) fn of(world: &World) -> Option<&'static Programs> {
-        world.extensions().find_map(<dyn Any>::downcast_ref)
+        world.styles().find_map(|style| match style {
+            Style::Program(programs) => programs.downcast_ref(),
+            _ => None,
+        })
     }
 }
 

@@ -5,6 +5,7 @@ use crate::base::node::{Names, NodeId};
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Status;
+use crate::protocol::process::Style;
 use crate::protocol::storage::StorageError;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
@@ -120,9 +121,13 @@ impl World {
         self.roster.types()
     }
 
-    /// Returns the [extensions](Process::extension) of the types of processes that nodes run.
-    pub(crate) fn extensions(&self) -> impl Iterator<Item = &'static dyn std::any::Any> {
-        self.roster.extensions()
+    /// Returns the styles of the processes that nodes run.
+    pub(crate) fn styles(&self) -> impl Iterator<Item = Style> {
+        self.roster.styles()
+    }
+
+    pub(crate) fn role_of(&self, node: NodeId) -> &str {
+        self.roster.role_of(node.index())
     }
 
     /// Returns the state of the process as it was added.

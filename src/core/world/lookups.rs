@@ -7,7 +7,7 @@ use std::any::type_name;
 use std::cell::{Cell, RefCell};
 
 /// The types of processes that were looked up.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Lookups {
     /// Whether some node runs one of them.
     pub(crate) found: bool,
@@ -21,15 +21,20 @@ thread_local! {
     static RECORDED: RefCell<Option<Lookups>> = const { RefCell::new(None) };
 }
 
-/// Calls `read`, and returns its lookups if there are any.
-pub(crate) fn record_lookups<T>(read: impl FnOnce() -> T) -> (T, Option<Lookups>) {
+/// Calls `read`, and adds its lookups to `all`.
+pub(crate) fn record_lookups<T>(all: &mut Lookups, read: impl FnOnce() -> T) -> T {
     // A call that panicked leaves its lookups behind.
     if IS_RECORDING.replace(true) {
         RECORDED.take();
     }
     let result = read();
     IS_RECORDING.set(false);
-    (result, RECORDED.take())
+
+    if let Some(new) = RECORDED.take() {
+        all.found |= new.found;
+        all.absent.extend(new.absent);
+    }
+    result
 }
 
 impl World {

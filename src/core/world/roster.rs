@@ -5,8 +5,9 @@ use crate::base::names::Directory;
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
 use crate::protocol::mail::{AnyMail, Letter};
+use crate::protocol::process::Style;
 use crate::protocol::process::{AnyMessage, Process};
-use std::any::{Any, TypeId};
+use std::any::TypeId;
 use std::fmt::{Debug, Write};
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -17,7 +18,7 @@ pub(crate) trait InitialProcesses: Debug + Send + Sync {
     /// Returns the type of the processes.
     fn runs(&self) -> TypeId;
     fn type_name(&self) -> &'static str;
-    fn extension(&self) -> Option<&'static dyn Any>;
+    fn style(&self) -> Style;
     fn process(&self, index: usize) -> Box<dyn AnyProcess>;
     /// Returns the answer to a message for a killed process of this type.
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter>;
@@ -41,8 +42,8 @@ impl<P: Process> InitialProcesses for Vec<P> {
         std::any::type_name::<P>()
     }
 
-    fn extension(&self) -> Option<&'static dyn Any> {
-        P::extension()
+    fn style(&self) -> Style {
+        P::style()
     }
 
     fn process(&self, index: usize) -> Box<dyn AnyProcess> {
@@ -218,9 +219,13 @@ impl Roster {
         groups.map(|placed| placed.group.initial_processes.type_name())
     }
 
-    pub(super) fn extensions(&self) -> impl Iterator<Item = &'static dyn Any> {
+    pub(super) fn styles(&self) -> impl Iterator<Item = Style> {
         let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
-        groups.filter_map(|placed| placed.group.initial_processes.extension())
+        groups.map(|placed| placed.group.initial_processes.style())
+    }
+
+    pub(super) fn role_of(&self, node: usize) -> &str {
+        &self.placed(node).group.role
     }
 
     /// Returns whether the node runs a process of type `P`.

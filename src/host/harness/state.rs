@@ -58,11 +58,22 @@ pub(super) struct State {
 type Failure = (NodeId, String);
 
 /// The assertions or test commands that a check is about.
+#[derive(Clone)]
 pub(crate) enum Selection {
     Assertions,
     Commands,
     /// The assertion with this message, or the test command with this path.
     Named(String),
+}
+
+impl Selection {
+    pub(crate) fn contains(&self, kind: Kind, name: &str) -> bool {
+        match self {
+            Selection::Assertions => kind != Kind::Command,
+            Selection::Commands => kind == Kind::Command,
+            Selection::Named(selected) => name == selected,
+        }
+    }
 }
 
 pub(super) enum Order {
@@ -176,11 +187,7 @@ impl Harness {
             state.checked.insert(name.clone());
         }
 
-        let first = state.failures.iter().find(|(kind, name, _)| match selection {
-            Selection::Assertions => *kind != Kind::Command,
-            Selection::Commands => *kind == Kind::Command,
-            Selection::Named(selected) => name == selected,
-        });
+        let first = state.failures.iter().find(|(kind, name, _)| selection.contains(*kind, name));
         first.map(|(.., failure)| failure.clone())
     }
 }

@@ -74,8 +74,19 @@ pub fn assertion(message: &str) -> Property<'static> {
 }
 
 fn of_harness(name: &str, selection: Selection) -> Property<'static> {
-    Property::blaming(When::Always, name, (), move |(), world| {
-        harness(world).and_then(|harness| harness.first_failure(&selection, world)).map_or(Ok(()), Err)
+    let selected = selection.clone();
+    let property = Property::blaming(When::Always, name, (), move |(), world| {
+        harness(world).and_then(|harness| harness.first_failure(&selected, world)).map_or(Ok(()), Err)
+    });
+
+    property.exercised_if(move |world| {
+        let mut results = harness(world).map(Harness::results).unwrap_or_default().into_iter();
+        match selection {
+            _ if results.any(|((kind, name), _)| selection.contains(kind, &name)) => Ok(()),
+            Selection::Assertions => Err("no program has reported an assertion".to_string()),
+            Selection::Commands => Err("no test command has run".to_string()),
+            Selection::Named(_) => Err("no program has reported it".to_string()),
+        }
     })
 }
 

@@ -22,12 +22,11 @@ use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
 use netsplit::prelude::*;
-use netsplit::process::{Notice, Status};
+use netsplit::process::{Notice, Status, Style};
 use netsplit::simulation::programs::Programs;
 use netsplit_linux::internal::{Event, Machine, Program, Running, is_cancelled};
 use netsplit_linux::variable_for;
 use seen::Seen;
-use std::any::Any;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::process::Termination;
@@ -247,8 +246,8 @@ impl Process for Host {
         self.running.is_none()
     }
 
-    fn extension() -> Option<&'static dyn Any> {
-        Some(&Programs {
+    fn style() -> Style {
+        Style::Program(&Programs {
             checks: checks::defaults,
             assertions: checks::assertions,
             observer: account::observer,

@@ -10,13 +10,13 @@ use crate::file::secrets::{Secret, Values};
 use crate::file::{Matrix, Scenario, read_text};
 use crate::models::Models;
 use crate::page::{of_case, whole};
-use crate::runner::{Finished, Observe, Runner, check_plan, reason};
+use crate::runner::{Finished, OF_FAULTS, Observe, Runner, check_plan, reason};
 use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::experiment::{Faults, Trial};
-use netsplit::check::shrink::{Case, Failure, Shrunk};
+use netsplit::check::shrink::{Case, Failure};
 use netsplit::fault::FaultPlan;
-use netsplit::judge::Checked;
+use netsplit::judge::{Checked, first_violated};
 use netsplit::page::Run;
 use netsplit::time::Time;
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ pub struct FailureFile {
     pub seed: u64,
     pub plan: FaultPlan,
     pub digest: String,
-    /// Empty if exhaustive search found the failure; then only `shrunk` describes a run.
+    /// Empty if a search strategy found the failure; then only `shrunk` describes a run.
     pub violations: Vec<SavedViolation>,
     pub shrunk: Option<SavedCase>,
 }
@@ -59,19 +59,6 @@ pub struct SavedCase {
     case: Vec<String>,
     pub digest: String,
     violation: SavedViolation,
-}
-
-impl SavedCase {
-    /// Runs a case that violates `check`.
-    fn run(runner: &Runner, case: &Case, check: &str) -> Result<(Finished, SavedCase)> {
-        let finished = runner.run(&Trial::case(case), &Observe::STORY)?;
-        let violated = finished.violation_of(check);
-        let violated =
-            violated.with_context(|| format!("\"{check}\" is not violated when the case runs again"))?;
-        let lines = case.to_string().lines().map(str::to_string).collect();
-        let (digest, violation) = (finished.digest.clone(), SavedViolation::of(violated));
-        Ok((finished, SavedCase { case: lines, digest, violation }))
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,7 +84,7 @@ impl SavedViolation {
 
 impl FailureFile {
     /// Describes a run that was observed with its digest.
-    pub(super) fn new(runner: &Runner, seed: u64, finished: &Finished) -> FailureFile {
+    fn new(runner: &Runner, seed: u64, finished: &Finished) -> FailureFile {
         let scenario = &runner.scenario;
         FailureFile {
             format: FORMAT.to_string(),
@@ -121,28 +108,37 @@ impl FailureFile {
         }
     }
 
-    /// Adds the result of shrinking, if there is one.
-    pub(super) fn with_shrunk(
-        self,
+    /// Describes the run of a seed. A replay shows its first violation, so the file of a later one has only that.
+    pub(super) fn of_seed(
         runner: &Runner,
-        shrunk: Option<&Shrunk>,
-        lost: &dyn Fn(&anyhow::Error),
+        seed: u64,
+        finished: &Finished,
+        violated: &Checked,
     ) -> FailureFile {
-        let Some(Shrunk { case, failure, .. }) = shrunk else { return self };
-        match SavedCase::run(runner, case, &failure.property) {
-            Ok((_, shrunk)) => FailureFile { shrunk: Some(shrunk), ..self },
-            Err(error) => {
-                lost(&error);
-                self
-            }
+        let mut file = FailureFile::new(runner, seed, finished);
+        if finished.violated().is_some_and(|first| first != violated) {
+            file.violations = vec![SavedViolation::of(violated)];
         }
+        file
     }
 
-    /// Describes a case that violates `check`, without the run of a seed.
-    pub(super) fn of_case(runner: &Runner, case: &Case, check: &str) -> Result<FailureFile> {
-        let (mut finished, shrunk) = SavedCase::run(runner, case, check)?;
-        finished.checks.clear();
-        Ok(FailureFile { shrunk: Some(shrunk), ..FailureFile::new(runner, case.seed, &finished) })
+    /// Describes the run of a case, which is not that of its seed.
+    pub(super) fn of_case(
+        runner: &Runner,
+        case: &Case,
+        finished: &Finished,
+        violated: &Checked,
+    ) -> FailureFile {
+        let mut file =
+            FailureFile { violations: Vec::new(), ..FailureFile::new(runner, case.seed, finished) };
+        file.set_shrunk(case, &finished.digest, violated);
+        file
+    }
+
+    pub(super) fn set_shrunk(&mut self, case: &Case, digest: &str, violated: &Checked) {
+        let case = case.to_string().lines().map(str::to_string).collect();
+        self.shrunk =
+            Some(SavedCase { case, digest: digest.to_string(), violation: SavedViolation::of(violated) });
     }
 
     /// Takes the values of secrets out.
@@ -361,7 +357,7 @@ impl Saved {
             None => {
                 let was_violated =
                     |check: &&Checked| self.file.violations.iter().any(|old| old.check == check.name);
-                finished.violated().filter(was_violated)
+                first_violated(finished.checks.iter().filter(was_violated)).filter(|it| it.when != OF_FAULTS)
             }
         }
     }
@@ -389,14 +385,16 @@ impl Saved {
                 (Some(now), _) => ("differs", format!("; now at {}", SavedViolation::of(now).at)),
                 (None, Some(other)) => ("differs", format!("; now {}: {}", other.name, reason(other))),
                 (None, None) => match finished.checks.iter().find(|now| now.name == *check) {
-                    Some(now) if !now.is_judged() => {
-                        ("gone", format!("; now inconclusive: {}", finished.reason(now)))
+                    Some(now) if finished.inconclusive(now).is_some() => {
+                        ("differs", format!("; now inconclusive: {}", finished.reason(now)))
                     }
-                    _ => ("gone", "; now it holds".to_string()),
+                    _ => ("fixed", String::new()),
                 },
             };
-            let (word, now) = if is_same { ("same", String::new()) } else { (word, now) };
-            say(&format!("  {word:<8} violated  {when}: {check} ({was}){now}"));
+            say(&match is_same {
+                true => format!("  same     violated  {when}: {check}"),
+                false => format!("  {word:<8} {when}: {check} (was violated: {was}){now}"),
+            });
         }
         all
     }

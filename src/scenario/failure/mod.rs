@@ -1,122 +1,108 @@
-//! The one way from a violated run to its shrunk case, its failure file and its page.
+//! The one way from a violated run to its finding, its failure file and its page.
 
 pub mod file;
 mod redaction;
 
-use crate::page::{of_case, whole};
-use crate::runner::{Finished, Observe, Runner};
+use crate::page::of_case;
+use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
 use anyhow::Result;
 use file::{FailureFile, Saved};
-use netsplit::check::experiment::Trial;
-use netsplit::check::shrink::{Case, Failure, Options, Progress, Shrunk};
+use netsplit::check::Way;
+use netsplit::check::finding::{Finding, Shrinking};
+use netsplit::check::shrink::Case;
 use netsplit::judge::Checked;
 use netsplit::page::Run;
 
-/// A run that violates a check.
-pub enum Violation<'a> {
-    /// The run of a seed, observed as [`Reduction::observe`] says, and the command that runs it again.
-    Seed { seed: u64, finished: &'a Finished, command: String },
-    /// A case that a search has found.
-    Case(&'a Case, &'a Checked),
-    /// A failure file whose run still fails.
-    Saved(&'a Saved, &'a Checked),
+/// A finding with its failure file.
+#[derive(Clone)]
+pub struct Counterexample {
+    pub finding: Finding,
+    /// With the values of secrets. `None` if no run with a digest has shown the violation.
+    file: Option<FailureFile>,
 }
 
-/// How a violation is reduced, and how the caller follows that.
-pub struct Reduction<'a> {
-    /// Zero runs turn shrinking off.
-    pub shrink: Options,
-    pub progress: &'a (dyn Fn(Progress) + Sync),
-    pub interrupted: &'a (dyn Fn() -> bool + Sync),
-    /// Called if the shrunk case is left out of the file, because it does not fail again.
-    pub lost: &'a dyn Fn(&anyhow::Error),
-}
-
-/// A reduced violation.
-pub struct Counterexample<'a> {
-    runner: &'a Runner,
-    violation: &'a Violation<'a>,
-    pub shrunk: Option<Shrunk>,
-    /// Why it is not shrunk although that was asked for.
-    pub not_shrunk: Option<&'static str>,
-    pub file: FailureFile,
-}
-
-impl Reduction<'_> {
-    /// Returns the observers that the run of a [`Violation::Seed`] needs.
-    pub fn observe(has_page: bool) -> Observe {
-        if has_page { Observe::PAGE } else { Observe::STORY }
+impl Counterexample {
+    /// Describes a violation in the run of a seed, which was observed with its digest.
+    pub fn of_seed(runner: &Runner, seed: u64, finished: &Finished, violated: &Checked) -> Counterexample {
+        Counterexample {
+            finding: Finding::new(&runner.experiment, Some(Way::Seed), finished.case(seed), violated.clone()),
+            file: Some(FailureFile::of_seed(runner, seed, finished, violated)),
+        }
     }
 
-    /// Shrinks a violation, and describes it as a failure file and a page.
-    pub fn reduce<'a>(&self, runner: &'a Runner, violation: &'a Violation<'a>) -> Result<Counterexample<'a>> {
-        let (case, check) = match violation {
-            Violation::Seed { seed, finished, .. } => (finished.case(*seed), finished.violated()),
-            Violation::Case(case, check) => ((*case).clone(), Some(*check)),
-            Violation::Saved(saved, check) => (saved.case(), Some(*check)),
-        };
+    /// Describes a failure file whose run still fails.
+    pub fn of_saved(saved: &Saved, violated: &Checked) -> Counterexample {
+        Counterexample {
+            finding: Finding::new(&saved.runner.experiment, None, saved.case(), violated.clone()),
+            file: Some(saved.file.clone()),
+        }
+    }
+
+    /// Describes a violation without running it again. It has a file once it is [confirmed](Self::confirm).
+    pub fn new(runner: &Runner, way: Way, case: Case, violated: Checked) -> Counterexample {
+        Counterexample { finding: Finding::new(&runner.experiment, Some(way), case, violated), file: None }
+    }
+
+    /// Runs it again as it was found.
+    pub fn rerun(&self, runner: &Runner, has_page: bool) -> Result<Finished> {
+        runner.run(&self.finding.original(), if has_page { &Observe::PAGE } else { &Observe::STORY })
+    }
+
+    /// Takes the file from a [second run](Self::rerun), or records that this run lacks the violation.
+    pub fn confirm(&mut self, runner: &Runner, again: &Finished) {
+        match (again.violation_of(self.finding.check()), self.finding.seed()) {
+            (Some(violated), Some(seed)) => *self = Counterexample::of_seed(runner, seed, again, violated),
+            (Some(violated), None) => {
+                self.file = Some(FailureFile::of_case(runner, &self.finding.case, again, violated))
+            }
+            (None, _) => self.finding.set_unrepeatable(&runner.experiment, 1, 0),
+        }
+    }
+
+    /// Shrinks the finding, and adds the result to the file.
+    pub fn shrink(&mut self, runner: &Runner, shrinking: &Shrinking<'_>) -> Result<()> {
+        let finding = &mut self.finding;
+        if shrinking.options.runs == 0 || finding.violated.when == OF_FAULTS {
+            return Ok(());
+        }
         // `netsplit shrink` asks for it explicitly, so the model cannot refuse.
-        let refusal = check.and_then(|check| runner.model.why_not_shrink(&check.name));
-        let refusal = refusal.filter(|_| !matches!(violation, Violation::Saved(..)));
-        let (shrunk, not_shrunk) = match check.filter(|_| self.shrink.runs > 0) {
-            None => (None, None),
-            Some(_) if refusal.is_some() => (None, refusal),
-            Some(check) => {
-                self.shrink(runner, &case, check).map_or_else(|why| (None, Some(why)), |it| (Some(it), None))
-            }
-        };
-        let with_shrunk = |file: FailureFile| file.with_shrunk(runner, shrunk.as_ref(), self.lost);
-        let file = match violation {
-            Violation::Seed { seed, finished, .. } => with_shrunk(FailureFile::new(runner, *seed, finished)),
-            Violation::Saved(saved, _) => with_shrunk(saved.file.clone()),
-            Violation::Case(case, check) => FailureFile::of_case(
-                runner,
-                shrunk.as_ref().map_or(case, |shrunk| &shrunk.case),
-                &check.name,
-            )?,
-        };
-        let file = file.without(&runner.scenario.secrets)?;
-        Ok(Counterexample { runner, violation, shrunk, not_shrunk, file })
-    }
-
-    fn shrink(&self, runner: &Runner, case: &Case, check: &Checked) -> Result<Shrunk, &'static str> {
-        let shrunk = runner.experiment.shrink(case, check, self.shrink, self.progress, self.interrupted);
-        match (self.interrupted)() {
-            // A case as large as before is not worth the runs that explain it.
-            true => shrunk.filter(|shrunk| shrunk.after != shrunk.before).ok_or("interrupted"),
-            false => shrunk.ok_or("the failure does not occur again when its faults are replayed"),
+        finding.not_shrunk = finding.way.and(runner.model.why_not_shrink(finding.check()));
+        if finding.not_shrunk.is_none() {
+            finding.shrink(&runner.experiment, shrinking);
         }
-    }
-}
 
-impl Counterexample<'_> {
-    /// Returns the trial that a report describes: the shrunk case, if there is one.
-    pub fn trial(&self) -> Trial<'_> {
-        match (&self.shrunk, self.violation) {
-            (Some(Shrunk { case, .. }), _) => Trial::case(case),
-            (None, Violation::Seed { seed, .. }) => Trial::of(*seed),
-            (None, Violation::Case(case, _)) => Trial::case(case),
-            (None, Violation::Saved(saved, _)) => saved.trial(),
-        }
-    }
-
-    /// Returns the runs of its page: the shrunk case, and the whole run if a seed led to it. This can take long and can fail, so
-    /// save the file first.
-    pub fn runs(&self, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {
-        let (runner, shrunk) =
-            (self.runner, self.shrunk.as_ref().map(|shrunk| (&shrunk.case, &shrunk.failure)));
-        let other = match self.violation {
-            Violation::Seed { seed, finished, command } => {
-                Some(whole(runner, finished, *seed, command.clone(), warn)?)
-            }
-            Violation::Case(case, check) if shrunk.is_none() => Some(Run {
-                name: "Found by the search".to_string(),
-                ..of_case(runner, case, &Failure::of(check))?
-            }),
-            Violation::Case(..) => None,
-            Violation::Saved(saved, _) => return saved.runs(shrunk, warn),
+        let (Some(shrunk), Some(file), None) = (&finding.shrunk, &mut self.file, &finding.nondeterminism)
+        else {
+            return Ok(());
         };
-        let shrunk = shrunk.map(|(case, failure)| of_case(runner, case, failure)).transpose()?;
-        Ok(shrunk.into_iter().chain(other).collect())
+        let again = runner.run(&finding.trial(), &Observe::STORY)?;
+        match again.violation_of(finding.check()) {
+            Some(violated) => file.set_shrunk(&shrunk.case, &again.digest, violated),
+            // The run was cancelled. The case is worth more than its digest.
+            None if (shrinking.is_stopped)() => {
+                let failure = shrunk.failure.clone();
+                let violated =
+                    Checked::violated(finding.check(), finding.violated.when, failure.how, failure.time);
+                file.set_shrunk(&shrunk.case, "unknown", &violated);
+            }
+            None => finding.set_unrepeatable(&runner.experiment, 1, 0),
+        }
+        Ok(())
+    }
+
+    /// Returns the file, without the values of secrets.
+    pub fn file(&self, runner: &Runner) -> Result<Option<FailureFile>> {
+        self.file.clone().map(|file| file.without(&runner.scenario.secrets)).transpose()
+    }
+
+    /// Returns the smallest run for a page, unless that is the whole run of a seed. This can take long and can fail, so save the
+    /// file first.
+    pub fn page_run(&self, runner: &Runner) -> Result<Option<Run>> {
+        let Some(case) = self.finding.trial().as_case() else { return Ok(None) };
+        let run = of_case(runner, case, &self.finding.failure())?;
+        Ok(Some(match self.finding.shrunk {
+            Some(_) => run,
+            None => Run { name: "Found by the search".to_string(), ..run },
+        }))
     }
 }

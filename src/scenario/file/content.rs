@@ -12,6 +12,7 @@ use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
 use super::steps::StepEntry;
 use super::tasks::TaskEntry;
+use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
 use netsplit::network::{Link, Probability};
 use netsplit::time::{format_span, seconds, span};
@@ -70,6 +71,9 @@ section! {
         pub seed: u64,
         /// The names of the checks to evaluate. Default: all checks of the model.
         pub checks: Option<Vec<Spanned<String>>>,
+        /// The missing evidence that a sweep accepts: any of `"inconclusive"`, `"unanswered"`, `"unreadable"` and `"inert_faults"`. Default: none.
+        #[serde(default)]
+        pub allow: Vec<Allowed>,
         /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run, all suitable ones for a sweep.
         #[serde(default)]
         pub plots: Vec<Spanned<toml::Value>>,

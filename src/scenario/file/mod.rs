@@ -73,6 +73,7 @@ pub struct Scenario {
     pub saved_images: std::collections::BTreeMap<String, String>,
     /// The limits of its nodes. A scenario that the user has named has none.
     pub boundary: Option<Boundary>,
+    pub is_from_compose: bool,
     /// The values that stay out of its failure files.
     pub secrets: secrets::Values,
     /// For the line numbers of errors.
@@ -206,6 +207,7 @@ impl Scenario {
             inputs: Vec::new(),
             saved_images: Default::default(),
             boundary: None,
+            is_from_compose: false,
             secrets: Default::default(),
             text,
         };

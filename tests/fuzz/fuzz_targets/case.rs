@@ -3,7 +3,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use netsplit::Simulation;
-use netsplit::check::kept::Kept;
+use netsplit::check::regressions::Kept;
 use netsplit::shrink::Case;
 
 fuzz_target!(|input: &str| {

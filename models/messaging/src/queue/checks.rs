@@ -2,7 +2,7 @@
 
 use super::broker::LogEntry;
 use super::consumer::Effect;
-use super::{Broker, Consumer, MessageId, Producer};
+use super::{Broker, Consumer, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
 use netsplit::world::Checkpoint;
 use std::collections::{BTreeMap, BTreeSet};
@@ -116,6 +116,24 @@ pub fn count_repeated(world: &World) -> Option<u64> {
 
 fn is_audited(world: &World) -> bool {
     world.each::<Producer>().any(|producer| producer.options().audit)
+}
+
+/// Producers remember the messages that were confirmed.
+pub(super) fn audits(world: &World) -> Result<(), String> {
+    is_audited(world).then_some(()).ok_or_else(|| "audit = false turns it off".to_string())
+}
+
+/// Consumers log the messages that they process.
+pub(super) fn logs_effects(world: &World) -> Result<(), String> {
+    let deduplicates = |producer: &Producer| producer.options().guarantee == Guarantee::ExactlyOnce;
+    if world.each::<Producer>().any(deduplicates) { Ok(()) } else { audits(world) }
+}
+
+/// One consumer takes one message at a time, from a broker whose log has their order.
+pub(super) fn keeps_order(world: &World) -> Result<(), String> {
+    let is_serial = world.nodes_of::<Consumer>().count() == 1
+        && world.each::<Broker>().all(|it| it.options().prefetch == 1);
+    is_serial.then_some(()).ok_or_else(|| "it needs one consumer, and a prefetch of 1".to_string())
 }
 
 /// The order in which a durable broker has accepted messages.

@@ -1,5 +1,6 @@
 //! The queue model: its parameters, its nodes, its properties and its injected bugs.
 
+use super::checks::{audits, keeps_order, logs_effects};
 use super::{
     Broker, BrokerOptions, Confirm, Consumer, ConsumerOptions, Due, Durability, Guarantee, Message, Order,
     Processed, Producer, ProducerOptions, confirmed_messages_are_processed, count_lost, count_repeated,
@@ -213,12 +214,14 @@ impl Model for Queue {
                     true => Ok(()),
                     false => nothing_is_processed_twice(processed, world),
                 },
-            ),
+            )
+            .exercised_if(logs_effects),
             Property::always_remembering(
                 "a single consumer processes messages in order",
                 Order::default(),
                 processed_in_order,
-            ),
+            )
+            .exercised_if(|world| logs_effects(world).and(keeps_order(world))),
             Property::remembering(
                 When::EventuallyAfterHeal,
                 "every confirmed message is processed, unless it may be lost",
@@ -227,7 +230,8 @@ impl Model for Queue {
                     true => Ok(()),
                     false => confirmed_messages_are_processed(due, world),
                 },
-            ),
+            )
+            .exercised_if(audits),
         ]
     }
 

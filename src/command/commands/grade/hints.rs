@@ -2,17 +2,18 @@
 
 use super::Options;
 use crate::commands::maelstrom::write;
-use crate::results::failure::{describe_size, drawn, reduce};
+use crate::results::failure::shrink;
 use crate::system::output::Directory;
-use crate::system::terminal::{report, say, say_fitted};
+use crate::system::terminal::{report, say};
 use anyhow::{Context, Result};
 use netsplit::check::experiment::Trial;
+use netsplit::check::finding::describe_size;
 use netsplit::check::shrink::Options as Search;
 use netsplit::fault::Fault;
 use netsplit::judge::Checked;
 use netsplit_course::test::Test;
 use netsplit_scenario::executables::Ending;
-use netsplit_scenario::failure::Violation;
+use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::runner::{Finished, Observe};
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -51,17 +52,15 @@ pub(super) fn explain(test: &Test, shown: usize, options: &Options) -> Result<()
             ));
         } else if shown < last {
             // The picture comes with the size of the shrunk failure.
-            let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-            let shrunk = reduce(&test.runner, &violation, search)?.shrunk;
-            let size = shrunk.map_or("the whole run".to_string(), |shrunk| describe_size(&shrunk.after));
+            let mut found = Counterexample::of_seed(&test.runner, seed, &finished, check);
+            shrink(&test.runner, &mut found, search);
+            let size = found
+                .finding
+                .shrunk
+                .map_or("the whole run".to_string(), |shrunk| describe_size(&shrunk.after));
             say(&format!("  hint {shown}: This is enough to fail: {size}."));
         }
         if shown >= last {
-            if search.runs == 0 {
-                let drawing = check.breach.as_ref().map(|breach| breach.drawing.as_str()).unwrap_or_default();
-                let scene = drawn(&test.runner, &test.runner.scene(&finished.case(seed), check));
-                say_fitted(&format!("\n{drawing}\n{scene}"));
-            }
             let directory = Directory::for_page(Path::new(&format!("netsplit-failures/{name}-seed-{seed}")))?;
             report(write(&test.runner, seed, search, directory, options.line(name, last)));
             return Ok(());

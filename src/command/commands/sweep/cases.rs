@@ -1,91 +1,68 @@
 //! The results of a sweep as test cases, for `--junit`. Some case has a failure or an error unless the exit status is 0.
 
-use super::tally::{CheckTally, FailingCheck, Row, SweepResults};
-use crate::results::failure::{describe_size, replay_line};
+use super::row::Row;
+use super::state::SweepResults;
+use super::verdicts::detail;
+use crate::results::gaps;
 use crate::results::junit::{Outcome, Suite};
+use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Verdict};
 
 /// Returns a suite for each row.
-pub(super) fn suites(sweep: &SweepResults<'_>) -> Vec<Suite> {
+pub(super) fn suites(sweep: &SweepResults) -> Vec<Suite> {
     sweep.rows.iter().map(|row| suite(sweep, row)).collect()
 }
 
-fn suite(sweep: &SweepResults<'_>, row: &Row) -> Suite {
-    let (tally, is_complete) = (&row.tally, row.tally.seeds == sweep.count());
-    let case = |check: &CheckTally| (format!("{}: {}", check.when, check.name), outcome(sweep, row, check));
+fn suite(sweep: &SweepResults, row: &Row) -> Suite {
+    let tally = &row.tally;
+    let gaps = sweep.verdicts(row).gaps;
+    let case =
+        |check: &CheckTally| (format!("{}: {}", check.when, check.name), of_check(sweep, row, check, &gaps));
     let mut cases: Vec<_> = tally.checks.iter().map(case).collect();
-    // A panic is among the checks only if a seed has it.
-    if let Some((_, found)) = &row.searched
-        && tally.checks.iter().all(|check| check.name != found.check)
-    {
-        cases.push((found.check.clone(), searched(row, found)));
-    }
-    let unless_empty = |names: Vec<&str>, outcome: fn(String) -> Outcome, problem: &str| match () {
-        () if names.is_empty() => Outcome::Passed,
-        () if is_complete => outcome(format!("{problem}: {}", names.join(", "))),
-        () => Outcome::Skipped(format!("{problem} so far: {}", names.join(", "))),
+
+    let mut add = |name: &str, applies: bool, is_meant: fn(&Gap<'_>) -> bool| {
+        let otherwise = match sweep.extent() {
+            Extent::Whole => Outcome::Passed,
+            _ => Outcome::Skipped("only all seeds can tell".to_string()),
+        };
+        let outcome = of_gaps(&gaps, &is_meant).or(applies.then_some(otherwise));
+        cases.extend(outcome.map(|outcome| (name.to_string(), outcome)));
     };
-    if !tally.faults.is_empty() {
-        let outcome =
-            unless_empty(tally.inert_kinds().collect(), Outcome::Failure, "no effect under any seed");
-        cases.push(("faults have an effect".to_string(), outcome));
-    }
-    if !tally.assertions.is_empty() {
-        let missed = tally.assertions.iter().filter(|(.., seeds)| seeds.verdict() == "missed");
-        let outcome = unless_empty(missed.map(|(_, message, _)| message).collect(), Outcome::Error, "missed");
-        cases.push(("no assertion is missed".to_string(), outcome));
-    }
-    let finished = format!("finished {} of {} seeds", tally.seeds, sweep.count());
-    let outcome = match () {
-        () if !sweep.missing.is_empty() => {
-            Outcome::Error(format!("{finished}; missing parts: {}", sweep.missing))
-        }
-        () if is_complete => Outcome::Passed,
-        () if sweep.failed_fast => Outcome::Skipped(format!("stopped after the first failure: {finished}")),
-        () => Outcome::Error(format!("interrupted: {finished}")),
-    };
-    cases.push(("all seeds are run".to_string(), outcome));
-    let values: String = row.values.iter().map(|(key, value)| format!(" {key}={value}")).collect();
-    Suite { name: row.runner.scenario.name.clone() + &values, cases, output: tally.caveats.to_string() }
-}
-
-fn outcome(sweep: &SweepResults<'_>, row: &Row, check: &CheckTally) -> Outcome {
-    let seeds = row.tally.seeds;
-    if let Some(failure @ FailingCheck { seed, reason, .. }) =
-        row.failures.iter().find(|it| it.check == check.name)
-    {
-        return Outcome::Failure(format!(
-            "violated in {} of {seeds} seeds; the lowest is {seed} ({reason})\nreplay  {}{}",
-            check.violated,
-            sweep.plan.run_line(*seed, &row.values),
-            saved(row, failure)
-        ));
-    }
-    match (&row.searched, check.never_judged(seeds)) {
-        (Some((_, found)), _) if found.check == check.name => searched(row, found),
-        _ if check.is_unreached() && seeds == sweep.count() => {
-            Outcome::Failure("no seed reaches it".to_string())
-        }
-        _ if check.is_unreached() => Outcome::Skipped("no seed has reached it so far".to_string()),
-        _ if seeds == 0 => Outcome::Skipped("no seed has finished".to_string()),
-        (_, Some(why)) => Outcome::Skipped(format!("inconclusive in every seed: {why}")),
-        _ => Outcome::Passed,
-    }
-}
-
-fn searched(row: &Row, found: &FailingCheck) -> Outcome {
-    Outcome::Failure(format!(
-        "violated in the search beside the seeds ({}){}",
-        found.reason,
-        saved(row, found)
-    ))
-}
-
-/// Returns further lines with the failure file and the shrunk case.
-fn saved(row: &Row, failure: &FailingCheck) -> String {
-    let file = failure.file.iter().map(|file| format!("\nreplay  {}", replay_line(file)));
-    let shrunk = failure.shrunk.iter().map(|shrunk| {
-        let case = row.runner.names.nodes(&shrunk.case.to_string()).trim_end().to_string();
-        format!("\nshrunk  to {}\n{case}", describe_size(&shrunk.after))
+    add("faults have an effect", !tally.faults.is_empty(), |gap| matches!(gap, Gap::InertFaults { .. }));
+    add("no assertion is missed", !tally.assertions.is_empty(), |gap| {
+        matches!(gap, Gap::MissedAssertion { .. })
     });
-    file.chain(shrunk).collect()
+    add("clients get answers", false, |gap| matches!(gap, Gap::Unanswered { .. }));
+    add("all records are readable", false, |gap| matches!(gap, Gap::Unreadable { .. }));
+
+    let unfinished = if sweep.extent() == Extent::Sample { Outcome::Skipped } else { Outcome::Error };
+    cases.push(("all seeds are run".to_string(), sweep.shortfall().map_or(Outcome::Passed, unfinished)));
+
+    let name = format!("{} {}", row.runner.scenario.name, row.settings()).trim_end().to_string();
+    Suite { name, cases, output: tally.caveats.to_string() }
+}
+
+fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>]) -> Outcome {
+    let verdict = tally.verdict();
+    let summary =
+        format!("{} {}", verdict.word(), detail(row, tally).unwrap_or_else(|| "so far".to_string()));
+    if let Some(failure) = row.failure_of(&tally.name) {
+        let finding = &failure.found.finding;
+        let replay =
+            failure.replay(&sweep.plan, row).map(|line| format!("\nreplay  {line}")).unwrap_or_default();
+        let told = finding.document(false).render(None);
+        return Outcome::Failure(format!("{summary} ({}){replay}\n\n{told}", finding.summary()));
+    }
+
+    let is_own = |gap: &Gap<'_>| matches!(gap, Gap::Inconclusive { check, .. } | Gap::Unreached { check } if *check == tally.name);
+    of_gaps(gaps, &is_own).unwrap_or(if verdict == Verdict::Holds {
+        Outcome::Passed
+    } else {
+        Outcome::Skipped(summary)
+    })
+}
+
+fn of_gaps(gaps: &[Gap<'_>], is_meant: &dyn Fn(&Gap<'_>) -> bool) -> Option<Outcome> {
+    let meant = || gaps.iter().filter(|gap| is_meant(gap));
+    let outcome = if meant().next()?.status() == Status::Failed { Outcome::Failure } else { Outcome::Error };
+    Some(outcome(Vec::from_iter(meant().map(gaps::describe)).join("\n")))
 }

@@ -1,7 +1,7 @@
 //! The figures of a sweep, which `netsplit merge` can also draw again from its saved runs.
 
 use super::plan::Plan;
-use super::tally::Row;
+use super::row::Row;
 use crate::system::output::Directory;
 use crate::system::terminal::report;
 use anyhow::{Context, Result};
@@ -49,16 +49,16 @@ pub(crate) fn add(
 }
 
 /// Returns the runs of a row, with what figures need beyond their metrics.
-fn described(Row { runner, tally, .. }: &Row) -> Runs {
+fn described(Row { runner, measured, .. }: &Row) -> Runs {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
     let victims = faults
         .filter_map(|fault| Some((Time::ZERO + scenario.span(&fault.at).ok()?, fault.victim()?.to_string())));
-    let counted = tally.counts.clone().into_iter().collect();
-    tally
+    let counted = measured.counts.clone().into_iter().collect();
+    measured
         .selected
         .as_ref()
-        .unwrap_or(&tally.runs)
+        .unwrap_or(&measured.runs)
         .clone()
         .with_victims(victims.collect())
         .with_counted(counted)

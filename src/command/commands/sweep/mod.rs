@@ -1,41 +1,41 @@
 //! `netsplit sweep`: runs a scenario under many seeds, and with several settings.
 //!
 //! Seeds run in parallel, and only their metrics are observed. The lowest failing seed of each check then runs again with
-//! its digest and story. The output is the same for any number of threads, and of [parts](part).
+//! its digest. The output is the same for any number of threads, and of [parts](part).
 
 mod cases;
+mod failures;
 pub(crate) mod figures;
+mod measured;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod results;
+mod row;
 pub(crate) mod running;
 mod saved;
+pub(crate) mod state;
 mod summary;
 mod table;
-pub(crate) mod tally;
 mod values;
+mod verdicts;
 
 use crate::Exit;
-use crate::results::failure::{reduce, save};
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{has_lost_output, say};
+use crate::system::terminal::{has_lost_output, report, say};
 use anyhow::Result;
-use netsplit::check::experiment::Trial;
+use netsplit::check::driver::{Driver, FailFast, TimeLimit};
 use netsplit::check::seeds::Part;
+use netsplit::check::tally::Extent;
 use netsplit::shrink::Options as Search;
 use netsplit::time::parse_span;
-use netsplit_scenario::failure::Violation;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::Observe;
 use part::Progress;
 use plan::Plan;
-use results::{ReportOptions, conclude};
-use running::Ending;
+use results::ReportOptions;
 use saved::Saved;
-use std::collections::BTreeSet;
+use state::{Shared, SweepResults};
 use std::time::Duration;
-use tally::{Row, SweepResults};
 
 /// The arguments of `netsplit sweep`.
 #[derive(clap::Args)]
@@ -48,10 +48,10 @@ pub(crate) struct Options {
     /// Continue from the runs that an earlier command has saved in the directory of --out, if it was interrupted or killed
     #[arg(long, requires = "out")]
     resume: bool,
-    /// Stop soon after the first failure
+    /// Start no seed after the first failure
     #[arg(long, conflicts_with = "part")]
     fail_fast: bool,
-    /// Stop after this much real time, such as 10m. Without --seeds, run until then
+    /// Stop after this much real time, such as 10m, including shrinking. Without --seeds, run until then
     #[arg(long, value_name = "DURATION", value_parser = parse_span, conflicts_with_all = ["part", "resume"])]
     time: Option<Duration>,
     #[command(flatten)]
@@ -74,54 +74,64 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     };
     let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume));
-    let mut saved = saved.transpose()?;
-    interrupt::listen();
-    let ending = running::run(&mut progress, &mut rows, options, saved.as_mut())?;
-    if let (Some(part), Some(mut saved)) = (part, saved.take_if(|_| part.is_some())) {
-        saved.save(&progress, &rows)?;
-        let (finished, failing) = (progress.finished, rows.iter().map(|row| row.tally.failing).sum::<u64>());
-        say(&format!(
-            "{}  part {part}: {finished} runs finished, {failing} failing",
-            rows[0].runner.scenario.name
-        ));
-        let failures = save_failures(&rows, directory)?;
-        say_written(&[saved.path().into_iter().collect(), failures].concat());
-        if !progress.is_finished() {
-            saved.say_how_to_resume(&progress);
-            return Ok(Exit::Interrupted);
+
+    let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
+    let driver = Driver {
+        turns: progress.left(),
+        // `netsplit merge` searches for all parts.
+        search_states: if part.is_some() { 0 } else { report.search_states },
+        fail_fast: if options.fail_fast { FailFast::All } else { FailFast::None },
+        time,
+        ..report.driver()
+    };
+    let shared = Shared::new(plan, rows, directory);
+    shared.lock().checkpoint = saved.transpose()?.map(|saved| (saved, progress));
+
+    let work = || {
+        running::run(&shared, &driver, &plan.seeds)?;
+        match part {
+            // Its failures can be replayed before the other parts are finished.
+            Some(_) => failures::examine(&shared, Search { runs: 0, threads: 1 }, false),
+            None => report.prepare(&shared),
         }
-        saved.discard_old(&progress);
-        return Ok(Exit::Success);
-    }
-    if !resume {
-        rows.iter_mut().for_each(|row| row.mark_vacuous(plan.seeds.start));
-    }
-    let mut plan = plan.clone();
-    if ending == Ending::Time {
-        plan.seeds.end = plan.seeds.start + rows[0].tally.seeds;
-    }
-    let results =
-        SweepResults { plan: &plan, rows, missing: String::new(), failed_fast: ending == Ending::Failure };
-    let exit = conclude(results, directory, report)?;
-    let is_over = progress.is_finished() || ending == Ending::Time;
-    match saved {
-        Some(saved) if is_over && !has_lost_output() => saved.discard(&progress),
-        Some(saved) => saved.say_how_to_resume(&progress),
-        None => {}
-    }
-    Ok(exit)
+    };
+    interrupt::supervise(time, work, || match part {
+        Some(part) => conclude_part(&mut shared.lock(), *part),
+        None => conclude(&mut shared.lock(), report),
+    })
 }
 
-/// Saves the lowest failing seed of each check, to be replayed before the other parts are finished. Returns the paths.
-fn save_failures(rows: &[Row], directory: Option<Directory>) -> Result<Vec<String>> {
-    let Some(mut directory) = directory else { return Ok(Vec::new()) };
-    for Row { runner, tally, .. } in rows {
-        let seeds: BTreeSet<u64> = tally.checks.iter().filter_map(|check| check.lowest_failing).collect();
-        for seed in seeds {
-            let finished = runner.run(&Trial::of(seed), &Observe::STORY)?;
-            let violation = Violation::Seed { seed, finished: &finished, command: String::new() };
-            save(&reduce(runner, &violation, Search { runs: 0, threads: 1 })?.file, Some(&mut directory));
-        }
+/// Reports a sweep, and keeps its runs if it can be resumed.
+fn conclude(results: &mut SweepResults, options: &ReportOptions) -> Exit {
+    let is_over = results.extent() == Extent::Whole;
+    if !is_over {
+        report(results.save());
     }
-    directory.finish()
+
+    let exit = options.conclude(results);
+    match &results.checkpoint {
+        Some((saved, progress)) if is_over && !has_lost_output() => saved.discard(progress),
+        Some((saved, progress)) => saved.say_how_to_resume(progress),
+        None => {}
+    }
+    exit
+}
+
+/// Saves a part for `netsplit merge`, which gives the verdicts.
+fn conclude_part(results: &mut SweepResults, part: Part) -> Exit {
+    report(results.save());
+    let (name, runs, failing) = (&results.rows[0].runner.scenario.name, results.runs(), results.failing());
+    say(&format!("{name}  part {part}: {runs} runs finished, {failing} failing"));
+
+    let (saved, progress) = results.checkpoint.as_ref().expect("--part requires --out");
+    let failures = results.directory.take().map_or(Ok(Vec::new()), Directory::finish);
+    report(failures.map(|failures| say_written(&[Vec::from_iter(saved.path()), failures].concat())));
+    if !progress.is_finished() {
+        saved.say_how_to_resume(progress);
+        return Exit::Interrupted;
+    }
+    if !has_lost_output() {
+        saved.discard_old(progress);
+    }
+    Exit::Success
 }

@@ -4,11 +4,14 @@
 //! It is `part.jsonl` for a whole sweep, and `part-3-of-100.jsonl` for a part. The first line says what is run, and each other
 //! line has the runs of one row.
 
+use super::measured::Measured;
 use super::plan::Plan;
-use super::tally::Row;
+use super::row::Row;
+use crate::released;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::seeds::Part;
+use netsplit::check::tally::Tally;
 use netsplit::fingerprint::fingerprint;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -50,8 +53,17 @@ struct Sweep {
     meaning_fingerprint: Option<String>,
 }
 
+/// One of the other lines.
+#[derive(Serialize)]
+struct Line<'r> {
+    #[serde(flatten)]
+    tally: &'r Tally,
+    #[serde(flatten)]
+    measured: &'r Measured,
+}
+
 /// The keys of a scenario that no run depends on.
-const SHOWN: [&str; 4] = ["description", "moments", "plots", "point"];
+const SHOWN: [&str; 5] = ["allow", "description", "moments", "plots", "point"];
 
 /// Returns the text of a valid scenario without comments, layout, and keys that no run depends on.
 fn meaning(scenario: &str) -> String {
@@ -138,12 +150,21 @@ impl Progress {
         bail!("{path}: a part of another sweep: its {key} is {this}, and that of {of} is {other}")
     }
 
-    /// Adds the runs that are saved in a file to the rows.
-    pub(crate) fn add_runs(path: &Path, rows: &mut [Row]) -> Result<()> {
+    /// Adds the runs that are saved in the file of this part to the rows.
+    pub(crate) fn add_runs(&self, path: &Path, rows: &mut [Row]) -> Result<()> {
         let mut lines = lines(path)?.into_iter().flatten().skip(1);
         for row in rows {
-            let line = lines.next().with_context(|| format!("{}: the file is truncated", path.display()))?;
-            row.tally.merge(&parse(path, &line?)?);
+            let line =
+                lines.next().with_context(|| format!("{}: the file is truncated", path.display()))??;
+            let mut tally = parse(path, &line)?;
+            if released::add_evidence(&mut tally, self.plan().seeds.start) {
+                static TOLD: std::sync::Once = std::sync::Once::new();
+                let why = "an earlier version, which did not count whether checks had anything to check";
+                TOLD.call_once(|| say_aside(&format!("note: {} was saved by {why}", path.display())));
+            }
+
+            let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
+            row.merge(&tally, &parse(path, &line)?);
         }
         Ok(())
     }
@@ -153,7 +174,7 @@ impl Progress {
         serde_json::to_writer(&mut *writer, self)?;
         for row in rows {
             writer.write_all(b"\n")?;
-            serde_json::to_writer(&mut *writer, &row.tally)?;
+            serde_json::to_writer(&mut *writer, &Line { tally: &row.tally, measured: &row.measured })?;
         }
         Ok(())
     }
@@ -192,6 +213,9 @@ fn lines(path: &Path) -> Result<Option<Lines<BufReader<File>>>> {
 }
 
 fn parse<T: DeserializeOwned>(path: &Path, line: &str) -> Result<T> {
-    const EXPECTED: &str = "expected a part, as saved by `netsplit sweep --part`";
-    serde_json::from_str(line).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", path.display()))
+    serde_json::from_str(line).map_err(|error| invalid(path, &error))
+}
+
+fn invalid(path: &Path, error: &serde_json::Error) -> anyhow::Error {
+    anyhow!("{}: {error}; expected a part, as saved by `netsplit sweep --part`", path.display())
 }

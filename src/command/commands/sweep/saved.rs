@@ -1,7 +1,7 @@
 //! The file to which `netsplit sweep` saves its runs.
 
 use super::part::Progress;
-use super::tally::Row;
+use super::row::Row;
 use crate::system::output::PartialFile;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail};
@@ -41,7 +41,7 @@ impl Saved {
             let same = earlier.check_same(&saved.path, progress, "this command");
             same.map_err(|error| anyhow!("{error}; leave out --resume to start again"))?;
             earlier.warn_of_engine(&saved.path);
-            Progress::add_runs(&saved.path, rows)?;
+            earlier.add_runs(&saved.path, rows)?;
             progress.finished = earlier.finished;
             (saved.is_current, saved.is_earlier) = (true, false);
             return Ok(saved);

@@ -1,18 +1,21 @@
 //! The output of `netsplit sweep`: summary, JSON and CSV.
 
+use super::row::{Failure, Row, models};
+use super::state::SweepResults;
 use super::table;
-use super::tally::{CheckTally, FailingCheck, Row, SweepResults, Unjudged};
 use super::values::{Stated, latency, ok_per_second, with_band};
+use super::verdicts;
 use crate::commands::run::{RANKS, rounded};
-use crate::results::failure::{cause, describe_size, folded, replay_line};
+use crate::results::failure::say_finding;
+use crate::results::gaps;
 use crate::results::received::Per;
 use crate::system::output::say_written;
-use crate::system::terminal::{say, say_caveats, say_fitted, say_heading, say_under};
-use netsplit::check::Way;
-use netsplit::check::shrink::{Case, Shrunk};
+use crate::system::terminal::{say, say_caveats, say_heading, say_under};
+use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::OverSeeds;
 use netsplit::plot::sweep::{Runs, Warning, csv_cell, estimate_cells};
+use netsplit_scenario::runner::reason;
 use serde_json::{Map, Value as Json, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -37,14 +40,14 @@ fn over_seeds(value: Option<OverSeeds>, unit: fn(u64) -> f64) -> Json {
 }
 
 /// Returns the summary as one JSON object.
-pub(crate) fn json(sweep: &SweepResults<'_>) -> Json {
+pub(crate) fn json(sweep: &SweepResults) -> Json {
     let first = &sweep.rows[0].runner.scenario;
     let mut json = json!({
         "models": models(&sweep.rows),
         "scenario": first.name,
         "engine": netsplit::ENGINE,
         "seeds": { "from": sweep.plan.seeds.start, "to": sweep.plan.seeds.end },
-        "interrupted": !sweep.is_complete(),
+        "interrupted": sweep.extent() != Extent::Whole,
         "rows": sweep.rows.iter().map(|row| row_json(sweep, row)).collect::<Vec<_>>(),
     });
     if !sweep.missing.is_empty() {
@@ -53,10 +56,12 @@ pub(crate) fn json(sweep: &SweepResults<'_>) -> Json {
     json
 }
 
-fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
-    let (tally, runs) = (&row.tally, &row.tally.runs);
-    let is_complete = tally.seeds == sweep.count();
-    let inert: Vec<&str> = tally.inert_kinds().filter(|_| is_complete).collect();
+fn row_json(sweep: &SweepResults, row: &Row) -> Json {
+    let Row { tally, measured, .. } = row;
+    let runs = &measured.runs;
+    let gaps = sweep.verdicts(row).gaps;
+    let inert =
+        gaps.iter().filter_map(|gap| if let Gap::InertFaults { kind } = gap { Some(kind) } else { None });
     let latency =
         |(name, rank): (&str, f64)| Some((format!("{name}_ms"), json!(milliseconds(runs.latency(rank)?))));
     let faults = tally.faults.iter().map(|(kind, (occurred, had_effect))| {
@@ -79,18 +84,20 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
         "settings": values.collect::<Map<String, Json>>(),
         "seeds": tally.seeds,
         "failing_seeds": tally.failing,
-        "inert_faults": inert,
+        "inert_faults": Vec::from_iter(inert),
+        "undecided": gaps::undecided(&gaps),
         "warnings": Vec::from_iter(runs.warnings().iter().map(Warning::name)),
-        "searched": row.searched.as_ref().map(|(way, found)| json!({
-            "found": way.to_string(),
-            "check": found.check,
-            "reason": found.reason,
-            "failure_file": found.file,
+        "searched": row.searched().map(|Failure { found, file }| json!({
+            "found": found.finding.origin(),
+            "check": found.finding.check(),
+            "reason": reason(&found.finding.violated),
+            "failure_file": file,
+            "nondeterministic": found.finding.nondeterminism.is_some(),
         })),
         "checks": tally.checks.iter().map(|check| check_json(sweep, row, check)).collect::<Vec<_>>(),
         "faults": faults.collect::<Map<String, Json>>(),
         "metrics": {
-            "operations": tally.operations.json(),
+            "operations": measured.operations.json(),
             "measures": measures.collect::<Map<String, Json>>(),
             "closed_loop": runs.has_closed_loops(),
             "latency_label": runs.latency_label(),
@@ -105,7 +112,7 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
             "larger_side_availability_per_seed": over_seeds(runs.sides()[1], billionths_as_share),
             "stale_share_per_seed": over_seeds(runs.stale(), billionths_as_share),
             "gauges_per_seed": gauges.collect::<Map<String, Json>>(),
-            "messages": { "sent": tally.sent, "dropped": tally.dropped, "received": tally.received },
+            "messages": { "sent": measured.sent, "dropped": measured.dropped, "received": measured.received },
         },
     });
     if !tally.assertions.is_empty() {
@@ -114,24 +121,24 @@ fn row_json(sweep: &SweepResults<'_>, row: &Row) -> Json {
     if !tally.caveats.is_empty() {
         json["caveats"] = json!(tally.caveats);
     }
-    if !tally.counts.is_empty() {
-        json["metrics"]["counts"] = json!(tally.counts);
+    if !measured.counts.is_empty() {
+        json["metrics"]["counts"] = json!(measured.counts);
     }
     json
 }
 
-fn check_json(sweep: &SweepResults<'_>, row: &Row, check: &CheckTally) -> Json {
-    let is_complete = row.tally.seeds == sweep.count();
-    let verdict = match check.violated > 0 || is_complete && check.is_unreached() {
-        true => Some("violated"),
-        false if row.tally.seeds == 0 => None,
-        false if check.never_judged(row.tally.seeds).is_some() => Some("not judged"),
-        false => Some("holds"),
+fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
+    let verdict = match check.verdict() {
+        Verdict::Unreached if sweep.extent() == Extent::Whole => Some("violated"),
+        Verdict::Inconclusive(_) | Verdict::Unreached => Some("not judged"),
+        Verdict::NotRun => None,
+        verdict => Some(verdict.word()),
     };
     let mut json = json!({
         "name": check.name,
         "when": check.when,
         "verdict": verdict,
+        "exercised_seeds": check.exercised,
         "violated_seeds": check.violated,
     });
     if check.is_reachable() {
@@ -141,27 +148,20 @@ fn check_json(sweep: &SweepResults<'_>, row: &Row, check: &CheckTally) -> Json {
         json["not_judged_seeds"] = json!(unjudged.seeds);
         json["reason"] = json!(unjudged.why);
     }
-    if let Some(failure) = row.failures.iter().find(|failure| failure.check == check.name) {
-        json["lowest_failing_seed"] = json!(failure.seed);
-        json["reason"] = json!(failure.reason);
-        json["replay"] = json!(sweep.plan.run_line(failure.seed, &row.values));
+    // The keys describe the lowest failing seed, if there is one.
+    let failures = row.failures.iter().filter(|failure| failure.found.finding.check() == check.name);
+    if let Some(failure) = failures.max_by_key(|failure| failure.found.finding.seed()) {
+        let finding = &failure.found.finding;
+        let of_seed = finding.seed().map(|seed| sweep.plan.run_line(seed, &row.values));
+        json["lowest_failing_seed"] = json!(finding.seed());
+        json["reason"] = json!(reason(&finding.violated));
+        json["replay"] = json!(of_seed.or_else(|| failure.replay(&sweep.plan, row)));
         json["failure_file"] = json!(failure.file);
-        let case = failure.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());
+        json["nondeterministic"] = json!(finding.nondeterminism.is_some());
+        let case = finding.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());
         json["shrunk"] = json!(case.as_ref().map(|case| case.lines().collect::<Vec<_>>()));
     }
     json
-}
-
-/// Returns the distinct models of the rows.
-fn models<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Vec<&'r str> {
-    let mut models: Vec<&str> = Vec::new();
-    for row in rows {
-        let model = row.runner.scenario.content.model.get_ref().as_str();
-        if !models.contains(&model) {
-            models.push(model);
-        }
-    }
-    models
 }
 
 /// Returns the table of the rows. Durations are in milliseconds.
@@ -179,7 +179,7 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     let has_unjudged = rows.iter().any(|row| row.tally.unjudged() > 0);
     head.extend(has_unjudged.then(|| "not_judged_seeds".to_string()));
     let gauges: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.tally.runs.gauges()).map(|(name, _)| name).collect();
+        rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect();
     for name in &gauges {
         let name = name.replace(' ', "_");
         let columns =
@@ -190,16 +190,17 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     head.extend(counted.iter().map(|name| csv_cell(&name.replace(' ', "_"))));
     let received: BTreeSet<(&str, &str)> = rows
         .iter()
-        .flat_map(|row| &row.tally.received)
+        .flat_map(|row| &row.measured.received)
         .flat_map(|received| received.iter().map(|(node, kind, _)| (node, kind)))
         .collect();
     head.extend(received.iter().map(|(node, kind)| csv_cell(&format!("received_{node}_{kind}"))));
     let stated = Stated::all(rows);
-    let pooled = |row: &Row| pooled_cells(&stated, &row.tally.runs).into_iter();
+    let pooled = |row: &Row| pooled_cells(&stated, &row.measured.runs).into_iter();
     head.extend(pooled(&rows[0]).map(|(name, _)| csv_cell(&name)));
     let mut text = head.join(",") + "\n";
     for row in rows {
-        let (tally, runs, operations) = (&row.tally, &row.tally.runs, row.tally.operations);
+        let Row { tally, measured, .. } = row;
+        let (runs, operations) = (&measured.runs, measured.operations);
         let mut cells: Vec<String> = row.values.iter().map(|(_, value)| csv_cell(value)).collect();
         let counts = [
             tally.seeds,
@@ -220,7 +221,7 @@ pub(crate) fn csv(rows: &[Row]) -> String {
         cells.extend(
             [runs.availability(), smaller, larger, runs.stale()].map(|value| estimate_cells(value, 1e9)),
         );
-        cells.extend([tally.sent, tally.dropped].map(|count| count.to_string()));
+        cells.extend([measured.sent, measured.dropped].map(|count| count.to_string()));
         cells.extend(has_unjudged.then(|| tally.unjudged().to_string()));
         for name in &gauges {
             let in_row = runs.gauges().find(|(other, _)| other == name);
@@ -228,7 +229,7 @@ pub(crate) fn csv(rows: &[Row]) -> String {
             cells.extend([estimate_cells(mean, 1e9), estimate_cells(above_zero, 1e6)]);
         }
         cells.extend(counted.iter().map(|name| count(row, name).unwrap_or_default()));
-        let of_row = |(node, kind): &(&str, &str)| tally.received.as_ref()?.get(node, kind);
+        let of_row = |(node, kind): &(&str, &str)| measured.received.as_ref()?.get(node, kind);
         cells.extend(received.iter().map(|of| of_row(of).map(|count| count.to_string()).unwrap_or_default()));
         cells.extend(pooled(row).map(|(_, cell)| cell));
         text += &(cells.join(",") + "\n");
@@ -254,83 +255,57 @@ fn pooled_cells(stated: &[Stated], runs: &Runs) -> Vec<(String, String)> {
 
 /// Returns the names of all that the models of the rows count.
 fn counted(rows: &[Row]) -> BTreeSet<&str> {
-    rows.iter().flat_map(|row| row.tally.counts.keys().map(String::as_str)).collect()
+    rows.iter().flat_map(|row| row.measured.counts.keys().map(String::as_str)).collect()
 }
 
 /// Returns what a row has counted under this name.
 fn count(row: &Row, name: &str) -> Option<String> {
-    row.tally.counts.get(name).map(u64::to_string)
+    row.measured.counts.get(name).map(u64::to_string)
+}
+
+/// Returns whether the summary has the measures. A failure of the only row takes their place.
+pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
+    is_verbose || sweep.rows.iter().all(|row| !row.values.is_empty() || row.told(false).next().is_none())
 }
 
 /// Prints the summary.
-pub(crate) fn print(sweep: &SweepResults<'_>, is_verbose: bool) {
+pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let rows = &sweep.rows;
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &format!("seeds {from}..{to}"));
-    match &rows[..] {
-        [row] if row.values.is_empty() => {
-            if let Some(cause) = row.smallest(|_| true).and_then(|shrunk| cause(&row.runner, shrunk)) {
-                say_fitted(&format!("{cause}\n"));
+
+    let mut told: Vec<&Failure> = Vec::new();
+    for row in rows.iter().filter(|row| is_verbose || row.values.is_empty()) {
+        for failure in row.told(is_verbose) {
+            if !row.values.is_empty() {
+                say(&format!("With {}:", row.settings()));
             }
-            print_metrics(row, is_verbose);
+            say_finding(&failure.found.finding, is_verbose);
+            say("");
+            told.push(failure);
         }
+    }
+
+    let has_measures = has_measures(sweep, is_verbose);
+    match &rows[..] {
+        _ if !has_measures => {}
+        [row] if row.values.is_empty() => print_metrics(row, is_verbose),
         _ if is_verbose => table::print(rows),
         _ => table::print_brief(rows),
     }
     say_caveats(rows.iter().map(|row| &row.tally.caveats));
-    say("");
-    for row in rows {
-        print_checks(sweep, row);
-        let values: Vec<String> = row.values.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        let checks = row.tally.checks.iter().map(|check| &check.name);
-        crate::results::assertions::print(&row.tally.assertions, row.tally.seeds, &values.join(" "), checks);
+    if has_measures {
+        say("");
     }
-    let is_complete = sweep.is_complete();
-    let has_checks = rows.iter().any(|row| !row.tally.checks.is_empty());
-    if rows.len() > 1 && has_checks && is_complete && rows.iter().all(Row::holds) {
-        let is_judged =
-            |row: &Row| row.tally.checks.iter().all(|check| check.never_judged(row.tally.seeds).is_none());
-        let all = if rows.iter().all(is_judged) { "all" } else { "all other" };
-        say(&format!("  {all} checks hold in every row{}", if is_verbose { ":" } else { "" }));
-        if is_verbose {
-            print_common_checks(rows);
-        }
-    }
-    let has_stale_reads =
-        |row: &Row| row.tally.runs.value(&Measure::StaleReads).is_some_and(|it| it.median > 0);
-    let stale = models(rows.iter().filter(|row| is_complete && row.holds() && has_stale_reads(row)));
-    if has_checks && !stale.is_empty() {
-        say_fitted(&format!("  the checks of {} allow stale reads", stale.join(", ")));
-    }
-    let timed = models(rows.iter().filter(|row| row.is_timed_only));
-    if !timed.is_empty() {
-        say_fitted(&format!(
-            "  with clocks in {}, random runs take the place of exhaustive search",
-            timed.join(", ")
-        ));
-    }
-    if rows.len() > 1 && !is_complete && rows.iter().all(|row| row.tally.failing == 0) {
-        say("  no check is violated in any row so far");
-    }
-    if !is_complete {
-        let why = if sweep.failed_fast { "stopped after the first failure" } else { "interrupted" };
-        let done: u64 = rows.iter().map(|row| row.tally.seeds).sum();
-        let all = sweep.count() * rows.len() as u64;
-        match rows.len() {
-            _ if !sweep.missing.is_empty() => {
-                say(&format!(
-                    "\nincomplete: finished {done} of {all} runs; missing parts: {}",
-                    sweep.missing
-                ));
-            }
-            1 => say(&format!("\n{why}: finished {done} of {all} seeds, {from}..{}", from + done)),
-            _ => say(&format!("\n{why}: finished {done} of {all} runs")),
-        }
+
+    verdicts::print(sweep, &told, is_verbose);
+    if !has_measures {
+        say("  --verbose adds the measures, the whole states, and the other failures");
     }
 }
 
 /// Prints the files that were written, and the names of other figures that suit the sweep.
-pub(crate) fn print_written(sweep: &SweepResults<'_>, written: &[String], not_drawn: &[&str]) {
+pub(crate) fn print_written(sweep: &SweepResults, written: &[String], not_drawn: &[&str]) {
     say("");
     say_written(written);
     // No hint if the plots were chosen on the command line.
@@ -341,35 +316,12 @@ pub(crate) fn print_written(sweep: &SweepResults<'_>, written: &[String], not_dr
     }
 }
 
-/// Prints each check of the rows once, with its models if not all have it.
-fn print_common_checks(rows: &[Row]) {
-    let mut checks: Vec<(&str, &str)> = Vec::new();
-    let is_judged = |check: &&CheckTally| {
-        let mut same = rows.iter().flat_map(|row| row.tally.checks.iter().map(|it| (it, row.tally.seeds)));
-        !same.any(|(it, seeds)| it.name == check.name && it.never_judged(seeds).is_some())
-    };
-    let judged = rows.iter().flat_map(|row| &row.tally.checks).filter(is_judged);
-    for CheckTally { name, when, .. } in judged {
-        if !checks.contains(&(when.as_str(), name.as_str())) {
-            checks.push((when, name));
-        }
-    }
-    for (when, name) in checks {
-        let has = |row: &Row| row.tally.checks.iter().any(|check| check.name == name);
-        let mut of = models(rows);
-        of.retain(|model| {
-            rows.iter().any(|row| row.runner.scenario.content.model.get_ref() == model && has(row))
-        });
-        let of = if rows.iter().all(has) { String::new() } else { format!(" ({})", of.join(", ")) };
-        say(&format!("  holds     {when}: {name}{of}"));
-    }
-}
-
 fn print_metrics(row: &Row, is_verbose: bool) {
-    let (tally, runs) = (&row.tally, &row.tally.runs);
+    let Row { tally, measured, .. } = row;
+    let runs = &measured.runs;
     say_under("seeds", [format!("{} finished, {} failing", tally.seeds, tally.failing)]);
-    if tally.operations != Default::default() {
-        say_under("operations", [format!("{}; {} per second", tally.operations, ok_per_second(row))]);
+    if measured.operations != Default::default() {
+        say_under("operations", [format!("{}; {} per second", measured.operations, ok_per_second(row))]);
     }
     let at_rank = |(name, rank)| Some(format!("{name} {}", rounded(runs.latency(rank)?)));
     let latencies: Vec<String> = RANKS.into_iter().filter_map(at_rank).collect();
@@ -386,11 +338,11 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     for (index, line) in estimates.iter().enumerate() {
         say_under(if index == 0 { "measures" } else { "" }, [line.clone()]);
     }
-    say_under("messages", [format!("{} between nodes; {} dropped", tally.sent, tally.dropped)]);
-    if let Some(received) = tally.received.as_ref().filter(|_| is_verbose) {
-        say_under("received", received.lines(Per::of(tally.operations, tally.seeds)));
+    say_under("messages", [format!("{} between nodes; {} dropped", measured.sent, measured.dropped)]);
+    if let Some(received) = measured.received.as_ref().filter(|_| is_verbose) {
+        say_under("received", received.lines(Per::of(measured.operations, tally.seeds)));
     }
-    say_under("counted", tally.counts.iter().map(|(name, count)| format!("{name}: {count}")));
+    say_under("counted", measured.counts.iter().map(|(name, count)| format!("{name}: {count}")));
     let (absent, faults): (Vec<_>, Vec<_>) = tally
         .faults
         .iter()
@@ -406,7 +358,7 @@ fn print_metrics(row: &Row, is_verbose: bool) {
 
 /// Returns a line for each measure of a row. Unless `is_verbose`, it leaves out those that other lines have, or that are zero.
 fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
-    let runs = &row.tally.runs;
+    let runs = &row.measured.runs;
     let line = |stated: Stated| {
         let value = stated.value(runs)?;
         let is_brief = match stated.measure {
@@ -423,88 +375,4 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
         Some(format!("{} {text}", stated.label))
     };
     Stated::all(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
-}
-
-fn case_lines(row: &Row, case: &Case) -> Vec<String> {
-    row.runner
-        .names
-        .nodes(&case.to_string())
-        .lines()
-        .map(|line| format!("              {}", folded(line)))
-        .collect()
-}
-
-/// Describes a check that holds where it is judged. A sweep that never judges it proves nothing about it.
-fn unjudged_lines(check: &CheckTally, seeds: u64, prints_all: bool) -> Vec<String> {
-    let CheckTally { name, when, unjudged, .. } = check;
-    match unjudged {
-        Some(Unjudged { why, .. }) if check.never_judged(seeds).is_some() => {
-            vec![format!("  inconclusive {when}: {name} (in every seed: {why})")]
-        }
-        Some(Unjudged { seeds: without, lowest, why }) if prints_all => {
-            let judged = seeds - without;
-            vec![
-                format!("  holds     {when}: {name} (conclusive in {judged} of {seeds} seeds)"),
-                format!("            inconclusive in seed {lowest}, for example: {why}"),
-            ]
-        }
-        _ => Vec::new(),
-    }
-}
-
-/// Prints the checks of a row. Of several rows, only prints the violated checks.
-fn print_checks(sweep: &SweepResults<'_>, row: &Row) {
-    let tally = &row.tally;
-    let prints_all = sweep.rows.len() == 1;
-    // After an interrupt, an unfinished seed might still reach a property.
-    let is_complete = tally.seeds == sweep.count();
-    let mut lines = Vec::new();
-    for check @ CheckTally { name, when, violated, reached, .. } in &tally.checks {
-        let seeds = tally.seeds;
-        match row.failures.iter().find(|failure| failure.check == *name) {
-            Some(FailingCheck { seed, reason, file, shrunk, .. }) => {
-                lines.push(format!("  violated  {when}: {name}"));
-                lines.push(format!(
-                    "            in {violated} of {seeds} seeds; the lowest is {seed} ({reason})"
-                ));
-                lines.push(format!("            replay  {}", sweep.plan.run_line(*seed, &row.values)));
-                lines.extend(file.iter().map(|file| format!("            replay  {}", replay_line(file))));
-                if let Some(Shrunk { case, before, after, .. }) = shrunk {
-                    lines.push(format!("            shrunk  from {}", describe_size(before)));
-                    lines.push(format!("                    to {}", describe_size(after)));
-                    lines.extend(case_lines(row, case));
-                }
-            }
-            None if check.is_unreached() && is_complete => {
-                lines.push(format!("  violated  {when}: {name} (no seed reaches it)"));
-            }
-            None if check.unjudged.is_some() => lines.extend(unjudged_lines(check, seeds, prints_all)),
-            None if check.is_reachable() && prints_all => {
-                lines.push(format!("  holds     {when}: {name} (reached in {reached} of {seeds} seeds)"));
-            }
-            None if prints_all => lines.push(format!("  holds     {when}: {name}")),
-            None => {}
-        }
-    }
-    if let Some((way, FailingCheck { check, reason, file, shrunk, .. })) = &row.searched {
-        let way = match way {
-            Way::Walk => "a random walk",
-            Way::Spread => "a run with delay perturbation",
-            Way::Search | Way::Seed => "the exhaustive search",
-        };
-        lines.push(format!("  violated  in {way}: {check} ({reason})"));
-        lines.extend(file.iter().map(|file| format!("            replay  {}", replay_line(file))));
-        // A seed may have shown the same with fewer faults.
-        let smallest = row.smallest(|failure| failure.check == *check).map(|shrunk| &shrunk.case);
-        let case = shrunk.as_ref().map(|shrunk| &shrunk.case).filter(|case| smallest == Some(case));
-        lines.extend(case.into_iter().flat_map(|case| case_lines(row, case)));
-    }
-    for kind in tally.inert_kinds().filter(|_| is_complete) {
-        lines.push(format!("  violated  faults: {kind} had no effect under any seed"));
-    }
-    if !row.values.is_empty() && !lines.is_empty() {
-        let values: Vec<String> = row.values.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        say(&format!("  {}", values.join(" ")));
-    }
-    lines.iter().for_each(|line| say_fitted(line));
 }

@@ -1,6 +1,6 @@
 //! The table that `netsplit sweep` prints: a line for each row of the sweep, and the columns in which the rows differ.
 
-use super::tally::Row;
+use super::row::Row;
 use super::values::{DETAIL, Stated, latency, method, with_band};
 use crate::results::operations::percent;
 use crate::results::received::Per;
@@ -120,7 +120,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let column = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| Column::new(name, rows, cell);
     let of_seeds = |name: &str, count: fn(&Row) -> u64| column(name, &|row| Some(count(row).to_string()));
     let of_operations = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| {
-        column(name, &|row| cell(row).filter(|_| row.tally.operations != Default::default()))
+        column(name, &|row| cell(row).filter(|_| row.measured.operations != Default::default()))
     };
     let mut columns = vec![
         of_seeds("seeds", |row| row.tally.seeds),
@@ -129,30 +129,31 @@ fn measured(rows: &[Row]) -> Vec<Column> {
             Some(row.tally.unjudged()).filter(|seeds| *seeds > 0).map(|seeds| seeds.to_string())
         })
         .of(VERDICT),
-        of_operations("ok", &|row| Some(row.tally.operations.ok.to_string())),
-        of_operations("failed", &|row| Some(row.tally.operations.failed.to_string())),
-        of_operations("unknown", &|row| Some(row.tally.operations.unknown.to_string())),
-        of_operations("open", &|row| Some(row.tally.operations.open.to_string())),
+        of_operations("ok", &|row| Some(row.measured.operations.ok.to_string())),
+        of_operations("failed", &|row| Some(row.measured.operations.failed.to_string())),
+        of_operations("unknown", &|row| Some(row.measured.operations.unknown.to_string())),
+        of_operations("open", &|row| Some(row.measured.operations.open.to_string())),
     ];
     for stated in Stated::all(rows) {
-        let cell = |row: &Row| with_band(stated.value(&row.tally.runs), stated.text);
+        let cell = |row: &Row| with_band(stated.value(&row.measured.runs), stated.text);
         columns.push(column(&stated.label, &cell).of(stated.figure));
     }
     let gauges: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.tally.runs.gauges()).map(|(name, _)| name).collect();
+        rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect();
     for name in gauges {
-        let gauge = |row: &Row| row.tally.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
+        let gauge =
+            |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
         columns.push(column(&format!("{name} (median time above zero)"), &|row| {
             with_band(gauge(row)?[1], latency)
         }));
     }
     let counted: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.tally.counts.keys()).map(String::as_str).collect();
+        rows.iter().flat_map(|row| row.measured.counts.keys()).map(String::as_str).collect();
     for name in counted {
-        columns.push(column(name, &|row| row.tally.counts.get(name).map(u64::to_string)).of("counted"));
+        columns.push(column(name, &|row| row.measured.counts.get(name).map(u64::to_string)).of("counted"));
     }
-    columns.push(of_seeds("all messages", |row| row.tally.sent).of("messages"));
-    columns.push(of_seeds("dropped", |row| row.tally.dropped));
+    columns.push(of_seeds("all messages", |row| row.measured.sent).of("messages"));
+    columns.push(of_seeds("dropped", |row| row.measured.dropped));
     columns
 }
 
@@ -160,15 +161,15 @@ fn measured(rows: &[Row]) -> Vec<Column> {
 fn print_received(rows: &[Row]) {
     let mut totals: BTreeMap<&str, u64> = BTreeMap::new();
     let mut nodes: BTreeSet<&str> = BTreeSet::new();
-    for (node, kind, count) in rows.iter().flat_map(|row| &row.tally.received).flat_map(|it| it.iter()) {
+    for (node, kind, count) in rows.iter().flat_map(|row| &row.measured.received).flat_map(|it| it.iter()) {
         *totals.entry(kind).or_default() += count;
         nodes.insert(node);
     }
-    let of_row = |row: &Row| Per::of(row.tally.operations, row.tally.seeds);
+    let of_row = |row: &Row| Per::of(row.measured.operations, row.tally.seeds);
     let has_operations = rows.iter().all(|row| matches!(of_row(row), Per::Operation(_)));
     let per = |row: &Row| if has_operations { of_row(row) } else { Per::Run(row.tally.seeds) };
     let cell = |node: &str, kind: &str, row: &Row| {
-        Some(per(row).divide(row.tally.received.as_ref()?.get(node, kind)?))
+        Some(per(row).divide(row.measured.received.as_ref()?.get(node, kind)?))
     };
     let differs =
         |kind: &str, row: &Row| nodes.iter().any(|it| cell(it, kind, row) != cell(it, kind, &rows[0]));

@@ -1,6 +1,6 @@
 //! The measures that a sweep states, and how it prints them.
 
-use super::tally::Row;
+use super::row::Row;
 use crate::commands::run::rounded;
 use crate::results::operations::{percent, three_digits};
 use netsplit::plot::Measure;
@@ -53,7 +53,7 @@ impl Stated {
             new("messages per operation", Measure::Messages, number, DETAIL),
             new("syncs per operation", Measure::Syncs, number, DETAIL),
         ];
-        if rows.iter().any(|row| row.tally.runs.value_of_processing(&Measure::Load).is_some()) {
+        if rows.iter().any(|row| row.measured.runs.value_of_processing(&Measure::Load).is_some()) {
             for measure in [Measure::Mean, Measure::P50, Measure::P99] {
                 all.push(Stated {
                     is_of_processing: true,
@@ -61,7 +61,8 @@ impl Stated {
                 });
             }
         }
-        for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.tally.runs.gauges()).map(|it| it.0)) {
+        for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
+        {
             all.push(new(&format!("{name} (mean)"), Measure::Gauge(name.to_string()), mean, "gauge"));
         }
         all
@@ -97,7 +98,7 @@ pub(super) fn with_band(value: Option<OverSeeds>, text: fn(u64) -> String) -> Op
 }
 
 pub(super) fn ok_per_second(row: &Row) -> String {
-    number(row.tally.runs.value(&Measure::Throughput).map_or(0, |value| value.median))
+    number(row.measured.runs.value(&Measure::Throughput).map_or(0, |value| value.median))
 }
 
 pub(super) fn latency(nanoseconds: u64) -> String {
@@ -128,7 +129,7 @@ fn within(rows: &[Row]) -> String {
 
 /// Says what availability and latency measure in these rows, if they have operations.
 pub(super) fn method(rows: &[Row]) -> Option<String> {
-    let all = || rows.iter().map(|row| &row.tally.runs).filter(|runs| runs.operations() > 0);
+    let all = || rows.iter().map(|row| &row.measured.runs).filter(|runs| runs.operations() > 0);
     let mut latencies = Vec::from_iter(all().filter_map(Runs::latency_label));
     latencies.sort_unstable();
     latencies.dedup();

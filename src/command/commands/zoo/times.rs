@@ -4,10 +4,10 @@ use crate::Exit;
 use crate::system::interrupt;
 use crate::system::terminal::say;
 use anyhow::Result;
+use netsplit::check::driver::Driver;
 use netsplit::check::seeds::in_parallel;
 use netsplit_scenario::models::{KnownBug, Models};
 use netsplit_scenario::runner::Runner;
-use netsplit_scenario::seeds::SeedLoop;
 use std::fmt::Write;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -40,8 +40,7 @@ fn row(models: &Models, bug: &KnownBug, threads: usize) -> Result<String> {
     });
     let run = median(threads, &|start| {
         measured(|is_over| {
-            let swept = SeedLoop::new(vec![(&runner, start..u64::MAX)], 1, &|| !is_over()).run();
-            swept.is_ok_and(|swept| swept.failing[0].is_some())
+            Driver::new(1, is_over).find_in(&runner.experiment, start..u64::MAX).found.is_some()
         })
     });
     let mut row = format!("| {}", bug.name);

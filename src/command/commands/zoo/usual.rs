@@ -6,14 +6,13 @@ use crate::system::interrupt;
 use crate::system::terminal::say;
 use anyhow::Result;
 use netsplit::check::Way;
+use netsplit::check::driver::Driver;
 use netsplit::check::experiment::Trial;
-use netsplit::check::opening::Rounds;
 use netsplit::check::seeds::in_parallel;
 use netsplit::check::shrink::Case;
 use netsplit::time::format_span;
 use netsplit_scenario::models::{KnownBug, Models};
 use netsplit_scenario::runner::{Observe, Runner};
-use netsplit_scenario::seeds::SeedLoop;
 use std::ops::Range;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -43,16 +42,9 @@ fn runner(models: &Models, bug: &KnownBug, without: &[&str], is_correct: bool) -
 
 /// Runs a sweep on this thread. Returns a failing run, and how it was found.
 fn sweep(runner: &Runner, seeds: Range<u64>, goes_on: &(dyn Fn() -> bool + Sync)) -> Option<(Case, Way)> {
-    let mut rounds = Rounds::new(&runner.experiment, STATES, seeds, 1, goes_on);
-    while let Some(seeds) = rounds.seeds().filter(|_| goes_on()) {
-        if let Some(seed) = SeedLoop::new(vec![(runner, seeds)], 1, goes_on).run().ok()?.failing[0] {
-            return Some((runner.run(&Trial::of(seed), &Observe::METRICS).ok()?.case(seed), Way::Seed));
-        }
-        if let Some(found) = rounds.search(goes_on, &|_| {}) {
-            return Some((found.case, found.way));
-        }
-    }
-    None
+    let is_cancelled = || !goes_on();
+    let driver = Driver { search_states: STATES, ..Driver::new(1, &is_cancelled) };
+    driver.find_in(&runner.experiment, seeds).found.map(|found| (found.case, found.way))
 }
 
 /// Returns the kinds of faults that the correct model does not tolerate. If these are all, the network alone violates its check.

@@ -95,7 +95,7 @@ impl Experiment<'_> {
         let seen: Vec<usize> =
             copies.map(|(promise, seen)| sim.attach(promise.copy(trunk.sim.observer_at(*seen)))).collect();
         let judge = trunk.judge.healed_at(healed);
-        Some(self.finish(&mut sim, trial, healed, judge, &seen).0)
+        Some(self.finish(&mut sim, trial, healed, judge, &seen).checks)
     }
 }
 

@@ -50,6 +50,15 @@ impl Document {
         self.0.push(Block::Diagram(diagram));
     }
 
+    /// Puts text before the first line.
+    pub(crate) fn after(mut self, start: &str) -> Document {
+        match self.0.first_mut() {
+            Some(Block::Line { text, .. }) => text.insert_str(0, start),
+            _ => self.0.insert(0, Block::Verbatim(start.to_string())),
+        }
+        self
+    }
+
     /// Adds the blocks of another document.
     pub fn append(&mut self, other: Document) {
         self.0.extend(other.0);

@@ -5,7 +5,7 @@
 
 use crate::check::experiment::PANICS;
 use crate::check::shrink::{Case, Failure, commands, span, test};
-use crate::check::{Sweep, regressions};
+use crate::check::{Sweep, harness};
 use crate::judging::property::{Property, When};
 use crate::judging::source::function;
 
@@ -34,7 +34,7 @@ impl Sweep<'_> {
         lines.push(".shrink_runs(0)".to_string());
         lines.extend(self.judged_by(property));
         lines.push(".run();".to_string());
-        let name = regressions::test().unwrap_or_default();
+        let name = harness::test().unwrap_or_default();
         let name = format!("{} seed {}", name.rsplit("::").next().unwrap_or_default(), case.seed);
         test(&name, how, &lines)
     }

@@ -27,7 +27,7 @@ pub(crate) fn say(report: &Document) {
 
 /// Panics with a report, which a terminal shows fitted to its width.
 #[track_caller]
-pub(crate) fn fail(report: Document) -> ! {
+pub(crate) fn fail(report: &Document) -> ! {
     let message = report.render(None);
     let Some(width) = width(stderr()) else { panic!("{message}") };
     eprintln!("\nfailed at {}:\n{}", Location::caller(), report.render(Some(width)));

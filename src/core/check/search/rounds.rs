@@ -190,37 +190,6 @@ impl<'e> Rounds<'e> {
 }
 
 impl Experiment<'_> {
-    /// Searches with each strategy for about as long as these seeds take, without running them; see [`Rounds`]. Returns a run that
-    /// violates a property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns
-    /// false.
-    pub fn before_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<Found> {
-        self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
-    }
-
-    /// Like [`before_seeds`](Self::before_seeds), which prints remarks to stderr. This calls `say` instead.
-    pub fn beside_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(&str),
-    ) -> Option<Found> {
-        let mut rounds = Rounds::new(self, states, seeds.clone(), threads, goes_on);
-        while rounds.seeds().is_some() && goes_on() {
-            if let Some(found) = rounds.search(goes_on, &|remark| say(&remark.to_string())) {
-                return Some(found);
-            }
-        }
-        None
-    }
-
     /// Estimates how many events a run of `seeds` has. Runs the first few, and also returns their first violation.
     fn events_of(&self, seeds: &Range<u64>, goes_on: GoesOn<'_>) -> (u64, Option<Seen>) {
         let samples = ((seeds.end - seeds.start) / 50).clamp(1, SAMPLES);

@@ -192,7 +192,7 @@ impl Sampler for Walks<'_> {
             Ok(()) => {
                 // Repairs do not begin, since they are due after the limit.
                 let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::of(seed) };
-                let (checks, _) = experiment.finish(&mut sim, &trial, healed, judge, &seen);
+                let checks = experiment.finish(&mut sim, &trial, healed, judge, &seen).checks;
                 checks.into_iter().find(|check| experiment.is_unsafe(check))?
             }
         };

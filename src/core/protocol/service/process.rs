@@ -5,7 +5,7 @@ use super::node::Node;
 use super::runtime::{BoxFuture, Wakeup};
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::protocol::process::{AnyMessage, Context, Process, Status, Value};
+use crate::protocol::process::{AnyMessage, Context, Process, Status, Style, Value};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
@@ -85,6 +85,10 @@ impl<S: Value> Async<S> {
 impl<S: Value> Process for Async<S> {
     type Message = AnyMessage;
     type Timer = Wakeup;
+
+    fn style() -> Style {
+        Style::Async
+    }
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         self.handle(Event::Start, ctx);

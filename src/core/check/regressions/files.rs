@@ -1,47 +1,45 @@
-//! The files of [kept failures](super::kept): in a directory `regressions` next to a test, and run before its seeds.
+//! The files of [kept failures](super): in a directory `regressions` next to a test, and run before its seeds.
 //!
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
 //! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they are only reported if they do not fit.
 
-use super::experiment::{Experiment, Trial};
-use super::kept::{Again, Kept, Misfit, lines, one_line};
-use super::shrink::{Case, Failure};
-use super::{Small, Sweep};
+use super::{Again, Kept, Misfit, lines, one_line};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
+use crate::check::Sweep;
+use crate::check::experiment::Experiment;
+use crate::check::finding::Finding;
+use crate::check::harness::test;
+use crate::check::report::{Document, terminal};
+use crate::check::shrink::{Case, Failure, Shrunk};
 use crate::simulation::Engine;
 use std::cell::Cell;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
-use std::{env, fs, thread};
+use std::{env, fs};
 
 // Environment: `NETSPLIT_KEEP=1` makes `check()` save its failure in `regressions/`, and rewrite older files there.
-pub(super) const KEEP: &str = "NETSPLIT_KEEP";
+pub(crate) const KEEP: &str = "NETSPLIT_KEEP";
 
 thread_local! {
     /// The number of sweeps that the current test has begun.
     static SWEEPS: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Returns the name of the current test.
-pub(super) fn test() -> Option<String> {
-    thread::current().name().filter(|name| *name != "main").map(str::to_string)
-}
-
 /// Where a sweep is.
-pub(super) struct Place {
+pub(crate) struct Place {
     /// The source file, relative to the current directory.
     source: PathBuf,
     /// Its place among the sweeps of its test, counted from one.
-    number: u64,
+    pub(crate) number: u64,
 }
 
 impl Place {
     /// Returns the place of a sweep that begins. The caller's path is relative to the workspace, while tests run in the
     /// directory of their package.
-    pub(super) fn of(caller: &Location<'_>) -> Place {
+    pub(crate) fn of(caller: &Location<'_>) -> Place {
         let mut rest = Path::new(caller.file()).components();
         while !rest.as_path().exists() && rest.clone().nth(1).is_some() {
             rest.next();
@@ -93,9 +91,9 @@ impl Experiment<'_> {
 
 impl Sweep<'_> {
     /// Saves a failure next to the test, if the environment asks for it.
-    pub(super) fn keep(&self, small: &Small, place: &Place) {
+    pub(crate) fn keep(&self, shrunk: &Shrunk, place: &Place) {
         let Some(test) = test().filter(|_| env::var_os(KEEP).is_some()) else { return };
-        let (case, Failure { property, how, .. }) = (&small.shrunk.case, &small.shrunk.failure);
+        let (case, Failure { property, how, .. }) = (&shrunk.case, &shrunk.failure);
         let path = place.directory().join(format!("{}{}.case", prefix(&test), case.seed));
         self.save(&path, place, case, property, how);
     }
@@ -127,7 +125,7 @@ impl Sweep<'_> {
     /// # Panics
     /// Panics if one of them fails, in the same way or in another, or cannot be run.
     #[track_caller]
-    pub(super) fn run_regressions(&self, place: &Place) {
+    pub(crate) fn run_regressions(&self, place: &Place) {
         let (Some(test), Ok(entries)) = (test(), fs::read_dir(place.directory())) else { return };
         let paths: Set<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         for path in paths.iter().filter(|path| path.extension().is_some_and(|extension| extension == "case"))
@@ -152,7 +150,7 @@ impl Sweep<'_> {
             };
             match self.run_file(path, text, place, is_own) {
                 Ok(None) => {}
-                Ok(Some(failure)) => super::terminal::fail(format!("netsplit: {file} {failure}").into()),
+                Ok(Some(failure)) => terminal::fail(&failure.after(&format!("netsplit: {file} "))),
                 Err(_) if is_own == Some(false) => {}
                 Err((line, problem)) if is_old(text) => {
                     eprintln!("netsplit: {file}:{line}: {problem}; skipping it")
@@ -172,7 +170,7 @@ impl Sweep<'_> {
         text: &str,
         place: &Place,
         is_own: Option<bool>,
-    ) -> Result<Option<String>, (usize, String)> {
+    ) -> Result<Option<Document>, (usize, String)> {
         if let Some(engine) = field(text, "engine").filter(|engine| *engine != crate::ENGINE.to_string()) {
             let (file, now) = (path.display(), crate::ENGINE);
             eprintln!(
@@ -198,12 +196,14 @@ impl Sweep<'_> {
             self.save(path, place, case, &kept.property, field(text, "how").unwrap_or_default());
         }
         Ok(again.map(|Again { case, check }| {
-            let Failure { property, how, .. } = Failure::of(&check);
-            let same = if one_line(&property) == kept.property { "again" } else { "in another way" };
-            let scene = self.experiment.scene(&Trial::case(&case), &check);
+            let same = if one_line(&check.name) == kept.property { "again" } else { "in another way" };
             let which = if case == kept.case { "as recorded" } else { "a neighbour of the recorded one" };
-            let case = case.to_string().replace('\n', "\n    ");
-            format!("fails {same}: `{property}` is violated: {how}\n{scene}\n\n  case    {which}\n    {case}")
+            let mut finding = Finding::new(&self.experiment, None, case, check);
+            finding.describe(&self.experiment);
+
+            let mut report = finding.document(false).after(&format!("fails {same}: "));
+            report.prose(format!("\n  case    {which}\n{}", finding.describe_case()));
+            report
         }))
     }
 }

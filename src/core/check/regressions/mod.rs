@@ -4,11 +4,14 @@
 //! second write of `keys` by `billing` (`ties.rs`), and runs together with similar cases (`neighbours.rs`). Its text names
 //! nodes by name (`text.rs`).
 
+mod files;
 mod neighbours;
 mod text;
 mod ties;
 
 pub(super) use text::{lines, one_line};
+
+pub(super) use files::{KEEP, Place};
 
 use super::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use super::shrink::{Case, Failure};

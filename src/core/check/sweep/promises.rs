@@ -1,6 +1,6 @@
 //! Promises about the consistency of histories, as methods of [`Sweep`].
 
-use super::Sweep;
+use crate::check::Sweep;
 use crate::consistency::checker::Specification;
 use crate::consistency::checker::convergence::Convergence;
 use crate::consistency::checker::sessions::Guarantee;

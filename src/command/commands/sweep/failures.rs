@@ -1,0 +1,144 @@
+//! The runs that follow a sweep: they confirm, save, shrink and trace its failures, and fill its page.
+
+use super::row::Failure;
+use super::state::Shared;
+use crate::inspection::{keep, say_logs};
+use crate::results::failure::{save, save_and_shrink};
+use crate::system::interrupt;
+use crate::system::terminal::{report, say_aside, warn};
+use anyhow::Result;
+use netsplit::check::experiment::Trial;
+use netsplit::check::shrink::Options as Search;
+use netsplit::check::tally::Status;
+use netsplit::judge::first_violated;
+use netsplit::page;
+use netsplit_scenario::failure::Counterexample;
+use netsplit_scenario::page::whole;
+use netsplit_scenario::runner::{Observe, Runner};
+use std::collections::BTreeMap;
+
+/// The max number of rows without a failure from which the page of a sweep shows a run, for comparison.
+const MAX_COMPARED: usize = 4;
+
+/// A row whose failures are examined.
+struct Examination<'e> {
+    shared: &'e Shared,
+    row: usize,
+    runner: &'e Runner,
+    shrink: Search,
+    has_page: bool,
+}
+
+/// Gives each failure a file, and shrinks the first violation of each failing run.
+pub(super) fn examine(shared: &Shared, shrink: Search, has_page: bool) -> Result<()> {
+    for (row, runner) in shared.runners().iter().enumerate() {
+        // The finding of the search has no seed. It comes first, because only a file can replay it.
+        let mut runs: BTreeMap<Option<u64>, Vec<Counterexample>> = BTreeMap::new();
+        for Failure { found, .. } in &shared.lock().rows[row].failures {
+            runs.entry(found.finding.seed()).or_default().push(found.clone());
+        }
+
+        let examination = Examination { shared, row, runner, shrink, has_page };
+        runs.into_values()
+            .take_while(|_| !interrupt::is_cancelled())
+            .try_for_each(|all| examination.of_run(all))?;
+    }
+    Ok(())
+}
+
+impl Examination<'_> {
+    /// Examines the violations of one run.
+    fn of_run(&self, mut all: Vec<Counterexample>) -> Result<()> {
+        let runner = self.runner;
+        let seed = all[0].finding.seed();
+        let has_page = || self.has_page && !interrupt::happened() && !interrupt::is_cancelled();
+        let again = all[0].rerun(runner, has_page() && seed.is_some())?;
+        if interrupt::is_cancelled() {
+            return Ok(());
+        }
+        all.iter_mut().for_each(|found| found.confirm(runner, &again));
+
+        // Later violations are mostly consequences of the first.
+        let first = first_violated(all.iter().map(|found| &found.finding.violated));
+        let first = all.iter().position(|found| Some(&found.finding.violated) == first).unwrap_or(0);
+        let mut first = all.remove(first);
+        let file = save_and_shrink(runner, &mut first, self.shrink, &mut |found| self.save(found));
+        self.shared.lock().rows[self.row].update(Failure { found: first.clone(), file });
+        all.iter().for_each(|found| _ = self.save(found));
+
+        if has_page() {
+            let command = |seed| command(self.shared, self.row, seed);
+            let whole = seed.map(|seed| whole(runner, &again, seed, command(seed), &warn)).transpose()?;
+            let runs = first.page_run(runner)?.into_iter().chain(whole);
+            self.shared.lock().rows[self.row].shown.extend(runs.filter(|_| !interrupt::is_cancelled()));
+        }
+        Ok(())
+    }
+
+    fn save(&self, found: &Counterexample) -> Option<String> {
+        let mut results = self.shared.lock();
+        let file = save(self.runner, found, results.directory.as_mut());
+        results.rows[self.row].update(Failure { found: found.clone(), file: file.clone() });
+        file
+    }
+}
+
+fn command(shared: &Shared, row: usize, seed: u64) -> String {
+    let results = shared.lock();
+    results.plan.run_line(seed, &results.rows[row].values)
+}
+
+/// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.
+pub(super) fn describe(shared: &Shared, all: bool) {
+    for (row, runner) in shared.runners().iter().enumerate() {
+        let told: Vec<Failure> = shared.lock().rows[row].told(all).cloned().collect();
+        for mut failure in told.into_iter().take_while(|_| !interrupt::is_cancelled()) {
+            failure.found.finding.describe(&runner.experiment);
+            shared.lock().rows[row].update(failure);
+        }
+    }
+}
+
+/// Prints the logs of the main failure on request, and keeps them with the files of its nodes.
+pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
+    let main = shared.lock().rows.iter().find_map(|row| Some((row.runner, row.ranked().next()?.clone())));
+    let Some((runner, Failure { found, .. })) = main else {
+        if prints_logs {
+            say_aside(
+                "note: --logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed",
+            );
+        }
+        return Ok(());
+    };
+
+    let trial = found.finding.trial();
+    if prints_logs && !interrupt::is_cancelled() {
+        say_logs(runner, &trial)?;
+    }
+    // This runs only programs, which a cancellation ends.
+    if let Some(directory) = shared.lock().directory.as_mut().filter(|_| !interrupt::is_cancelled()) {
+        report(keep(runner, &trial, directory));
+    }
+    Ok(())
+}
+
+/// Records a run of the first rows that have not failed, for the page.
+pub(super) fn record_passing(shared: &Shared) -> Result<()> {
+    let seed = shared.lock().plan.seeds.start;
+    let has_passed = |row: usize| {
+        let results = shared.lock();
+        results.verdicts(&results.rows[row]).status < Status::Failed
+    };
+
+    let passing =
+        shared.runners().into_iter().enumerate().filter(|(row, _)| has_passed(*row)).take(MAX_COMPARED);
+    for (row, runner) in passing.take_while(|_| !interrupt::happened() && !interrupt::is_cancelled()) {
+        let finished = runner.run(&Trial::of(seed), &Observe::OVERVIEW)?;
+        runner.scenario.absent_types(&finished.metrics).iter().for_each(|warning| warn(warning));
+        let run = whole(runner, &finished, seed, command(shared, row, seed), &warn)?;
+        if !interrupt::is_cancelled() {
+            shared.lock().rows[row].shown.push(page::Run { name: String::new(), ..run });
+        }
+    }
+    Ok(())
+}

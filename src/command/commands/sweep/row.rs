@@ -1,0 +1,205 @@
+//! A row of a sweep: one combination of the values of `--vary`, with its results.
+
+use super::measured::Measured;
+use super::plan::Plan;
+use crate::arguments::PlotOptions;
+use crate::results::failure::replay_line;
+use crate::system::terminal::say_aside;
+use anyhow::{Result, anyhow, bail};
+use netsplit::check::Way;
+use netsplit::check::driver::{Event, Remark};
+use netsplit::check::opening::Found;
+use netsplit::check::shrink::Case;
+use netsplit::check::tally::Tally;
+use netsplit::judge::Checked;
+use netsplit::page;
+use netsplit::plot::sweep::{Key, Runs};
+use netsplit::property::When;
+use netsplit::time::Time;
+use netsplit_scenario::failure::Counterexample;
+use netsplit_scenario::file::Content;
+use netsplit_scenario::file::overrides::path_of;
+use netsplit_scenario::models::Models;
+use netsplit_scenario::runner::{Finished, Runner};
+
+pub(crate) struct Row {
+    /// Keys and values.
+    pub(crate) values: Vec<(String, String)>,
+    /// It lives as long as the command. Threads can share a runner, but cannot own it in turn.
+    pub(crate) runner: &'static Runner,
+    pub(crate) tally: Tally,
+    pub(crate) measured: Measured,
+    /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
+    pub(super) failures: Vec<Failure>,
+    /// The runs to show on the page of `--out`.
+    pub(super) shown: Vec<page::Run>,
+    /// Whether there was no exhaustive search, because a process reads its clock.
+    pub(super) is_timed_only: bool,
+}
+
+#[derive(Clone)]
+pub(super) struct Failure {
+    pub(super) found: Counterexample,
+    /// The path of the failure file, once it is saved.
+    pub(super) file: Option<String>,
+}
+
+impl Plan {
+    /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
+    ///
+    /// Values over time are only kept for figures.
+    pub(crate) fn rows(&self, models: &Models, has_figures: bool, plots: &PlotOptions) -> Result<Vec<Row>> {
+        let set = self.input.set.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
+        if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
+            bail!("seed: use --seeds to choose the seeds of a sweep");
+        }
+        let (keys, varied) = (Content::names(), self.keys());
+        for (index, Key { name, .. }) in varied.iter().enumerate() {
+            let is_same = |earlier: &Key| path_of(&earlier.name, &keys) == path_of(name, &keys);
+            if varied[..index].iter().any(is_same) {
+                bail!("--vary {name}: the key is varied twice; give all of its values in one --vary");
+            }
+            if set.clone().any(|key| path_of(key.trim(), &keys) == path_of(name, &keys)) {
+                bail!("--vary {name}: --set gives the key a single value; leave one of them out");
+            }
+        }
+        let row = |values: Vec<(String, String)>| {
+            let (input, changes) = self.input_of(&values);
+            let mut scenario = plots.apply(input.read(changes)?)?;
+            if input.scenario != self.input.scenario {
+                scenario.plots.listed.clear();
+            }
+            scenario.plots.check(Some(&self.free_keys()))?;
+            let runner = Runner::new(models, scenario).map_err(|error| match error.to_string() {
+                text if text.contains("unknown role") && changes.iter().any(|(key, _)| key == "model") => {
+                    anyhow!("{text}; to compare models with different roles, sweep a scenario for each: a.toml b.toml")
+                }
+                _ => error,
+            })?;
+            let scenario = &runner.scenario;
+            let content = &scenario.content;
+            let free = values.iter().filter(|(key, _)| self.leader_of(key).is_none());
+            let varied: Vec<String> = free.map(|(_, value)| value.clone()).collect();
+            let window = has_figures.then_some(content.availability_window);
+            let runs = Runs::new(&varied, content.duration, window);
+            Ok(Row {
+                values,
+                tally: runner.tally(),
+                measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
+                runner: Box::leak(Box::new(runner)),
+                failures: Vec::new(),
+                shown: Vec::new(),
+                is_timed_only: false,
+            })
+        };
+        self.combinations()?.into_iter().map(row).collect()
+    }
+}
+
+impl Row {
+    pub(super) fn add(&mut self, event: Event<Finished>) {
+        match event {
+            Event::Ran { seed, run } => {
+                self.tally.merge(&run.tally);
+                self.measured.add(&run, self.runner.scenario.shown_types());
+                for violated in run.checks.iter().filter(|check| !check.holds()) {
+                    self.add_failure(Way::Seed, run.case(seed), violated.clone());
+                }
+            }
+            Event::Found(Found { case, violated, way }) => {
+                self.tally.add_searched(&violated);
+                self.add_failure(way, case, violated);
+            }
+            Event::LeftOut(_) => {}
+            // Nobody expects an exhaustive search of programs.
+            Event::Remark(_) if self.runner.model.runs_programs() => {}
+            Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
+            Event::Remark(remark) => say_aside(&format!("netsplit: {remark}")),
+        }
+    }
+
+    /// Adds the runs of a saved part. It has only the seeds of its failures, and their second runs tell the rest.
+    pub(super) fn merge(&mut self, tally: &Tally, measured: &Measured) {
+        self.tally.merge(tally);
+        self.measured.merge(measured);
+        for check in &tally.checks {
+            let Some(seed) = check.lowest_failing else { continue };
+            let how = "a saved part has this violation".to_string();
+            let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
+            self.add_failure(Way::Seed, Case { seed, ..Case::default() }, violated);
+        }
+    }
+
+    /// Keeps a violation, unless a lower seed has it.
+    fn add_failure(&mut self, way: Way, case: Case, violated: Checked) {
+        let mut checks = self.tally.checks.iter().filter(|check| check.name == violated.name);
+        if way != Way::Seed || checks.any(|check| check.lowest_failing == Some(case.seed)) {
+            self.update(Failure { found: Counterexample::new(self.runner, way, case, violated), file: None });
+        }
+    }
+
+    /// Replaces the failure that has the same check and was found in the same way.
+    pub(super) fn update(&mut self, failure: Failure) {
+        let key = |Failure { found, .. }: &Failure| {
+            let check = self.tally.checks.iter().position(|check| check.name == found.finding.check());
+            (check, found.finding.seed().is_none())
+        };
+        match self.failures.binary_search_by_key(&key(&failure), key) {
+            Ok(known) => self.failures[known] = failure,
+            Err(place) => self.failures.insert(place, failure),
+        }
+    }
+
+    /// Returns the failures, with the most telling one first: nondeterminism, then the one with the fewest faults.
+    pub(super) fn ranked(&self) -> impl Iterator<Item = &Failure> {
+        let mut failures = Vec::from_iter(&self.failures);
+        failures.sort_by_key(|Failure { found, .. }| {
+            let items = found.finding.shrunk.as_ref().map_or(usize::MAX, |shrunk| shrunk.after.items());
+            (found.finding.nondeterminism.is_none(), items)
+        });
+        failures.into_iter()
+    }
+
+    /// Returns the failures that a report tells at length: the first that has more than its reason, or `all` of those.
+    pub(super) fn told(&self, all: bool) -> impl Iterator<Item = &Failure> {
+        let has_more = |Failure { found, .. }: &&Failure| {
+            found.finding.shrunk.is_some() || found.finding.nondeterminism.is_some()
+        };
+        self.ranked().filter(has_more).take(if all { usize::MAX } else { 1 })
+    }
+
+    /// Returns the most telling failure of a check.
+    pub(super) fn failure_of(&self, check: &str) -> Option<&Failure> {
+        self.ranked().find(|failure| failure.found.finding.check() == check)
+    }
+
+    /// Returns the finding of the search.
+    pub(super) fn searched(&self) -> Option<&Failure> {
+        self.failures.iter().find(|failure| failure.found.finding.seed().is_none())
+    }
+
+    /// Returns `replicas=3 model=abd`.
+    pub(super) fn settings(&self) -> String {
+        Vec::from_iter(self.values.iter().map(|(key, value)| format!("{key}={value}"))).join(" ")
+    }
+}
+
+impl Failure {
+    /// Returns the command that shows it again: from its file, or else from its seed.
+    pub(super) fn replay(&self, plan: &Plan, row: &Row) -> Option<String> {
+        let of_seed = || Some(plan.run_line(self.found.finding.seed()?, &row.values));
+        self.file.as_deref().map(replay_line).or_else(of_seed)
+    }
+}
+
+/// Returns the distinct models of the rows.
+pub(super) fn models<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Vec<&'r str> {
+    let mut models: Vec<&str> = Vec::new();
+    for row in rows {
+        let model = row.runner.scenario.content.model.get_ref().as_str();
+        if !models.contains(&model) {
+            models.push(model);
+        }
+    }
+    models
+}

@@ -1,0 +1,119 @@
+//! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
+
+use super::part::Progress;
+use super::plan::Plan;
+use super::row::Row;
+use super::saved::Saved;
+use crate::system::interrupt;
+use crate::system::output::Directory;
+use netsplit::check::driver::Ending;
+use netsplit::check::tally::{Extent, Status, Verdicts};
+use netsplit_scenario::runner::Runner;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+pub(crate) struct SweepResults {
+    pub(crate) plan: Plan,
+    /// One row for each combination of the values of `--vary`.
+    pub(crate) rows: Vec<Row>,
+    /// The numbers of the parts that `netsplit merge` has found unfinished or not at all, such as `3,7-9`.
+    pub(crate) missing: String,
+    /// `None` while the driver runs.
+    pub(crate) ending: Option<Ending>,
+    /// The directory of `--out`.
+    pub(crate) directory: Option<Directory>,
+    /// The file from which the sweep can be resumed, and its first line.
+    pub(super) checkpoint: Option<(Saved, Progress)>,
+}
+
+/// The results, which no thread may lock while a model runs.
+pub(crate) struct Shared(Mutex<SweepResults>);
+
+impl Shared {
+    pub(crate) fn new(plan: &Plan, rows: Vec<Row>, directory: Option<Directory>) -> Shared {
+        let plan = plan.clone();
+        Shared(Mutex::new(SweepResults {
+            plan,
+            rows,
+            missing: String::new(),
+            ending: None,
+            directory,
+            checkpoint: None,
+        }))
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, SweepResults> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn runners(&self) -> Vec<&'static Runner> {
+        self.lock().rows.iter().map(|row| row.runner).collect()
+    }
+}
+
+impl SweepResults {
+    /// Returns the number of seeds that each row should have.
+    pub(super) fn count(&self) -> u64 {
+        self.plan.seeds.end - self.plan.seeds.start
+    }
+
+    /// Returns the number of finished runs.
+    pub(super) fn runs(&self) -> u64 {
+        self.rows.iter().map(|row| row.tally.seeds).sum()
+    }
+
+    pub(super) fn failing(&self) -> u64 {
+        self.rows.iter().map(|row| row.tally.failing).sum()
+    }
+
+    pub(super) fn extent(&self) -> Extent {
+        let is_complete =
+            self.missing.is_empty() && self.rows.iter().all(|row| row.tally.seeds >= self.count());
+        match self.ending {
+            None | Some(Ending::Cancelled) if interrupt::happened() => Extent::Interrupted,
+            Some(_) if is_complete => Extent::Whole,
+            Some(Ending::FailedFast) => Extent::Sample,
+            _ => Extent::Incomplete,
+        }
+    }
+
+    pub(super) fn verdicts<'r>(&self, row: &'r Row) -> Verdicts<'r> {
+        row.runner.verdicts(&row.tally, self.extent())
+    }
+
+    pub(super) fn status(&self) -> Status {
+        self.rows.iter().map(|row| self.verdicts(row).status).fold(Status::Passed, Status::max)
+    }
+
+    /// Returns why runs are missing, and how many, unless the sweep is whole.
+    pub(super) fn shortfall(&self) -> Option<String> {
+        let (from, done, all) = (self.plan.seeds.start, self.runs(), self.count() * self.rows.len() as u64);
+        let why = match self.extent() {
+            Extent::Whole => return None,
+            _ if !self.missing.is_empty() => {
+                return Some(format!(
+                    "incomplete: finished {done} of {all} runs; missing parts: {}",
+                    self.missing
+                ));
+            }
+            Extent::Incomplete => {
+                return Some(format!(
+                    "undecided: a run did not end within --time; {done} runs finished before it"
+                ));
+            }
+            Extent::Sample => "stopped after the first failure",
+            Extent::Interrupted => "interrupted",
+        };
+        Some(match self.rows.len() {
+            1 => format!("{why}: finished {done} of {all} seeds, {from}..{}", from + done),
+            _ => format!("{why}: finished {done} of {all} runs"),
+        })
+    }
+
+    /// Saves the runs so far, if there is a directory for them.
+    pub(super) fn save(&mut self) -> anyhow::Result<()> {
+        let runs = self.runs();
+        let Some((saved, progress)) = &mut self.checkpoint else { return Ok(()) };
+        progress.finished = runs;
+        saved.save(progress, &self.rows)
+    }
+}

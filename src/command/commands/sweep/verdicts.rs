@@ -1,0 +1,143 @@
+//! The verdicts of a sweep, in the terminal.
+
+use super::row::{Failure, Row, models};
+use super::state::SweepResults;
+use crate::results::{assertions, gaps};
+use crate::system::terminal::{say, say_document, say_fitted};
+use netsplit::check::report::Document;
+use netsplit::check::tally::{CheckTally, Extent, Gap, Lack, Status, Unjudged, Verdict};
+use netsplit::plot::Measure;
+
+/// The indentation of the details of a verdict.
+const DETAIL: &str = "            ";
+
+/// Prints the verdicts of all rows. The failures that are `told` above need no reason.
+pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
+    for row in &sweep.rows {
+        let document = of_row(sweep, row, told);
+        if !document.is_empty() {
+            if !row.values.is_empty() {
+                say(&format!("  {}", row.settings()));
+            }
+            say_document(&document);
+        }
+        assertions::print(&row.tally.assertions, row.tally.seeds, &row.settings());
+    }
+
+    print_common(sweep, is_verbose);
+    print_limits(sweep);
+    sweep.shortfall().iter().for_each(|shortfall| say(&format!("\n{shortfall}")));
+}
+
+/// Returns the verdicts of a row. Of several rows, it leaves out the checks that hold.
+fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
+    let verdicts = sweep.verdicts(row);
+    let mut document = Document::default();
+    for &(check @ CheckTally { name, when, .. }, verdict) in &verdicts.checks {
+        let (word, detail) = match verdict {
+            Verdict::Holds | Verdict::NotRun if sweep.rows.len() > 1 => continue,
+            Verdict::Unreached if sweep.extent() == Extent::Whole => {
+                ("violated", Some("no seed reaches it".to_string()))
+            }
+            _ => (verdict.word(), detail(row, check)),
+        };
+        let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
+        document.prose(format!("  {word:<9} {when}: {name}{detail}"));
+
+        if let (Verdict::Holds, Some(Unjudged { lowest, why, .. })) = (verdict, &check.unjudged) {
+            document.prose(format!("{DETAIL}inconclusive in seed {lowest}, for example: {why}"));
+        }
+        if let Some(failure) = row.failure_of(name) {
+            if !told.iter().any(|told| std::ptr::eq(*told, failure)) {
+                document.prose(format!("{DETAIL}{}", failure.found.finding.summary()));
+            }
+            failure
+                .replay(&sweep.plan, row)
+                .iter()
+                .for_each(|line| document.command(format!("{DETAIL}replay  "), line));
+        }
+    }
+
+    let gaps = verdicts.gaps.iter().filter(|gap| !matches!(gap, Gap::Unreached { .. }));
+    gaps.for_each(|gap| document.prose(gaps::line(gap)));
+    document
+}
+
+/// Returns the seeds that a verdict rests on, unless it simply holds in all.
+pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
+    let seeds = row.tally.seeds;
+    match check.verdict() {
+        Verdict::Violated => {
+            let of_seeds = check
+                .lowest_failing
+                .map(|seed| format!("in {} of {seeds} seeds; the lowest is {seed}", check.violated));
+            let searched = row.searched().filter(|_| check.is_violated_in_search);
+            let searched = searched.map(|failure| format!("found {}", failure.found.finding.origin()));
+            Some(Vec::from_iter(of_seeds.into_iter().chain(searched)).join("; also "))
+        }
+        Verdict::Inconclusive(Unjudged { lack: Lack::Budget, lowest, why, .. }) => {
+            Some(format!("in seed {lowest}: {why}"))
+        }
+        Verdict::Inconclusive(Unjudged { why, .. }) => Some(format!("in every seed: {why}")),
+        Verdict::Holds if check.unjudged.is_some() => {
+            Some(format!("conclusive in {} of {seeds} seeds", check.exercised))
+        }
+        Verdict::Holds if check.is_reachable() => {
+            Some(format!("reached in {} of {seeds} seeds", check.reached))
+        }
+        Verdict::Holds | Verdict::Unreached | Verdict::NotRun => None,
+    }
+}
+
+/// Sums up the checks that hold in several rows.
+fn print_common(sweep: &SweepResults, is_verbose: bool) {
+    let rows = &sweep.rows;
+    let checks = || rows.iter().flat_map(|row| &row.tally.checks);
+    if rows.len() > 1 && sweep.extent() != Extent::Whole && rows.iter().all(|row| row.failures.is_empty()) {
+        say("  no check is violated in any row so far");
+    }
+
+    let holds = |check: &CheckTally| check.verdict() == Verdict::Holds;
+    let mut common: Vec<&CheckTally> = Vec::new();
+    for check in checks() {
+        let is_new = common.iter().all(|other| other.name != check.name);
+        common
+            .extend(Some(check).filter(|_| is_new && checks().filter(|it| it.name == check.name).all(holds)));
+    }
+    if rows.len() == 1 || common.is_empty() || sweep.status() != Status::Passed {
+        return;
+    }
+
+    let (all, colon) =
+        (if checks().all(holds) { "all" } else { "all other" }, if is_verbose { ":" } else { "" });
+    match rows.iter().all(|row| !row.tally.checks.is_empty()) {
+        true => say(&format!("  {all} checks hold in every row{colon}")),
+        false => say(&format!("  some rows have no checks, and none is violated in the others{colon}")),
+    }
+    for CheckTally { name, when, .. } in common.into_iter().filter(|_| is_verbose) {
+        let has = |row: &&Row| row.tally.checks.iter().any(|check| check.name == *name);
+        let of = format!(" ({})", models(rows.iter().filter(has)).join(", "));
+        say(&format!(
+            "  holds     {when}: {name}{}",
+            if rows.iter().all(|row| has(&row)) { "" } else { &of }
+        ));
+    }
+}
+
+/// Says what a pass does not mean.
+fn print_limits(sweep: &SweepResults) {
+    let allows_stale_reads = |row: &&Row| {
+        let has_stale_reads = row.measured.runs.value(&Measure::StaleReads).is_some_and(|it| it.median > 0);
+        has_stale_reads && !row.tally.checks.is_empty() && sweep.verdicts(row).status == Status::Passed
+    };
+    let stale = models(sweep.rows.iter().filter(allows_stale_reads)).join(", ");
+    if !stale.is_empty() {
+        say_fitted(&format!("  the checks of {stale} allow stale reads"));
+    }
+
+    let timed =
+        models(sweep.rows.iter().filter(|row| row.is_timed_only && row.failures.is_empty())).join(", ");
+    if !timed.is_empty() {
+        say_fitted(&format!("  with clocks in {timed}, random runs take the place of exhaustive search"));
+    }
+}

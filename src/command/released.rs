@@ -1,0 +1,26 @@
+//! Reads the tallies in the parts of earlier releases.
+
+use netsplit::promise::Promise;
+use serde_json::{Value as Json, json};
+
+/// Adds the number of seeds that have exercised each check, and returns whether it was missing.
+///
+/// Earlier releases only counted the seeds in which a fault lasted to the end. The others count as exercised, except for a history
+/// if no operation has finished in any seed. `first_seed` is that of the sweep.
+pub(crate) fn add_evidence(tally: &mut Json, first_seed: u64) -> bool {
+    let seeds = tally["seeds"].as_u64().unwrap_or(0);
+    let is_silent = seeds > 0 && tally["operations"]["ok"] == 0 && tally["operations"]["failed"] == 0;
+
+    let checks = tally.get_mut("checks").and_then(Json::as_array_mut).into_iter().flatten();
+    let mut is_old = false;
+    for check in checks.filter(|check| check.is_object() && check.get("exercised").is_none()) {
+        if is_silent && check["when"] == Promise::WHEN && check["violated"] == 0 {
+            let why = "no operation has finished";
+            check["unjudged"] =
+                json!({"seeds": seeds, "lowest": first_seed, "lack": "operations", "why": why});
+        }
+        check["exercised"] = json!(seeds.saturating_sub(check["unjudged"]["seeds"].as_u64().unwrap_or(0)));
+        is_old = true;
+    }
+    is_old
+}

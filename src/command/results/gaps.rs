@@ -1,0 +1,29 @@
+//! What a sweep or a run was meant to test and has not tested, in the terms of scenario files.
+
+use crate::system::terminal::say_fitted;
+use netsplit::check::tally::{Gap, Status};
+
+/// Returns the gap, and the way to allow it.
+pub(crate) fn describe(gap: &Gap<'_>) -> String {
+    match gap.allowed_by() {
+        Some(allowed) => {
+            format!("{gap}. If this is intended, add allow = [\"{}\"] to the scenario", allowed.name())
+        }
+        None => gap.to_string(),
+    }
+}
+
+/// Returns its line among the verdicts.
+pub(crate) fn line(gap: &Gap<'_>) -> String {
+    let verdict = if gap.status() == Status::Undecided { "undecided" } else { "violated  faults:" };
+    format!("  {verdict} {}", describe(gap))
+}
+
+pub(crate) fn print(gaps: &[Gap<'_>]) {
+    gaps.iter().for_each(|gap| say_fitted(&line(gap)));
+}
+
+/// Returns those that leave the result undecided, for JSON.
+pub(crate) fn undecided(gaps: &[Gap<'_>]) -> Vec<String> {
+    gaps.iter().filter(|gap| gap.status() == Status::Undecided).map(describe).collect()
+}

@@ -1,0 +1,90 @@
+//! Sweeps that look for a violation, and measure nothing.
+
+use super::{Driver, Event, Job, Remark};
+use crate::check::Way;
+use crate::check::experiment::{Experiment, Run, Stop, Trial};
+use crate::check::search::rounds::Found;
+use crate::check::shrink::Case;
+use crate::check::tally::Tally;
+use crate::judging::judge::Checked;
+use crate::simulation::Engine;
+use std::convert::Infallible;
+use std::ops::Range;
+
+/// The results of a job.
+#[non_exhaustive]
+pub struct Outcome {
+    pub tally: Tally,
+    /// The first violation, of a seed or of the search.
+    pub found: Option<Found>,
+    pub remarks: Vec<Remark>,
+    pub(crate) left_out: Option<Remark>,
+}
+
+/// The results of a seed.
+pub(crate) struct Counted {
+    tally: Tally,
+    found: Option<Found>,
+}
+
+impl Driver<'_> {
+    /// Sweeps the jobs without observers. Each run ends at its first violation.
+    pub fn find(&self, jobs: &[Job<'_>]) -> Vec<Outcome> {
+        let run = |index: usize, trial: &Trial<'_>| {
+            let counted = jobs[index]
+                .experiment
+                .count(&Trial { stop: Stop::AtFirst, ..*trial }, &mut Engine::detach_all);
+            Ok::<_, Infallible>(Counted::new(trial.seed, counted))
+        };
+
+        let mut outcomes: Vec<Outcome> = jobs.iter().map(|job| Outcome::new(job.experiment)).collect();
+        // Without an observer, no fault would seem to have an effect.
+        outcomes.iter_mut().for_each(|outcome| outcome.tally.faults.clear());
+        let Ok(_) = self.run(jobs, &run, &mut |index, event| outcomes[index].add(event));
+        outcomes
+    }
+
+    /// Like [`find`](Self::find), for a single job.
+    pub fn find_in(&self, experiment: &Experiment<'_>, seeds: Range<u64>) -> Outcome {
+        self.find(&[Job::new(experiment, seeds)]).remove(0)
+    }
+}
+
+impl Outcome {
+    pub(crate) fn new(experiment: &Experiment<'_>) -> Outcome {
+        Outcome { tally: Tally::new(experiment), found: None, remarks: Vec::new(), left_out: None }
+    }
+
+    pub(crate) fn add(&mut self, event: Event<Counted>) {
+        match event {
+            Event::Ran { run, .. } => {
+                self.tally.merge(&run.tally);
+                self.found = self.found.take().or(run.found);
+            }
+            Event::Found(found) => {
+                self.tally.add_searched(&found.violated);
+                self.found.get_or_insert(found);
+            }
+            Event::Remark(remark) => self.remarks.push(remark),
+            Event::LeftOut(remark) => self.left_out = Some(remark),
+        }
+    }
+}
+
+impl Counted {
+    /// Takes the result of [`Experiment::count`]. A scenario that cannot be set up is a violation.
+    pub(crate) fn new(seed: u64, counted: Result<(Run, Tally), Checked>) -> Counted {
+        let (tally, violated, plan) = match counted {
+            Ok((run, tally)) => (tally, run.violated().cloned(), run.plan),
+            Err(violated) => (Tally::of_violation(seed, &violated), Some(violated), Default::default()),
+        };
+        let found = |violated| Found { case: Case::new(seed, &plan, &[]), violated, way: Way::Seed };
+        Counted { tally, found: violated.map(found) }
+    }
+}
+
+impl AsRef<Tally> for Counted {
+    fn as_ref(&self) -> &Tally {
+        &self.tally
+    }
+}

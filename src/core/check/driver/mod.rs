@@ -1,0 +1,196 @@
+//! The driver of all sweeps. It runs seeds and search strategies in turn, for Rust and for every command.
+//!
+//! Seeds run in parallel and are reported in order, so no result depends on the number of threads.
+
+mod find;
+mod time_limit;
+mod turns;
+
+pub use crate::check::search::Remark;
+pub(crate) use find::Counted;
+pub use find::Outcome;
+pub use time_limit::TimeLimit;
+
+use crate::check::experiment::{Experiment, Trial};
+use crate::check::search::rounds::{Found, Rounds};
+use crate::check::tally::Tally;
+use std::cell::RefCell;
+use std::ops::Range;
+use turns::Turns;
+
+/// An experiment with its seeds, such as a row of a table.
+#[derive(Clone)]
+pub struct Job<'e> {
+    pub experiment: &'e Experiment<'e>,
+    pub seeds: Range<u64>,
+    /// The lowest seed that is known to fail, for a sweep that continues.
+    pub lowest_failing: Option<u64>,
+}
+
+/// The budgets of a sweep.
+///
+/// Jobs take turns: turn 0 is the first seed of the first job, turn 1 that of the second. So wherever a sweep stops, their numbers
+/// of seeds differ by at most one.
+#[derive(Clone)]
+pub struct Driver<'d> {
+    pub threads: usize,
+    /// The turns to take. Earlier ones count as finished, and their search comes first.
+    pub turns: Range<u64>,
+    /// The max number of states of the first exhaustive search. Zero runs the seeds alone.
+    pub search_states: usize,
+    /// Leaves out the exhaustive search, which is the same for all seeds.
+    pub skips_exhaustive: bool,
+    pub fail_fast: FailFast,
+    /// At this limit, all jobs get the same number of seeds, and at least one.
+    pub time: Option<TimeLimit>,
+    /// Ends the sweep at once, and discards the runs in progress.
+    pub is_cancelled: &'d (dyn Fn() -> bool + Sync),
+    /// Called before each run.
+    pub progress: &'d (dyn Fn(Phase) + Sync),
+}
+
+/// Which jobs a failure ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailFast {
+    None,
+    Own,
+    All,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    Seeds,
+    Search,
+}
+
+/// A result of a job.
+pub enum Event<R> {
+    Ran {
+        seed: u64,
+        run: R,
+    },
+    /// The search of a job ends with its first finding.
+    Found(Found),
+    Remark(Remark),
+    /// A search strategy does not suit the experiment.
+    LeftOut(Remark),
+}
+
+/// Why a sweep has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    Finished,
+    FailedFast,
+    TimeIsUp,
+    Cancelled,
+}
+
+/// Runs a trial of the job with this index.
+type RunTrial<'r, R, E> = &'r (dyn Fn(usize, &Trial<'_>) -> Result<R, E> + Sync);
+/// Receives an event of the job with this index.
+type Report<'r, R> = dyn FnMut(usize, Event<R>) + Send + 'r;
+
+impl<'e> Job<'e> {
+    pub fn new(experiment: &'e Experiment<'e>, seeds: Range<u64>) -> Self {
+        Job { experiment, seeds, lowest_failing: None }
+    }
+}
+
+impl<'d> Driver<'d> {
+    /// The value of [`turns`](Self::turns) that only searches.
+    pub const NO_TURNS: Range<u64> = u64::MAX..u64::MAX;
+
+    /// Returns a driver that runs the seeds of each job up to the first that fails.
+    pub fn new(threads: usize, is_cancelled: &'d (dyn Fn() -> bool + Sync)) -> Self {
+        Driver {
+            threads,
+            turns: 0..u64::MAX,
+            search_states: 0,
+            skips_exhaustive: false,
+            fail_fast: FailFast::Own,
+            time: None,
+            is_cancelled,
+            progress: &|_| {},
+        }
+    }
+
+    /// Sweeps the jobs.
+    ///
+    /// # Errors
+    /// Returns the first error of `run`.
+    pub fn run<R: AsRef<Tally> + Send, E: Send>(
+        &self,
+        jobs: &[Job<'_>],
+        run: RunTrial<'_, R, E>,
+        report: &mut Report<'_, R>,
+    ) -> Result<Ending, E> {
+        let mut turns = Turns::new(self, jobs);
+        let mut searches: Vec<Option<Rounds<'_>>> = jobs.iter().map(|job| self.rounds(job)).collect();
+        for (index, rounds) in searches.iter().enumerate() {
+            if let Some(remark) = rounds.as_ref().and_then(Rounds::left_out) {
+                report(index, Event::LeftOut(remark));
+            }
+        }
+
+        loop {
+            for (index, search) in searches.iter_mut().enumerate() {
+                let Some(rounds) = search else { continue };
+                let (found, remarks) = self.search(rounds, &turns, index);
+                remarks.into_iter().for_each(|remark| report(index, Event::Remark(remark)));
+                if let Some(found) = found {
+                    turns.add_finding(index);
+                    report(index, Event::Found(found));
+                    *search = None;
+                }
+            }
+            if let Some(ending) = turns.ending() {
+                return Ok(ending);
+            }
+
+            let rounds = searches.iter().zip(jobs);
+            let ends =
+                rounds.filter_map(|(rounds, job)| Some(rounds.as_ref()?.seeds()?.end - job.seeds.start));
+            turns.take(ends, run, report)?;
+        }
+    }
+
+    fn rounds<'e>(&self, job: &Job<'e>) -> Option<Rounds<'e>> {
+        if self.search_states == 0 {
+            return None;
+        }
+        let goes_on = || !(self.is_cancelled)();
+        let mut rounds =
+            Rounds::new(job.experiment, self.search_states, job.seeds.clone(), self.threads, &goes_on);
+        if self.skips_exhaustive {
+            rounds.skip_exhaustive();
+        }
+        Some(rounds)
+    }
+
+    /// Searches for all rounds of a job whose seeds are finished, up to the first finding.
+    fn search(
+        &self,
+        rounds: &mut Rounds<'_>,
+        turns: &Turns<'_>,
+        index: usize,
+    ) -> (Option<Found>, Vec<Remark>) {
+        let goes_on = || {
+            (self.progress)(Phase::Search);
+            !(self.is_cancelled)() && !turns.is_late()
+        };
+        let is_due =
+            |seeds: &Range<u64>| seeds.end <= turns.next_seed(index) && !turns.has_ended(index) && goes_on();
+
+        let remarks = RefCell::new(Vec::new());
+        let mut found = None;
+        while found.is_none()
+            && let Some(seeds) = rounds.seeds().filter(is_due)
+        {
+            if turns.fails_below(index, seeds.end) {
+                rounds.curtail();
+            }
+            found = rounds.search(&goes_on, &|remark| remarks.borrow_mut().push(remark));
+        }
+        (found, remarks.into_inner())
+    }
+}

@@ -1,0 +1,35 @@
+//! The limit of a sweep in real time.
+
+#![allow(clippy::disallowed_types, reason = "the limit is in real time")]
+
+use std::time::{Duration, Instant};
+
+/// The time for a sweep, including the shrinking of its failures.
+#[derive(Clone, Copy, Debug)]
+pub struct TimeLimit {
+    began: Instant,
+    limit: Duration,
+    shrinks: bool,
+}
+
+impl TimeLimit {
+    /// Starts the clock. If the sweep `shrinks`, a failure reserves the last quarter of the time for that.
+    pub fn start(limit: Duration, shrinks: bool) -> TimeLimit {
+        TimeLimit { began: Instant::now(), limit, shrinks }
+    }
+
+    pub fn is_up(&self) -> bool {
+        self.began.elapsed() >= self.limit
+    }
+
+    /// Returns whether the time to finish the runs in progress is up, too: a tenth of the limit, and at least five seconds.
+    pub fn is_overdue(&self) -> bool {
+        self.began.elapsed().saturating_sub(self.limit) >= (self.limit / 10).max(Duration::from_secs(5))
+    }
+
+    /// Returns whether no further seed or search may begin.
+    pub(super) fn ends_search(&self, has_failed: bool) -> bool {
+        let reserved = if has_failed && self.shrinks { self.limit / 4 } else { Duration::ZERO };
+        self.began.elapsed() >= self.limit - reserved
+    }
+}

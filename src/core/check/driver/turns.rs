@@ -1,0 +1,179 @@
+//! The loop over seeds: takes turns in parallel, and reports them in order.
+
+use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
+use crate::check::experiment::Trial;
+use crate::check::seeds::in_parallel;
+use crate::check::tally::Tally;
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Mutex, PoisonError};
+
+/// A run asks after so many events whether it is still needed. The answer may have to read a clock.
+const EVENTS_PER_POLL: u64 = 32;
+/// Stands for no turn.
+const NEVER: u64 = u64::MAX;
+
+/// The progress of a sweep through its seeds.
+pub(super) struct Turns<'t> {
+    driver: &'t Driver<'t>,
+    jobs: &'t [Job<'t>],
+    /// The turns before this one are reported.
+    next: u64,
+    end: u64,
+    /// For each job, the lowest turn that has failed. A finding of the search counts for the last turn before it.
+    failed: Vec<AtomicU64>,
+}
+
+impl<'t> Turns<'t> {
+    pub(super) fn new(driver: &'t Driver<'t>, jobs: &'t [Job<'t>]) -> Self {
+        let count = jobs.len() as u64;
+        let longest = jobs.iter().map(|job| job.seeds.end.saturating_sub(job.seeds.start)).max().unwrap_or(0);
+        let end = longest.saturating_mul(count).min(driver.turns.end);
+
+        let failed = |(job, index): (&Job<'_>, u64)| {
+            let turn =
+                |seed: u64| seed.saturating_sub(job.seeds.start).saturating_mul(count).saturating_add(index);
+            AtomicU64::new(job.lowest_failing.map_or(NEVER, turn))
+        };
+        Turns {
+            driver,
+            jobs,
+            next: driver.turns.start.min(end),
+            end,
+            failed: jobs.iter().zip(0..).map(failed).collect(),
+        }
+    }
+
+    /// Returns the first seed of a job that is not reported.
+    pub(super) fn next_seed(&self, index: usize) -> u64 {
+        self.jobs[index]
+            .seeds
+            .start
+            .saturating_add(self.next.saturating_sub(index as u64).div_ceil(self.count()))
+    }
+
+    pub(super) fn fails_below(&self, index: usize, seed: u64) -> bool {
+        let failed = self.failed[index].load(SeqCst);
+        failed != NEVER && failed / self.count() < seed - self.jobs[index].seeds.start
+    }
+
+    pub(super) fn add_finding(&self, index: usize) {
+        self.failed[index].fetch_min(self.next.saturating_sub(1), SeqCst);
+    }
+
+    /// Returns whether a failure has ended a job.
+    pub(super) fn has_ended(&self, index: usize) -> bool {
+        self.last_needed(index) != NEVER
+    }
+
+    pub(super) fn is_late(&self) -> bool {
+        self.driver.time.is_some_and(|time| time.ends_search(self.first_failed() != NEVER))
+    }
+
+    /// Returns why no further turn is taken, if that is so.
+    pub(super) fn ending(&self) -> Option<Ending> {
+        self.ending_before(self.next)
+    }
+
+    /// Takes turns until the first round ends. `ends` has the numbers of seeds after which jobs search.
+    pub(super) fn take<R: AsRef<Tally> + Send, E: Send>(
+        &mut self,
+        ends: impl Iterator<Item = u64>,
+        run: RunTrial<'_, R, E>,
+        report: &mut Report<'_, R>,
+    ) -> Result<(), E> {
+        let first = self.next;
+        let ends = ends.map(|seeds| seeds.saturating_mul(self.count()));
+        let end = ends.filter(|end| *end > first).fold(self.end, u64::min);
+
+        // Runs that finish before an earlier one wait in the map. A cancelled run leaves a hole, which ends the reports.
+        let queue = Mutex::new((Ok(first), BTreeMap::new(), report));
+        let has_error = AtomicBool::new(false);
+        let goes_on = |task: u64| !has_error.load(SeqCst) && self.ending_before(first + task).is_none();
+        in_parallel(end - first, self.driver.threads, &goes_on, &|task| {
+            let result = self.run(first + task, run);
+            if (self.driver.is_cancelled)() {
+                return;
+            }
+            has_error.fetch_or(matches!(result, Some(Err(_))), SeqCst);
+
+            let (next, waiting, report) = &mut *queue.lock().unwrap_or_else(PoisonError::into_inner);
+            waiting.insert(first + task, result);
+            while let Ok(turn) = *next
+                && let Some(result) = waiting.remove(&turn)
+            {
+                *next = Ok(turn + 1);
+                match result.zip(self.needed_seed(turn)) {
+                    Some((Ok(run), seed)) => report(self.index(turn), Event::Ran { seed, run }),
+                    Some((Err(error), _)) => *next = Err(error),
+                    None => {}
+                }
+            }
+        });
+
+        self.next = queue.into_inner().unwrap_or_else(PoisonError::into_inner).0?;
+        Ok(())
+    }
+
+    /// Runs a turn, unless it is not needed.
+    fn run<R: AsRef<Tally>, E>(&self, turn: u64, run: RunTrial<'_, R, E>) -> Option<Result<R, E>> {
+        let seed = self.needed_seed(turn)?;
+        (self.driver.progress)(Phase::Seeds);
+
+        let events = AtomicU64::new(0);
+        let interrupted = || {
+            // Only this thread counts, and a plain store is cheaper than an atomic addition.
+            let count = events.load(Relaxed) + 1;
+            events.store(count, Relaxed);
+            count.is_multiple_of(EVENTS_PER_POLL)
+                && ((self.driver.is_cancelled)() || self.needed_seed(turn).is_none())
+        };
+        let result = run(self.index(turn), &Trial { interrupted: Some(&interrupted), ..Trial::of(seed) });
+
+        if result.as_ref().is_ok_and(|run| run.as_ref().failing > 0) {
+            self.failed[self.index(turn)].fetch_min(turn, SeqCst);
+        }
+        Some(result)
+    }
+
+    fn ending_before(&self, turn: u64) -> Option<Ending> {
+        if (self.driver.is_cancelled)() {
+            Some(Ending::Cancelled)
+        } else if (0..self.jobs.len()).all(|index| self.last_needed(index) < turn) {
+            Some(Ending::FailedFast)
+        } else if turn >= self.end {
+            Some(Ending::Finished)
+        } else {
+            (turn > 0 && turn.is_multiple_of(self.count()) && self.is_late()).then_some(Ending::TimeIsUp)
+        }
+    }
+
+    /// Returns the seed of a turn, unless its job has fewer seeds or has ended before it.
+    fn needed_seed(&self, turn: u64) -> Option<u64> {
+        let index = self.index(turn);
+        let seeds = &self.jobs[index].seeds;
+        let seed = seeds.start.checked_add(turn / self.count())?;
+        (seed < seeds.end && turn <= self.last_needed(index)).then_some(seed)
+    }
+
+    fn last_needed(&self, index: usize) -> u64 {
+        match self.driver.fail_fast {
+            FailFast::None => NEVER,
+            FailFast::Own => self.failed[index].load(SeqCst),
+            FailFast::All => self.first_failed(),
+        }
+    }
+
+    fn first_failed(&self) -> u64 {
+        self.failed.iter().map(|turn| turn.load(SeqCst)).min().unwrap_or(NEVER)
+    }
+
+    fn index(&self, turn: u64) -> usize {
+        (turn % self.count()) as usize
+    }
+
+    fn count(&self) -> u64 {
+        self.jobs.len() as u64
+    }
+}

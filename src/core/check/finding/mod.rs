@@ -1,0 +1,162 @@
+//! A finding: a violation with everything that reports say about it, as data.
+//!
+//! Rust and every command take the same steps, [`shrink`](Finding::shrink) and [`describe`](Finding::describe). Each adds to the
+//! finding, which can be reported before or after any of them.
+
+mod repeat;
+mod text;
+
+pub use repeat::Nondeterminism;
+pub(crate) use repeat::Signature;
+pub use text::describe_size;
+
+use crate::base::caught::caught;
+use crate::base::node::Names;
+use crate::check::Way;
+use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::report::Cause;
+use crate::check::shrink::{Case, Failure, Options, Progress, Shrunk};
+use crate::judging::judge::Checked;
+use crate::page::Entry;
+use crate::protocol::process::Style;
+use crate::simulation::{Caveats, Engine};
+
+/// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
+const REPEATS: u32 = 10;
+
+/// A violation, and what is known about it.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Finding {
+    /// `None` if the case was given, as by a failure file.
+    pub way: Option<Way>,
+    /// The run as it was found.
+    pub case: Case,
+    /// The violation in that run.
+    pub violated: Checked,
+    pub shrunk: Option<Shrunk>,
+    /// Why it is not shrunk, although that was asked for.
+    pub not_shrunk: Option<&'static str>,
+    pub nondeterminism: Option<Nondeterminism>,
+    /// What led to the violation in the [smallest run](Self::trial).
+    pub trace: Option<Trace>,
+    /// The digest and the caveats of the run that was [repeated](Self::repeat) last.
+    pub(crate) digest: Option<String>,
+    pub(crate) caveats: Caveats,
+    names: Names,
+    has_programs: bool,
+}
+
+/// The events that led to a violation.
+#[derive(Clone)]
+pub enum Trace {
+    /// Messages and states.
+    Cause(Box<Cause>),
+    /// What programs have done and printed.
+    Account(Vec<Entry>),
+}
+
+/// The budget of [`Finding::shrink`], and how the caller follows it.
+pub struct Shrinking<'s> {
+    /// Zero runs turn shrinking off.
+    pub options: Options,
+    pub progress: &'s (dyn Fn(Progress) + Sync),
+    /// Ends it with the smallest case so far.
+    pub is_stopped: &'s (dyn Fn() -> bool + Sync),
+}
+
+impl Finding {
+    /// Creates a finding without any run.
+    pub fn new(experiment: &Experiment<'_>, way: Option<Way>, case: Case, violated: Checked) -> Finding {
+        // The violation may be that the scenario panics.
+        let sim = caught(|| (experiment.scenario)(case.seed)).ok();
+        let world = sim.as_ref().map(Engine::world);
+        Finding {
+            way,
+            case,
+            violated,
+            shrunk: None,
+            not_shrunk: None,
+            nondeterminism: None,
+            trace: None,
+            digest: None,
+            caveats: Caveats::default(),
+            names: world.map(Names::of).unwrap_or_default(),
+            has_programs: world.is_some_and(|world| world.styles().any(Style::is_program)),
+        }
+    }
+
+    /// Returns the name of the violated check.
+    pub fn check(&self) -> &str {
+        &self.violated.name
+    }
+
+    /// Returns the seed, if its own run has the violation.
+    pub fn seed(&self) -> Option<u64> {
+        (self.way == Some(Way::Seed)).then_some(self.case.seed)
+    }
+
+    /// Returns the run as it was found.
+    pub fn original(&self) -> Trial<'_> {
+        self.seed().map_or(Trial::case(&self.case), Trial::of)
+    }
+
+    /// Returns the smallest run that is known to have the violation.
+    pub fn trial(&self) -> Trial<'_> {
+        self.shrunk.as_ref().map_or(self.original(), |shrunk| Trial::case(&shrunk.case))
+    }
+
+    /// Returns the violation in the smallest run.
+    pub fn failure(&self) -> Failure {
+        self.shrunk.as_ref().map_or_else(|| Failure::of(&self.violated), |shrunk| shrunk.failure.clone())
+    }
+
+    /// Looks for a smaller case, and checks that it repeats.
+    pub fn shrink(&mut self, experiment: &Experiment<'_>, shrinking: &Shrinking<'_>) {
+        let &Shrinking { options, progress, is_stopped } = shrinking;
+        if options.runs == 0 || self.nondeterminism.is_some() {
+            return;
+        }
+        if !is_stopped() {
+            self.shrunk = experiment.shrink(&self.case, &self.violated, options, progress, is_stopped);
+        }
+
+        if is_stopped() {
+            self.shrunk.take_if(|shrunk| shrunk.case == self.case || shrunk.after == shrunk.before);
+            self.not_shrunk = self.shrunk.is_none().then_some("there was no time left");
+        } else if self.shrunk.is_none() {
+            self.not_shrunk = Some("the failure does not occur again when its faults are replayed");
+            self.repeat(experiment, 2, is_stopped);
+        } else if !self.has_programs {
+            // Programs are slow, and their kernel gives them no source of randomness but the seed.
+            self.repeat(experiment, REPEATS, is_stopped);
+        }
+    }
+
+    /// Traces the smallest run.
+    pub fn describe(&mut self, experiment: &Experiment<'_>) {
+        if self.nondeterminism.is_some() {
+            return;
+        }
+        let account = experiment.account(&self.trial(), self.check());
+        self.trace = match account.is_empty() {
+            true => self.cause(experiment).map(|cause| Trace::Cause(Box::new(cause))),
+            false => Some(Trace::Account(account)),
+        };
+    }
+
+    /// Returns the messages and states that led to the violation in the smallest run.
+    pub(crate) fn cause(&self, experiment: &Experiment<'_>) -> Option<Cause> {
+        let trial = self.up_to_violation();
+        let run = experiment.run(&trial, &mut Engine::detach_all).ok()?;
+        Some(experiment.cause(&trial, run.checks.iter().find(|check| self.is_same(check))?))
+    }
+
+    pub(crate) fn up_to_violation(&self) -> Trial<'_> {
+        Trial { stop: Stop::At(self.check()), ..self.trial() }
+    }
+
+    fn is_same(&self, check: &Checked) -> bool {
+        check.name == self.check() && !check.holds()
+    }
+}

@@ -1,0 +1,71 @@
+//! Repeats a failing run, to tell a bug of the protocol from a scenario that is not a function of its seed.
+
+use super::Finding;
+use crate::check::experiment::Experiment;
+use crate::check::twice::Difference;
+use crate::observe::digest::Digest;
+use crate::simulation::{Engine, Observed};
+
+/// Repetitions of a failing run differ.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Nondeterminism {
+    pub repeats: u32,
+    /// How many of the repetitions have the violation.
+    pub violating: u32,
+    /// Where two runs differ first, if further runs have shown that.
+    pub difference: Option<Difference>,
+}
+
+/// The events and the final states of a run.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Signature {
+    digest: String,
+    states: Vec<Option<String>>,
+}
+
+impl Signature {
+    pub(crate) fn of(sim: &Engine, digest: Observed<Digest>) -> Signature {
+        let states = sim.world().ids().map(|node| sim.world().state(node)).collect();
+        Signature { digest: sim.observer(digest).to_string(), states }
+    }
+}
+
+impl Finding {
+    /// Repeats the smallest run, and records it if the runs differ or lack the violation. Concludes nothing once it `is_stopped`.
+    pub fn repeat(&mut self, experiment: &Experiment<'_>, repeats: u32, is_stopped: &dyn Fn() -> bool) {
+        let mut signatures = Vec::new();
+        let mut violating = 0;
+        for _ in 0..repeats {
+            let mut digest = None;
+            let run = experiment.run(&self.up_to_violation(), &mut |sim| {
+                sim.detach_all();
+                digest = Some(sim.observe_digest());
+            });
+            if is_stopped() {
+                return;
+            }
+
+            let checks = run.as_ref().map_or_else(std::slice::from_ref, |run| &run.checks);
+            violating += u32::from(checks.iter().any(|check| self.is_same(check)));
+            if let (Ok(run), Some(digest)) = (run, digest) {
+                signatures.push(Signature::of(&run.sim, digest));
+                signatures.dedup();
+                self.caveats = run.sim.caveats().clone();
+            }
+        }
+
+        if violating < repeats || signatures.len() > 1 {
+            self.set_unrepeatable(experiment, repeats, violating);
+        }
+        self.digest = signatures.pop().map(|signature| signature.digest);
+    }
+
+    /// Records that repetitions differ, of which `violating` have the violation, and looks for the first difference.
+    pub fn set_unrepeatable(&mut self, experiment: &Experiment<'_>, repeats: u32, violating: u32) {
+        // Two runs may agree by chance.
+        let attempts = if self.has_programs { 1 } else { super::REPEATS };
+        let difference = (0..attempts).find_map(|_| experiment.run_twice(&self.trial()).ok()?);
+        self.nondeterminism = Some(Nondeterminism { repeats, violating, difference });
+    }
+}

@@ -1,0 +1,111 @@
+//! Renders a finding for the terminal and for JUnit.
+
+use super::{Finding, Nondeterminism, Trace};
+use crate::check::Way;
+use crate::check::report::Document;
+use crate::check::shrink::{Shrunk, Size};
+use crate::check::twice::SOURCES;
+use crate::page::Entry;
+
+impl Finding {
+    /// Tells the failure once, from its smallest run: the check, its reason, what led to it, and the faults.
+    pub fn document(&self, is_verbose: bool) -> Document {
+        let mut document = Document::default();
+        match &self.trace {
+            // The account has the reason, at its place.
+            Some(Trace::Account(entries)) => {
+                document.prose(format!("`{}` is violated:\n{}", self.check(), table(entries)))
+            }
+            _ => {
+                // Further lines are a drawing of the history, or the values of an assertion.
+                let how = self.failure().how;
+                let mut lines = how.lines();
+                document.prose(format!(
+                    "`{}` is violated: {}",
+                    self.check(),
+                    lines.next().unwrap_or_default()
+                ));
+                lines.for_each(|line| document.verbatim(line));
+            }
+        }
+        if let Some(Trace::Cause(cause)) = &self.trace {
+            document.append(cause.document(is_verbose));
+        }
+
+        if let Some(nondeterminism) = &self.nondeterminism {
+            document.prose(format!("\n{}", self.describe_nondeterminism(nondeterminism)));
+        } else if let Some(shrunk) = &self.shrunk {
+            document.prose(format!("\n{}", describe_shrinking(shrunk, is_verbose)));
+            document.prose(self.describe_case());
+        } else if let Some(why) = self.not_shrunk {
+            document.prose(format!("\n  not shrunk: {why}"));
+        }
+        document
+    }
+
+    /// Returns the reason of the violation in the smallest run, in one line.
+    pub fn summary(&self) -> String {
+        let prefix =
+            if self.nondeterminism.is_some() { "nondeterminism, since it does not repeat: " } else { "" };
+        format!("{prefix}{}", self.failure().how.lines().next().unwrap_or_default())
+    }
+
+    /// Returns the smallest case, in indented lines.
+    pub fn describe_case(&self) -> String {
+        let case = self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case);
+        format!("    {}", case.describe(&self.names).join("\n    "))
+    }
+
+    /// Returns where it was found, such as "under seed 7" or "by a random walk".
+    pub fn origin(&self) -> String {
+        match self.way {
+            Some(Way::Seed) => format!("under seed {}", self.case.seed),
+            Some(way) => way.to_string(),
+            None => "in the given case".to_string(),
+        }
+    }
+
+    fn describe_nondeterminism(
+        &self,
+        Nondeterminism { repeats, violating, difference }: &Nondeterminism,
+    ) -> String {
+        let (seed, origin) = (self.case.seed, self.origin());
+        let detail = difference.as_ref().map_or_else(|| format!("  {SOURCES}"), ToString::to_string);
+        format!(
+            "nondeterminism: the scenario is not a function of its seed: two runs of seed {seed} differ\n  \
+             the violation was found {origin}, and occurs in {violating} of {repeats} repetitions\n{detail}"
+        )
+    }
+}
+
+fn describe_shrinking(Shrunk { before, after, runs, is_minimal, .. }: &Shrunk, is_verbose: bool) -> String {
+    let shrunk = if *is_minimal { "shrunk" } else { "partly shrunk" };
+    let from =
+        if is_verbose { format!(" in {runs} runs from {}", describe_size(before)) } else { String::new() };
+    format!("  {shrunk}{from} to {}:", describe_size(after))
+}
+
+/// Returns `3 faults, 1 altered message, 40 operations, 2 clients, 5 nodes`, without the counts of zero.
+pub fn describe_size(size: &Size) -> String {
+    let counts = [
+        (size.faults, "fault"),
+        (size.edits, "altered message"),
+        (size.operations, "operation"),
+        (size.clients, "client"),
+        (size.nodes, "node"),
+    ];
+    let counted = counts.into_iter().filter(|(count, _)| *count > 0);
+    let counted = counted.map(|(count, noun)| format!("{count} {noun}{}", if count == 1 { "" } else { "s" }));
+    let no_faults = (size.items() == 0).then(|| "no faults".to_string());
+    Vec::from_iter(no_faults.into_iter().chain(counted)).join(", ")
+}
+
+fn table(entries: &[Entry]) -> String {
+    let width = entries.iter().map(|entry| entry.node.chars().count()).max().unwrap_or(0);
+    let lines = entries.iter().flat_map(|entry| {
+        let row = format!("{:>9.3}s  {:<width$}  {}", entry.at.as_seconds(), entry.node, entry.text);
+        let details = entry.details.iter().map(move |detail| format!("{:12}{:width$}    {detail}", "", ""));
+        [row].into_iter().chain(details)
+    });
+    lines.collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,110 @@
+//! Runs a [`Sweep`] as a Rust test.
+
+mod failure;
+mod page;
+mod progress;
+#[cfg(feature = "checker")]
+mod promises;
+pub(super) mod replay;
+mod seeds;
+mod summary;
+
+use crate::check::Sweep;
+use crate::check::driver::{Driver, FailFast, TimeLimit};
+use crate::check::regressions::Place;
+use crate::check::report::terminal;
+use crate::check::seeds::Part;
+use crate::check::tally::{Allowed, Extent, Policy, SEEDS_FOR_ALL_KINDS, Tally, Verdicts};
+use replay::Replay;
+pub(super) use seeds::Swept;
+
+impl Sweep<'_> {
+    /// Runs the sweep.
+    ///
+    /// With `NETSPLIT_PART=7/100`, only runs the seventh of a hundred equal parts of the seeds, so that several machines can
+    /// share a test. Saved failures and the exhaustive search run in the first part. Parts do not ask for evidence that the checks
+    /// have tested something, because this takes all seeds.
+    ///
+    /// # Panics
+    /// Panics if a property is violated, and describes the failure of the lowest failing seed. Also panics if the sweep has
+    /// [tested nothing](crate::guide::sweep#a-pass-needs-evidence), if the nemesis aims at an unknown target, if the scenario is
+    /// not a function of its seed, or if a process [aborts](crate::process::Context::abort) a run.
+    #[track_caller]
+    pub fn run(mut self) {
+        let place = Place::of(std::panic::Location::caller());
+        let mut driver = self.driver();
+        let (part, extent) = match Replay::of_environment(place.number) {
+            Some(Replay::Seed(seed)) => {
+                self.print_whole_run(seed);
+                self.seeds = seed..seed + 1;
+                driver.search_states = 0;
+                (Part::WHOLE, Extent::Sample)
+            }
+            Some(Replay::Case(case)) => return self.replay_case(case, &place),
+            Some(Replay::OtherSweep) => return,
+            None => match Part::of_environment() {
+                Part::WHOLE => (Part::WHOLE, Extent::Whole),
+                part => (part, Extent::Sample),
+            },
+        };
+
+        self.seeds = part.share(self.seeds);
+        driver.skips_exhaustive = part.number > 1;
+        if part.number == 1 {
+            self.run_regressions(&place);
+        }
+        if part != Part::WHOLE && self.seeds.is_empty() {
+            return;
+        }
+
+        let Swept { tally, finding, remarks } = self.sweep(&driver);
+        if let Some(finding) = finding {
+            self.fail(finding, &place, driver.time);
+        }
+        let gaps = self.verdicts(&tally, extent).gaps;
+        if !gaps.is_empty() {
+            terminal::fail(&self.describe_gaps(&gaps));
+        }
+        if extent == Extent::Whole {
+            terminal::say(&self.summary(&tally, &remarks));
+        }
+    }
+
+    /// Runs all seeds, also after a failure, and returns their tally, as the command does.
+    #[doc(hidden)]
+    pub fn tally(&self) -> Tally {
+        self.sweep(&Driver { fail_fast: FailFast::None, ..self.driver() }).tally
+    }
+
+    /// Returns the budgets of the sweep, and starts its clock.
+    pub(super) fn driver(&self) -> Driver<'static> {
+        // One seed with a plan is one given run, as under proptest.
+        let is_given =
+            self.seeds.end.wrapping_sub(self.seeds.start) == 1 && !self.experiment.faults.plan.is_empty();
+        Driver {
+            search_states: if is_given { 0 } else { self.search_states },
+            time: self.time_limit.map(|limit| TimeLimit::start(limit, false)),
+            ..Driver::new(self.threads, &|| false)
+        }
+    }
+
+    pub(super) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
+        let mut allowed = self.allowed.clone();
+        if tally.seeds < SEEDS_FOR_ALL_KINDS {
+            allowed.push(Allowed::InertFaults);
+        }
+        // The faults of a single run, such as a printed test or a case of proptest, may well cost all answers.
+        let has_faults = || {
+            !self.experiment.faults.plan.is_empty()
+                || (self.experiment.scenario)(self.seeds.start).has_faults()
+        };
+        if replay::is_generated() || tally.seeds == 1 && !tally.requests.is_empty() && has_faults() {
+            allowed.push(Allowed::Unanswered);
+        }
+
+        // Under proptest, a sweep is one of many cases, and the others may have operations.
+        let is_promise = |name: &str| self.experiment.promises.iter().any(|promise| promise.name() == name);
+        let is_required = |name: &str| !(replay::is_generated() && is_promise(name));
+        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+    }
+}

@@ -1,0 +1,123 @@
+//! Gives the seeds of a [`Sweep`] to the driver, and collects the results.
+
+use super::progress::Progress;
+use crate::base::sorted::Set;
+use crate::check::Sweep;
+use crate::check::driver::{Counted, Driver, Event, FailFast, Job, Outcome, Remark};
+use crate::check::experiment::{Run, Stop, Trial};
+use crate::check::faults::FaultSchedule;
+use crate::check::finding::{Finding, Signature};
+use crate::check::report::terminal;
+use crate::check::search::rounds::Found;
+use crate::check::tally::Tally;
+use crate::check::twice::SOURCES;
+use crate::faults::nemesis::Nemesis;
+use crate::judging::judge::Checked;
+use crate::observe::impact::Impact;
+use crate::simulation::Engine;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+/// The results of a sweep.
+pub(crate) struct Swept {
+    pub(crate) tally: Tally,
+    /// The first violation.
+    pub(crate) finding: Option<Finding>,
+    pub(crate) remarks: Set<Remark>,
+}
+
+/// The two runs of a seed under [`Sweep::twice`] differ.
+struct Differs {
+    seed: u64,
+}
+
+impl Sweep<'_> {
+    #[track_caller]
+    pub(crate) fn sweep(&self, driver: &Driver<'_>) -> Swept {
+        self.assert_valid();
+        let mut outcome = Outcome::new(&self.experiment);
+
+        // A test only needs the first failure and one effect of each kind of fault. Runs without observers are faster.
+        let counts_all = driver.fail_fast == FailFast::None;
+        let counts_faults = AtomicBool::new(!outcome.tally.faults.is_empty());
+        let stop = if counts_all { Stop::Never } else { Stop::AtFirst };
+        let run = |_, trial: &Trial<'_>| self.count(&Trial { stop, ..*trial }, counts_faults.load(Relaxed));
+
+        let (log, seeds) = (Progress::of_seeds(), AtomicU64::new(0));
+        let progress = |_| log.tick(|seconds| format!("{} seeds in {seconds}s", seeds.load(Relaxed)));
+        let mut report = |_, event: Event<Counted>| {
+            if let Event::Remark(remark) = &event {
+                terminal::say(&format!("netsplit: {remark}").into());
+            }
+            outcome.add(event);
+            seeds.store(outcome.tally.seeds, Relaxed);
+            counts_faults.store(
+                counts_all || outcome.tally.faults.values().any(|(_, effects)| *effects == 0),
+                Relaxed,
+            );
+        };
+
+        let driver = Driver { progress: &progress, ..driver.clone() };
+        if let Err(Differs { seed }) =
+            driver.run(&[Job::new(&self.experiment, self.seeds.clone())], &run, &mut report)
+        {
+            let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
+            let detail = difference.map_or(format!("  {SOURCES}"), |difference| difference.to_string());
+            panic!(
+                "check: the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}"
+            );
+        }
+
+        let Outcome { tally, found, remarks, left_out } = outcome;
+        let finding = found
+            .map(|Found { case, violated, way }| Finding::new(&self.experiment, Some(way), case, violated));
+        Swept { tally, finding, remarks: remarks.into_iter().chain(left_out).collect() }
+    }
+
+    pub(crate) fn run_seed(&self, seed: u64, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
+        self.experiment.run(&Trial { stop: Stop::AtFirst, ..Trial::of(seed) }, observe)
+    }
+
+    #[track_caller]
+    fn assert_valid(&self) {
+        assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
+        let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
+        for target in nemesis.iter().flat_map(Nemesis::targets) {
+            assert!(
+                targets.iter().any(|(name, _)| name == target),
+                "check: the nemesis is aimed at `{target}`: no target has this name; \
+                 add one with `.target(\"{target}\", find)`"
+            );
+        }
+    }
+
+    fn count(&self, trial: &Trial<'_>, counts_faults: bool) -> Result<Counted, Differs> {
+        let seed = trial.seed;
+        let (mut impact, mut digest) = (None, None);
+        let mut counted = self.experiment.count(trial, &mut |sim| {
+            sim.detach_all();
+            impact = counts_faults.then(|| sim.observe(Impact::default()));
+            digest = self.twice.then(|| sim.observe_digest());
+        });
+        let Ok((run, tally)) = &mut counted else { return Ok(Counted::new(seed, counted)) };
+        if digest.is_some_and(|digest| self.signature(trial) != Some(Signature::of(&run.sim, digest))) {
+            return Err(Differs { seed });
+        }
+
+        if let Some(impact) = impact {
+            tally.add_drawn(&run.drawn, run.sim.observer(impact));
+        }
+        for (target, has_matched) in run.sim.targets() {
+            *tally.targets.entry(target.to_string()).or_default() |= has_matched;
+        }
+        Ok(Counted::new(seed, counted))
+    }
+
+    fn signature(&self, trial: &Trial<'_>) -> Option<Signature> {
+        let mut digest = None;
+        let run = self.experiment.run(trial, &mut |sim| {
+            sim.detach_all();
+            digest = Some(sim.observe_digest());
+        });
+        Some(Signature::of(&run.ok()?.sim, digest?))
+    }
+}

@@ -1,0 +1,143 @@
+//! The report of a sweep without a violation: what it has covered, or what it has failed to test.
+
+use crate::base::node::NodeId;
+use crate::base::sorted::Set;
+use crate::check::Sweep;
+use crate::check::driver::Remark;
+use crate::check::report::Document;
+use crate::check::tally::{Gap, Lack, SEEDS_FOR_ALL_KINDS, Tally, Unjudged, Verdict};
+use crate::observe::record::{Observer, Record, What, kind_of};
+use crate::world::World;
+
+/// Observes the kinds of operations that each node invokes.
+#[derive(Default)]
+struct Invoked(Set<(NodeId, String)>);
+
+impl Invoked {
+    fn describe(&self, world: &World) -> String {
+        let has_clients = world.ids().any(|node| world.is_client(node));
+        let [of_clients, of_servers] = [false, true].map(|is_server| {
+            let invoked =
+                self.0.iter().filter(|(node, _)| is_server == (has_clients && !world.is_client(*node)));
+            invoked.map(|(_, kind)| kind.as_str()).collect::<Set<_>>()
+        });
+
+        let mut text = match of_clients.is_empty() {
+            true => "no client calls `ctx.invoke`".to_string(),
+            false => format!("clients invoke {}", quoted(of_clients.iter().copied())),
+        };
+        if !of_servers.is_empty() {
+            let kinds = quoted(of_servers.iter().copied());
+            text += &format!("; servers invoke {kinds}, which only a `Promise` with_server_calls() checks");
+        }
+        text
+    }
+}
+
+impl Observer for Invoked {
+    fn observe(&mut self, record: Record<'_>) {
+        if let What::Invoked { client, value, .. } = record.what {
+            self.0.insert((client, kind_of(value)));
+        }
+    }
+}
+
+impl Sweep<'_> {
+    /// Says why a sweep without a violation fails all the same.
+    pub(super) fn describe_gaps(&self, gaps: &[Gap<'_>]) -> Document {
+        let mut report = Document::default();
+        gaps.iter().for_each(|gap| report.prose(format!("netsplit: {}", self.describe_gap(gap))));
+        report
+    }
+
+    fn describe_gap(&self, gap: &Gap<'_>) -> String {
+        let seeds = &self.seeds;
+        let allow =
+            gap.allowed_by().map(|allowed| format!("call allow_{}()", allowed.name())).unwrap_or_default();
+        match gap {
+            Gap::Inconclusive { check, unjudged } if unjudged.lack != Lack::Budget => {
+                format!("no seed of {seeds:?} checks `{check}`{}", self.missing(check, unjudged, &allow))
+            }
+            Gap::Unreached { check } => format!("no seed of {seeds:?} reaches `{check}`"),
+            Gap::UnmatchedTarget { .. } => {
+                format!("{gap} of {seeds:?}, so its faults never happen; correct it, or {allow}")
+            }
+            Gap::InertFaults { kind } => format!(
+                "{kind} have no effect under any seed of {seeds:?}, so they test nothing; choose other faults, or {allow}"
+            ),
+            _ => format!("undecided: {gap}. If this is intended, {allow}"),
+        }
+    }
+
+    /// Returns what a check lacks, what the first seed has instead, and the way to allow that.
+    fn missing(&self, check: &str, Unjudged { lack, why, lowest, .. }: &Unjudged, allow: &str) -> String {
+        let mut invoked = None;
+        let first = self.run_seed(*lowest, &mut |sim| {
+            sim.detach_all();
+            invoked = Some(sim.observe(Invoked::default()));
+        });
+        let promises = self.experiment.promises.iter().filter(|promise| promise.name() == check);
+        let needs = Vec::from_iter(promises.map(|promise| &*promise.needs)).join(", or no ");
+
+        match (lack, first.ok().zip(invoked)) {
+            (Lack::Nodes, Some((run, _))) => format!(
+                ": {why}. The nodes run {}. If this is intended, call allow_absent_types() on the `Property`",
+                quoted(run.sim.world().types()),
+            ),
+            (Lack::Operations, Some((run, invoked))) => format!(
+                ": the history has no {needs}. Under seed {lowest}, {}. If this is intended, call \
+                 allow_empty_history() on the `Promise`",
+                run.sim.observer(invoked).describe(run.sim.world()),
+            ),
+            (Lack::Repair, _) => {
+                format!(", which is always inconclusive: {why}; repair all faults before the end, or {allow}")
+            }
+            _ => format!(": {why}. If this is intended, {allow}"),
+        }
+    }
+
+    /// Returns a line that says what a passing sweep has covered.
+    pub(super) fn summary(&self, tally: &Tally, remarks: &Set<Remark>) -> Document {
+        let count = |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+        let (passed, others): (Vec<_>, Vec<_>) =
+            tally.checks.iter().partition(|it| it.verdict() == Verdict::Holds);
+        let mut parts = vec![format!(
+            "{} passed under {}",
+            count(passed.len() as u64, "check"),
+            count(tally.seeds, "seed")
+        )];
+        parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
+
+        let kinds = tally.faults.keys().map(String::as_str);
+        let (inert, effective): (Vec<&str>, Vec<&str>) =
+            kinds.partition(|kind| tally.inert_kinds().any(|it| it == *kind));
+        if tally.faults.is_empty() {
+            parts.push("no random faults".to_string());
+        } else if tally.seeds < SEEDS_FOR_ALL_KINDS {
+            parts.push("too few seeds to use every kind of fault".to_string());
+        } else {
+            for (kinds, effect) in [(effective, "an effect"), (inert, "no effect")] {
+                parts.extend((!kinds.is_empty()).then(|| format!("{} had {effect}", kinds.join(", "))));
+            }
+        }
+
+        let absent = &tally.absent_types;
+        parts
+            .extend((!absent.is_empty()).then(|| format!("no node runs {}", quoted(absent.iter().copied()))));
+        if self.search_states == 0 {
+            parts.push("no other search strategy, because of search_states(0)".to_string());
+        } else if !cfg!(feature = "explorer") {
+            parts.push("no exhaustive search, because the feature `explorer` is off".to_string());
+        }
+        parts.extend(
+            remarks.iter().filter_map(|remark| remark.to_string().lines().next().map(str::to_string)),
+        );
+        format!("netsplit: {}", parts.join("; ")).into()
+    }
+}
+
+/// Lists distinct names in backticks.
+fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
+    let names: Set<&str> = names.into_iter().collect();
+    names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,81 @@
+//! The tally of a single run.
+
+use super::requests::RequestObserver;
+use super::{CheckTally, Tally, Unjudged};
+use crate::check::experiment::{Experiment, Run, Trial};
+use crate::faults::nemesis::Drawn;
+use crate::judging::inconclusive::Inconclusive;
+use crate::judging::judge::Checked;
+use crate::judging::property::When;
+use crate::observe::impact::Impact;
+use crate::simulation::Engine;
+
+impl Experiment<'_> {
+    /// Like [`run`](Self::run), and also returns the tally of the run, whose checks are in the order of the verdicts. Faults count
+    /// only on [request](Tally::add_drawn), because observing them takes time.
+    ///
+    /// # Errors
+    /// Returns a failed check if the run cannot be set up.
+    pub fn count(
+        &self,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Run, Tally), Checked> {
+        let mut requests = None;
+        let (run, evidence) = self.run_with_evidence(trial, &mut |sim| {
+            observe(sim);
+            requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
+        })?;
+
+        let checks = run.checks.iter().zip(evidence.inconclusive);
+        let tally = Tally {
+            requests: requests.map(|it| run.sim.observer(it).requests(run.sim.world())).unwrap_or_default(),
+            caveats: run.sim.caveats().clone(),
+            assertions: run.sim.assertions(),
+            absent_types: evidence.absent_types,
+            ..Tally::of_run(trial.seed, checks)
+        };
+        Ok((run, tally))
+    }
+}
+
+impl Tally {
+    fn of_run<'c>(seed: u64, checks: impl Iterator<Item = (&'c Checked, Option<Inconclusive>)>) -> Tally {
+        let checks: Vec<_> =
+            checks.map(|(check, inconclusive)| CheckTally::of_run(seed, check, inconclusive)).collect();
+        let fails = checks.iter().any(|check| check.violated > 0);
+        Tally { seeds: 1, failing: fails.into(), planned: checks.len(), checks, ..Tally::default() }
+    }
+
+    /// Returns the tally of a run of which only a violation is known.
+    pub(crate) fn of_violation(seed: u64, violated: &Checked) -> Tally {
+        Tally::of_run(seed, [(violated, None)].into_iter())
+    }
+
+    /// Adds the faults of a nemesis to the tally of their run.
+    pub fn add_drawn(&mut self, drawn: &Drawn, impact: &Impact) {
+        for origin in &drawn.origins {
+            self.add_fault(&origin.name, impact.of_drawn(origin));
+        }
+    }
+
+    /// Adds a fault to the tally of its run.
+    pub fn add_fault(&mut self, kind: &str, (has_occurred, had_effect): (bool, bool)) {
+        let counts = self.faults.entry(kind.to_string()).or_default();
+        *counts = (counts.0.max(has_occurred.into()), counts.1.max(had_effect.into()));
+    }
+}
+
+impl CheckTally {
+    fn of_run(seed: u64, check: &Checked, inconclusive: Option<Inconclusive>) -> CheckTally {
+        let inconclusive = inconclusive.filter(|_| check.holds());
+        CheckTally {
+            exercised: inconclusive.is_none().into(),
+            violated: (!check.holds()).into(),
+            reached: (check.reached && check.must_hold(When::Reachable)).into(),
+            lowest_failing: (!check.holds()).then_some(seed),
+            unjudged: inconclusive.map(|it| Unjudged { seeds: 1, lowest: seed, lack: it.kind, why: it.why }),
+            ..CheckTally::new(&check.name, check.when)
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! The tally of a sweep: how often each check was exercised and violated, and which faults had an effect.
+//!
+//! Each run has a tally, and that of a sweep is their sum in any order. [`Tally::verdicts`] is the only way from there to a result.
+
+mod count;
+mod requests;
+mod verdicts;
+
+pub use crate::judging::inconclusive::Lack;
+pub use requests::Requests;
+pub(crate) use verdicts::SEEDS_FOR_ALL_KINDS;
+pub use verdicts::{Allowed, Extent, Gap, Policy, Status, Verdict, Verdicts};
+
+use crate::base::sorted::{Map, Set};
+use crate::check::experiment::Experiment;
+use crate::faults::nemesis::Nemesis;
+use crate::judging::assertions::Assertions;
+use crate::judging::judge::Checked;
+use crate::judging::promise::Promise;
+use crate::judging::property::When;
+use crate::simulation::Caveats;
+
+/// The sum of some runs. The files of parts store it, so its serialized form is released.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct Tally {
+    pub seeds: u64,
+    /// The number of seeds that violate some check.
+    pub failing: u64,
+    /// First the checks of the scenario, then built-in ones that were violated, sorted by name.
+    pub checks: Vec<CheckTally>,
+    /// The number of checks of the scenario.
+    planned: usize,
+    /// For each kind of fault, in how many seeds one occurred, and in how many one had an effect.
+    pub faults: Map<String, (u64, u64)>,
+    /// The kinds that are a part of the nemesis "all". It is enough that any kind has an effect.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Set::is_empty"))]
+    pub optional: Set<String>,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Requests::is_empty"))]
+    pub requests: Requests,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Caveats::is_empty"))]
+    pub caveats: Caveats,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Assertions::is_empty"))]
+    pub assertions: Assertions,
+    /// The targets of aimed faults in Rust, each with whether it has matched.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) targets: Map<String, bool>,
+    /// The process types that properties have looked up in vain.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) absent_types: Set<&'static str>,
+}
+
+/// One check over all seeds. In each seed, it is either exercised or unjudged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct CheckTally {
+    pub name: String,
+    pub when: String,
+    /// The number of seeds in which it had something to check.
+    pub exercised: u64,
+    pub violated: u64,
+    /// For a reachable property, the number of seeds that reach it.
+    pub reached: u64,
+    pub lowest_failing: Option<u64>,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub unjudged: Option<Unjudged>,
+    /// Whether a search strategy has violated it. A resumed or merged sweep searches again.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub is_violated_in_search: bool,
+}
+
+/// The seeds that give no evidence on a check, with the reason of one of them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct Unjudged {
+    pub seeds: u64,
+    /// The lowest seed in which a checker gave up, or else the lowest of all.
+    pub lowest: u64,
+    #[cfg_attr(feature = "data", serde(default))]
+    pub lack: Lack,
+    pub why: String,
+}
+
+impl Tally {
+    /// Returns the tally of no runs.
+    pub fn new(experiment: &Experiment<'_>) -> Tally {
+        let properties = experiment.properties.iter().map(|it| CheckTally::new(&it.name, it.when.word()));
+        let promises = experiment.promises.iter().map(|it| CheckTally::new(it.name(), Promise::WHEN));
+        let checks: Vec<CheckTally> = properties.chain(promises).collect();
+
+        let nemesis = &experiment.faults.nemesis;
+        Tally {
+            planned: checks.len(),
+            checks,
+            faults: nemesis.iter().flat_map(Nemesis::kinds).map(|kind| (kind, (0, 0))).collect(),
+            optional: nemesis.iter().flat_map(Nemesis::optional_kinds).collect(),
+            ..Tally::default()
+        }
+    }
+
+    /// Adds other runs of the same experiment. Only counts the kinds of fault that this tally has.
+    pub fn merge(&mut self, other: &Tally) {
+        self.seeds += other.seeds;
+        self.failing += other.failing;
+        for (index, check) in other.checks.iter().enumerate() {
+            // A part of a simulation may bring a check with the same name as the user's.
+            let namesakes = other.checks[..index].iter().filter(|earlier| earlier.name == check.name).count();
+            self.check(&check.name, &check.when, namesakes).merge(check);
+        }
+
+        for (kind, (occurred, had_effect)) in other.faults.iter() {
+            if let Some(counts) = self.faults.get_mut(kind) {
+                *counts = (counts.0 + occurred, counts.1 + had_effect);
+            }
+        }
+        for (target, has_matched) in other.targets.iter() {
+            *self.targets.entry(target.clone()).or_default() |= has_matched;
+        }
+
+        self.requests.merge(&other.requests);
+        self.caveats.merge(&other.caveats);
+        self.assertions.merge(&other.assertions);
+        self.absent_types.extend(other.absent_types.iter().copied());
+    }
+
+    /// Adds a violation that a search strategy has found.
+    pub fn add_searched(&mut self, violated: &Checked) {
+        self.check(&violated.name, violated.when, 0).is_violated_in_search = true;
+    }
+
+    pub fn lowest_failing(&self) -> Option<u64> {
+        self.checks.iter().filter_map(|check| check.lowest_failing).min()
+    }
+
+    /// Returns the max number of seeds in which a check is not judged.
+    pub fn unjudged(&self) -> u64 {
+        let unjudged = self.checks.iter().filter_map(|check| check.unjudged.as_ref());
+        unjudged.map(|unjudged| unjudged.seeds).max().unwrap_or(0)
+    }
+
+    /// Returns the check that follows so many `namesakes`, and adds it if it is new.
+    fn check(&mut self, name: &str, when: &str, namesakes: usize) -> &mut CheckTally {
+        let known = (0..self.checks.len()).filter(|index| self.checks[*index].name == name).nth(namesakes);
+        let index = known.unwrap_or_else(|| {
+            let index = self.planned + self.checks[self.planned..].partition_point(|it| *it.name <= *name);
+            self.checks.insert(index, CheckTally::new(name, when));
+            index
+        });
+        &mut self.checks[index]
+    }
+}
+
+impl CheckTally {
+    fn new(name: &str, when: &str) -> CheckTally {
+        CheckTally { name: name.to_string(), when: when.to_string(), ..CheckTally::default() }
+    }
+
+    fn merge(&mut self, other: &CheckTally) {
+        self.exercised += other.exercised;
+        self.violated += other.violated;
+        self.reached += other.reached;
+        self.lowest_failing = self.lowest_failing.into_iter().chain(other.lowest_failing).min();
+        self.is_violated_in_search |= other.is_violated_in_search;
+
+        let both = || self.unjudged.iter().chain(&other.unjudged);
+        let example = both().min_by_key(|unjudged| (unjudged.lack != Lack::Budget, unjudged.lowest));
+        let seeds = both().map(|unjudged| unjudged.seeds).sum();
+        self.unjudged = example.map(|example| Unjudged { seeds, ..example.clone() });
+    }
+
+    pub fn is_reachable(&self) -> bool {
+        self.when == When::Reachable.word()
+    }
+}

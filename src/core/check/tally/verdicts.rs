@@ -1,0 +1,237 @@
+//! From a tally to the verdicts of a sweep, for Rust and for every command.
+
+use super::{CheckTally, Lack, Tally, Unjudged};
+use crate::judging::assertions;
+use std::fmt;
+
+/// Each seed uses a part of the kinds of fault, and so many seeds in succession use all of them.
+pub(crate) const SEEDS_FOR_ALL_KINDS: u64 = 3;
+
+/// The evidence that a pass needs.
+pub struct Policy<'p> {
+    /// Returns whether the user has asked for the check with this name.
+    pub is_required: &'p dyn Fn(&str) -> bool,
+    pub allowed: &'p [Allowed],
+}
+
+/// A kind of [`Gap`] that the user accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Allowed {
+    Inconclusive,
+    Unanswered,
+    Unreadable,
+    InertFaults,
+}
+
+/// How much of a sweep a tally covers. Only all seeds can show that something never happens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    Whole,
+    /// The seeds that were asked for, such as a single one or a part. Others may fill their gaps.
+    Sample,
+    /// Runs are missing.
+    Incomplete,
+    Interrupted,
+}
+
+/// The result of a sweep. That of several is the max.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Status {
+    Passed,
+    Undecided,
+    Failed,
+    Interrupted,
+}
+
+/// The verdict on one check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict<'t> {
+    Holds,
+    Violated,
+    /// No seed has reached a reachable property.
+    Unreached,
+    Inconclusive(&'t Unjudged),
+    /// No seed has finished.
+    NotRun,
+}
+
+/// Something that a sweep was meant to test, and has not tested.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Gap<'t> {
+    Inconclusive {
+        check: &'t str,
+        unjudged: &'t Unjudged,
+    },
+    Unreached {
+        check: &'t str,
+    },
+    /// The kind is empty for programs.
+    Unanswered {
+        role: &'t str,
+        kind: &'t str,
+    },
+    Unreadable {
+        record: String,
+    },
+    MissedAssertion {
+        message: &'t str,
+    },
+    UnmatchedTarget {
+        target: &'t str,
+    },
+    InertFaults {
+        kind: &'t str,
+    },
+}
+
+/// The result of [`Tally::verdicts`].
+#[non_exhaustive]
+pub struct Verdicts<'t> {
+    pub checks: Vec<(&'t CheckTally, Verdict<'t>)>,
+    /// The gaps that are not allowed.
+    pub gaps: Vec<Gap<'t>>,
+    pub status: Status,
+}
+
+impl Tally {
+    pub fn verdicts(&self, policy: &Policy<'_>, extent: Extent) -> Verdicts<'_> {
+        let checks: Vec<_> = self.checks.iter().map(|check| (check, check.verdict())).collect();
+
+        let mut gaps = self.gaps(policy);
+        gaps.retain(|gap| extent == Extent::Whole || gap.may_hide_violation());
+        gaps.retain(|gap| gap.allowed_by().is_none_or(|allowed| !policy.allowed.contains(&allowed)));
+
+        let of_extent = match extent {
+            Extent::Interrupted => Status::Interrupted,
+            Extent::Whole | Extent::Sample if self.seeds > 0 => Status::Passed,
+            _ => Status::Undecided,
+        };
+        let is_violated = checks.iter().any(|(_, verdict)| *verdict == Verdict::Violated);
+        let others = gaps.iter().map(Gap::status).chain(is_violated.then_some(Status::Failed));
+        Verdicts { status: others.fold(of_extent, Status::max), checks, gaps }
+    }
+
+    fn gaps(&self, policy: &Policy<'_>) -> Vec<Gap<'_>> {
+        // A harness may test by its commands alone.
+        let has_substitute = |check: &str| check == assertions::CHECK && !self.assertions.is_empty();
+        let is_required = |check: &str| (policy.is_required)(check) && !has_substitute(check);
+
+        let mut gaps = Vec::new();
+        for tally @ CheckTally { name: check, .. } in &self.checks {
+            match tally.verdict() {
+                Verdict::Inconclusive(unjudged) if unjudged.lack == Lack::Budget || is_required(check) => {
+                    gaps.push(Gap::Inconclusive { check, unjudged });
+                }
+                Verdict::Unreached => gaps.push(Gap::Unreached { check }),
+                _ => {}
+            }
+        }
+
+        gaps.extend(self.requests.unanswered(self.seeds).map(|(role, kind)| Gap::Unanswered { role, kind }));
+        gaps.extend(self.caveats.unreadable().map(|record| Gap::Unreadable { record }));
+        gaps.extend(self.assertions.missed().map(|message| Gap::MissedAssertion { message }));
+
+        let unmatched = self.targets.iter().filter(|(_, has_matched)| !**has_matched);
+        gaps.extend(unmatched.map(|(target, _)| Gap::UnmatchedTarget { target }));
+        let has_effect = self.faults.values().any(|(_, had_effect)| *had_effect > 0);
+        let inert = self.inert_kinds().filter(|kind| !(has_effect && self.optional.contains(*kind)));
+        gaps.extend(inert.map(|kind| Gap::InertFaults { kind }));
+        gaps
+    }
+
+    /// Returns the kinds of fault that have had their chance, but no effect.
+    pub(crate) fn inert_kinds(&self) -> impl Iterator<Item = &str> {
+        let is_inert = |(occurred, had_effect): (u64, u64)| {
+            had_effect == 0 && (occurred > 0 || self.seeds >= SEEDS_FOR_ALL_KINDS)
+        };
+        self.faults.iter().filter(move |(_, counts)| is_inert(**counts)).map(|(kind, _)| kind.as_str())
+    }
+}
+
+impl CheckTally {
+    pub fn verdict(&self) -> Verdict<'_> {
+        match &self.unjudged {
+            _ if self.violated > 0 || self.is_violated_in_search => Verdict::Violated,
+            // Checkers tend to give up on the very histories that have a violation.
+            Some(unjudged) if self.exercised == 0 || unjudged.lack == Lack::Budget => {
+                Verdict::Inconclusive(unjudged)
+            }
+            _ if self.exercised == 0 => Verdict::NotRun,
+            _ if self.is_reachable() && self.reached == 0 => Verdict::Unreached,
+            _ => Verdict::Holds,
+        }
+    }
+}
+
+impl Verdict<'_> {
+    /// Returns the word for it in reports.
+    pub fn word(self) -> &'static str {
+        match self {
+            Verdict::Holds => "holds",
+            Verdict::Violated => "violated",
+            Verdict::Unreached => "not reached",
+            Verdict::Inconclusive(_) => "inconclusive",
+            Verdict::NotRun => "not run",
+        }
+    }
+}
+
+impl Allowed {
+    /// Returns its name in the key `allow`, and after `allow_` in Rust.
+    pub fn name(self) -> &'static str {
+        match self {
+            Allowed::Inconclusive => "inconclusive",
+            Allowed::Unanswered => "unanswered",
+            Allowed::Unreadable => "unreadable",
+            Allowed::InertFaults => "inert_faults",
+        }
+    }
+}
+
+impl Gap<'_> {
+    pub fn status(&self) -> Status {
+        match self {
+            Gap::Unreached { .. } | Gap::UnmatchedTarget { .. } | Gap::InertFaults { .. } => Status::Failed,
+            _ => Status::Undecided,
+        }
+    }
+
+    /// Returns the way to accept it, if there is one.
+    pub fn allowed_by(&self) -> Option<Allowed> {
+        match self {
+            Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } => Some(Allowed::Inconclusive),
+            Gap::Unanswered { .. } => Some(Allowed::Unanswered),
+            Gap::Unreadable { .. } => Some(Allowed::Unreadable),
+            Gap::UnmatchedTarget { .. } | Gap::InertFaults { .. } => Some(Allowed::InertFaults),
+            Gap::Unreached { .. } => None,
+        }
+    }
+
+    /// Returns whether a finished run may have failed unseen, so that no other seed can fill the gap.
+    fn may_hide_violation(&self) -> bool {
+        matches!(
+            self,
+            Gap::Unreadable { .. } | Gap::Inconclusive { unjudged: Unjudged { lack: Lack::Budget, .. }, .. }
+        )
+    }
+}
+
+impl fmt::Display for Gap<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Gap::Inconclusive { check, unjudged: Unjudged { lack: Lack::Budget, lowest, why, .. } } => {
+                write!(f, "`{check}` has no verdict under seed {lowest}: {why}")
+            }
+            Gap::Inconclusive { check, unjudged } => write!(f, "no seed checks `{check}`: {}", unjudged.why),
+            Gap::Unreached { check } => write!(f, "no seed reaches `{check}`"),
+            Gap::Unanswered { role, kind: "" } => write!(f, "no request of `{role}` succeeds under any seed"),
+            Gap::Unanswered { role, kind } => write!(f, "`{role}` gets no answer to `{kind}` under any seed"),
+            Gap::Unreadable { record } => write!(f, "a record is unreadable: {record}"),
+            Gap::MissedAssertion { message } => write!(f, "the assertion `{message}` passes under no seed"),
+            Gap::UnmatchedTarget { target } => write!(f, "{target} never matches under any seed"),
+            Gap::InertFaults { kind } => write!(f, "{kind} had no effect under any seed"),
+        }
+    }
+}
