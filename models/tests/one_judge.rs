@@ -6,8 +6,9 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit_command::Models;
 use netsplit_command::model::{Model, Setup};
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Output};
+use std::process::{Command, ExitCode, Output, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// With a scenario of this name, the model is not deterministic.
@@ -17,6 +18,7 @@ const FICKLE: &str = "fickle.toml";
 #[derive(Clone, Debug, Hash, Default)]
 struct Blinker {
     on: bool,
+    is_stuck: bool,
 }
 
 impl Process for Blinker {
@@ -30,6 +32,11 @@ impl Process for Blinker {
     fn on_message(&mut self, _: NodeId, _: (), _: &mut Context<Self>) {}
 
     fn on_timer(&mut self, _: (), ctx: &mut Context<Self>) {
+        if self.is_stuck {
+            loop {
+                std::thread::park();
+            }
+        }
         self.on = !self.on;
         self.on_start(ctx);
     }
@@ -40,6 +47,8 @@ netsplit_command::parameters! {
     pub struct Parameters {
         /// how many nodes blink
         nodes: usize = 1,
+        /// the seed under which a handler never returns
+        stuck_seed: u64 = 1_000_000,
     }
 }
 
@@ -59,7 +68,10 @@ impl Model for Blink {
         seed: u64,
     ) -> Result<Simulation<()>, String> {
         let mut sim = setup.simulation(seed);
-        sim.add_group("node", parameters.nodes, |_, _| Blinker::default());
+        sim.add_group("node", parameters.nodes, |_, _| Blinker {
+            on: false,
+            is_stuck: seed == parameters.stuck_seed,
+        });
         Ok(sim)
     }
 
@@ -85,7 +97,8 @@ fn main() -> ExitCode {
     the_library_calls_it_a_violation();
     the_commands_call_it_a_violation();
     a_violation_that_does_not_repeat_loses_no_results();
-    println!("test result: ok. 3 passed; 0 failed");
+    a_handler_that_never_returns_loses_no_results();
+    println!("test result: ok. 4 passed; 0 failed");
     ExitCode::SUCCESS
 }
 
@@ -125,10 +138,34 @@ fn a_violation_that_does_not_repeat_loses_no_results() {
     assert!(summary.contains("not deterministic") && summary.contains("\"failure_file\": null"), "{summary}");
 }
 
+fn a_handler_that_never_returns_loses_no_results() {
+    let sweep = ["sweep", "one_judge/blink.toml", "--seeds", "0..9", "--set", "stuck_seed=2"];
+    let output = netsplit(&[&sweep[..], &["--time", "2s", "--set", "checks=[]"]].concat());
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("seed 2 did not end"), "{output:?}");
+
+    if cfg!(unix) {
+        let mut child =
+            command(&sweep).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+        let mut progress = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+        assert!(progress.any(|line| line.contains("first failure")));
+        Command::new("sh").args(["-c", &format!("kill {}", child.id())]).status().expect("a shell");
+
+        let output = child.wait_with_output().expect("it ends");
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(output.status.code(), Some(130), "{said}");
+        assert!(said.contains("in 2 of 2 seeds") && said.contains("--seed 0"), "{said}");
+    }
+}
+
+fn command(arguments: &[&str]) -> Command {
+    let mut command = Command::new(std::env::current_exe().expect("the path of this program"));
+    command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR"));
+    command
+}
+
 fn netsplit(arguments: &[&str]) -> Output {
-    let program = std::env::current_exe().expect("the path of this program");
-    let folder = env!("CARGO_TARGET_TMPDIR");
-    Command::new(program).args(arguments).current_dir(folder).output().expect("it runs")
+    command(arguments).output().expect("it runs")
 }
 
 fn expect_violation(output: &Output) {

@@ -7,6 +7,7 @@ mod client;
 mod clocks;
 mod disks;
 mod engine;
+mod evidence;
 mod explain;
 mod explanations;
 mod explorer;

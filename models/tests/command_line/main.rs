@@ -30,6 +30,7 @@ mod shipped;
 #[path = "../../../src/host/tests/skip/mod.rs"]
 mod skip;
 mod sweep;
+mod tallies;
 mod verdicts;
 
 use std::fs;

@@ -3,6 +3,7 @@
 mod account;
 mod assertions;
 mod debug;
+mod evidence;
 mod images;
 mod recovery;
 mod trust;

@@ -85,7 +85,7 @@ fn a_saved_violation_of_a_check_that_is_not_judged_still_opens() {
     let saved = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/corpus/failure/plan.json");
     let (output, said) = netsplit(&folder, &["replay", &saved.display().to_string()]);
     assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.contains("gone     violated  eventually: clients are served"), "{said}");
+    assert!(said.contains("differs  eventually: clients are served"), "{said}");
     assert!(said.contains("now inconclusive: crash of") && said.contains("last to the end"), "{said}");
 }
 
@@ -94,4 +94,39 @@ fn a_repaired_fault_leaves_a_verdict() {
     let folder = folder("repaired", "replica-2", "500ms", "for = \"100ms\"");
     let (output, said) = netsplit(&folder, &["run", "s.toml"]);
     assert!(output.status.success() && said.contains("  holds     eventually: "), "{said}");
+}
+
+#[test]
+fn a_check_that_a_parameter_turns_off_does_not_hold() {
+    let directory = folder("off", "replica-2", "1s", "");
+    let check = "every confirmed message is processed, unless it may be lost";
+    let sweep = ["sweep", "queue_nemesis", "--seeds", "0..1", "--search-states", "0", "--set", "audit=false"];
+    let (_, said) = netsplit(&directory, &sweep);
+    assert!(
+        said.contains(&format!("inconclusive eventually: {check} (in every seed: audit = false")),
+        "{said}"
+    );
+
+    let (output, said) =
+        netsplit(&directory, &[&sweep[..], &["--set", &format!("checks=[{check:?}]")]].concat());
+    assert_eq!(output.status.code(), Some(3), "{said}");
+}
+
+#[test]
+fn each_violated_check_has_a_file_whose_replay_tells_it() {
+    let directory = folder("each", "replica-2", "1s", "");
+    let scenario = "model = 'paxos'\nduration = '1s'\nparameters.mistake = 'ignores_accepted_values'";
+    fs::write(directory.join("s.toml"), scenario).expect("a file");
+    let (output, said) = netsplit(&directory, &["sweep", "s.toml", "--seeds", "0..3", "--json"]);
+    let json: Json = serde_json::from_slice(&output.stdout).expect(&said);
+
+    let checks = json["rows"][0]["checks"].as_array().expect("checks");
+    let violated = Vec::from_iter(checks.iter().filter(|check| check["verdict"] == "violated"));
+    assert_eq!(violated.len(), 4, "{said}");
+    for [name, file] in
+        violated.iter().map(|check| ["name", "failure_file"].map(|key| check[key].as_str().expect(key)))
+    {
+        let (output, said) = netsplit(&directory, &["replay", file]);
+        assert!(output.status.success() && said.contains(&format!("`{name}` is violated")), "{said}");
+    }
 }

@@ -65,7 +65,7 @@ snapshots! {
     verbose: "netsplit sweep zoo/lock_no_fencing --seeds 7..8 --search-states 0 --verbose";
     history: "netsplit sweep zoo/store_no_write_back --seeds 0..8 --search-states 0";
     liveness: r#"netsplit sweep paxos_duel --seeds 1..2 --search-states 0 --set duration=2s --set 'checks=["a value is chosen, and every proposer that is up knows it"]'"#;
-    found_by_search: "netsplit sweep zoo/paxos_mixed_ballots --seeds 0..1 --search-states 2000";
+    found_by_search: "netsplit sweep zoo/paxos_accepts_below_promise --seeds 0..1 --search-states 2000";
     json_and_junit: "netsplit sweep paxos.toml --seeds 0..3 --search-states 0 --json --junit junit.xml", "cat junit.xml";
     merged_parts:
         "netsplit sweep silent.toml --seeds 0..4 --part 1/2 --out parts",

@@ -201,7 +201,10 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     // After a flood, nodes are not heard, which violates other checks.
     let flood = failed.violated().filter(|check| check.name == NO_FLOOD);
     for check in failed.checks.iter().filter(|it| !it.holds() && (flood.is_none() || it.name == NO_FLOOD)) {
-        say(&format!("\n  violated  {}: {}", check.name, reason(check)));
+        // The first violation is told below, from its shrunk run.
+        let reason =
+            if failed.violated() == Some(check) { String::new() } else { format!(": {}", reason(check)) };
+        say(&format!("\n  violated  {}{reason}", check.name));
     }
     if flood.is_some() {
         say("\n  If nodes are meant to send so much, add --latency 100, or raise --max-message-rate.");

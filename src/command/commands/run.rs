@@ -166,12 +166,12 @@ fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is
         return print_summary(runner, finished, is_verbose);
     }
 
-    say("");
-    for check in finished.checks.iter().filter(|check| !check.holds()) {
-        say_fitted(&format!("  violated  {}: {}", check.when, check.name));
-    }
+    say_fitted(&format!("\n  violated  {}: {}", finding.violated.when, finding.check()));
     say_caveats([&finished.tally.caveats]);
-    say("  --verbose adds the whole run, with its verdicts and measures, and the whole states");
+    let others = finished.checks.iter().filter(|check| !check.holds() && **check != finding.violated);
+    let others = Vec::from_iter(others.map(|check| format!("`{}`", check.name))).join(", ");
+    let also = if others.is_empty() { "" } else { ", which also violates " };
+    say_fitted(&format!("  --verbose adds the whole states, and the summary of the whole run{also}{others}"));
 }
 
 fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {

@@ -5,12 +5,13 @@ use netsplit::check::tally::{Gap, Status};
 
 /// Returns the gap, and the way to allow it.
 pub(crate) fn describe(gap: &Gap<'_>) -> String {
-    match gap.allowed_by() {
-        Some(allowed) => {
-            format!("{gap}. If this is intended, add allow = [\"{}\"] to the scenario", allowed.name())
-        }
-        None => gap.to_string(),
-    }
+    format!("{gap}{}", advice(gap))
+}
+
+/// Returns a further sentence with the way to allow it, if there is one.
+pub(crate) fn advice(gap: &Gap<'_>) -> String {
+    let Some(allowed) = gap.allowed_by() else { return String::new() };
+    format!(". If this is intended, add allow = [\"{}\"] at the top of the scenario", allowed.name())
 }
 
 /// Returns its line among the verdicts.

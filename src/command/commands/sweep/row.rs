@@ -103,12 +103,15 @@ impl Row {
                 self.tally.merge(&run.tally);
                 self.measured.add(&run, self.runner.scenario.shown_types());
                 for violated in run.checks.iter().filter(|check| !check.holds()) {
-                    self.add_failure(Way::Seed, run.case(seed), violated.clone());
+                    self.add_failure(run.case(seed), violated.clone());
                 }
             }
             Event::Found(Found { case, violated, way }) => {
                 self.tally.add_searched(&violated);
-                self.add_failure(way, case, violated);
+                self.update(Failure {
+                    found: Counterexample::new(self.runner, way, case, violated),
+                    file: None,
+                });
             }
             Event::LeftOut(_) => {}
             // Nobody expects an exhaustive search of programs.
@@ -126,15 +129,18 @@ impl Row {
             let Some(seed) = check.lowest_failing else { continue };
             let how = "a saved part has this violation".to_string();
             let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
-            self.add_failure(Way::Seed, Case { seed, ..Case::default() }, violated);
+            self.add_failure(Case { seed, ..Case::default() }, violated);
         }
     }
 
-    /// Keeps a violation, unless a lower seed has it.
-    fn add_failure(&mut self, way: Way, case: Case, violated: Checked) {
+    /// Keeps the violation of a seed, unless a lower seed has it.
+    fn add_failure(&mut self, case: Case, violated: Checked) {
         let mut checks = self.tally.checks.iter().filter(|check| check.name == violated.name);
-        if way != Way::Seed || checks.any(|check| check.lowest_failing == Some(case.seed)) {
-            self.update(Failure { found: Counterexample::new(self.runner, way, case, violated), file: None });
+        if checks.any(|check| check.lowest_failing == Some(case.seed)) {
+            self.update(Failure {
+                found: Counterexample::new(self.runner, Way::Seed, case, violated),
+                file: None,
+            });
         }
     }
 

@@ -36,9 +36,11 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
     let progress = &|phase| is_searching.store(phase == Phase::Search, Relaxed);
     let mut watcher = Watcher::new(shared.lock().runs());
     let tick = || {
-        let doing = if is_searching.load(Relaxed) { SEARCHING } else { "" };
+        let mut results = shared.lock();
+        results.is_searching = is_searching.load(Relaxed);
+        let doing = if results.is_searching { SEARCHING } else { "" };
         bar.set_message(doing.to_string());
-        watcher.tick(&mut shared.lock(), doing);
+        watcher.tick(&mut results, doing);
     };
 
     let observe = Observe { drain: true, ..Observe::METRICS };

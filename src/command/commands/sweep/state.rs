@@ -19,6 +19,8 @@ pub(crate) struct SweepResults {
     pub(crate) missing: String,
     /// `None` while the driver runs.
     pub(crate) ending: Option<Ending>,
+    /// Whether the driver was searching beyond the seeds when it was last looked at.
+    pub(super) is_searching: bool,
     /// The directory of `--out`.
     pub(crate) directory: Option<Directory>,
     /// The file from which the sweep can be resumed, and its first line.
@@ -36,6 +38,7 @@ impl Shared {
             rows,
             missing: String::new(),
             ending: None,
+            is_searching: false,
             directory,
             checkpoint: None,
         }))
@@ -96,9 +99,13 @@ impl SweepResults {
                 ));
             }
             Extent::Incomplete => {
-                return Some(format!(
-                    "undecided: a run did not end within --time; {done} runs finished before it"
-                ));
+                let seed = from + done / self.rows.len() as u64;
+                let stuck = if self.is_searching {
+                    "a run of the search".to_string()
+                } else {
+                    format!("seed {seed}")
+                };
+                return Some(format!("undecided: {stuck} did not end within --time; finished {done} runs"));
             }
             Extent::Sample => "stopped after the first failure",
             Extent::Interrupted => "interrupted",

@@ -11,11 +11,11 @@ use crate::results::gaps;
 use crate::results::received::Per;
 use crate::system::output::say_written;
 use crate::system::terminal::{say, say_caveats, say_heading, say_under};
+use netsplit::check::finding::Finding;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::OverSeeds;
 use netsplit::plot::sweep::{Runs, Warning, csv_cell, estimate_cells};
-use netsplit_scenario::runner::reason;
 use serde_json::{Map, Value as Json, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -90,7 +90,7 @@ fn row_json(sweep: &SweepResults, row: &Row) -> Json {
         "searched": row.searched().map(|Failure { found, file }| json!({
             "found": found.finding.origin(),
             "check": found.finding.check(),
-            "reason": reason(&found.finding.violated),
+            "reason": reason(&found.finding),
             "failure_file": file,
             "nondeterministic": found.finding.nondeterminism.is_some(),
         })),
@@ -154,7 +154,7 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
         let finding = &failure.found.finding;
         let of_seed = finding.seed().map(|seed| sweep.plan.run_line(seed, &row.values));
         json["lowest_failing_seed"] = json!(finding.seed());
-        json["reason"] = json!(reason(&finding.violated));
+        json["reason"] = json!(reason(finding));
         json["replay"] = json!(of_seed.or_else(|| failure.replay(&sweep.plan, row)));
         json["failure_file"] = json!(failure.file);
         json["nondeterministic"] = json!(finding.nondeterminism.is_some());
@@ -162,6 +162,14 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
         json["shrunk"] = json!(case.as_ref().map(|case| case.lines().collect::<Vec<_>>()));
     }
     json
+}
+
+/// Returns the reason of a violation in the run as it was found.
+fn reason(finding: &Finding) -> String {
+    match finding.nondeterminism {
+        Some(_) => finding.summary(),
+        None => netsplit_scenario::runner::reason(&finding.violated),
+    }
 }
 
 /// Returns the table of the rows. Durations are in milliseconds.

@@ -58,7 +58,12 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
         }
     }
 
-    let gaps = verdicts.gaps.iter().filter(|gap| !matches!(gap, Gap::Unreached { .. }));
+    // The gaps of checks have their reasons above.
+    if let Some(gap) = verdicts.gaps.iter().find(|gap| matches!(gap, Gap::Inconclusive { .. })) {
+        document.prose(format!("  undecided a check is inconclusive{}", gaps::advice(gap)));
+    }
+    let gaps =
+        verdicts.gaps.iter().filter(|gap| !matches!(gap, Gap::Unreached { .. } | Gap::Inconclusive { .. }));
     gaps.for_each(|gap| document.prose(gaps::line(gap)));
     document
 }

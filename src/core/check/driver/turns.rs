@@ -2,15 +2,14 @@
 
 use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
 use crate::check::experiment::Trial;
+use crate::check::search::Watchdog;
 use crate::check::seeds::in_parallel;
 use crate::check::tally::Tally;
 use std::collections::BTreeMap;
-use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Mutex, PoisonError};
 
-/// A run asks after so many events whether it is still needed. The answer may have to read a clock.
-const EVENTS_PER_POLL: u64 = 32;
 /// Stands for no turn.
 const NEVER: u64 = u64::MAX;
 
@@ -121,15 +120,10 @@ impl<'t> Turns<'t> {
         let seed = self.needed_seed(turn)?;
         (self.driver.progress)(Phase::Seeds);
 
-        let events = AtomicU64::new(0);
-        let interrupted = || {
-            // Only this thread counts, and a plain store is cheaper than an atomic addition.
-            let count = events.load(Relaxed) + 1;
-            events.store(count, Relaxed);
-            count.is_multiple_of(EVENTS_PER_POLL)
-                && ((self.driver.is_cancelled)() || self.needed_seed(turn).is_none())
-        };
-        let result = run(self.index(turn), &Trial { interrupted: Some(&interrupted), ..Trial::of(seed) });
+        let goes_on = || !(self.driver.is_cancelled)() && self.needed_seed(turn).is_some();
+        let watchdog = Watchdog::new(&goes_on);
+        let result =
+            run(self.index(turn), &Trial { interrupted: Some(&|| watchdog.tick()), ..Trial::of(seed) });
 
         if result.as_ref().is_ok_and(|run| run.as_ref().failing > 0) {
             self.failed[self.index(turn)].fetch_min(turn, SeqCst);

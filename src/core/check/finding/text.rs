@@ -45,8 +45,11 @@ impl Finding {
 
     /// Returns the reason of the violation in the smallest run, in one line.
     pub fn summary(&self) -> String {
-        let prefix =
-            if self.nondeterminism.is_some() { "nondeterminism, since it does not repeat: " } else { "" };
+        let prefix = if self.nondeterminism.is_some() {
+            "the scenario is not deterministic; in one run: "
+        } else {
+            ""
+        };
         format!("{prefix}{}", self.failure().how.lines().next().unwrap_or_default())
     }
 

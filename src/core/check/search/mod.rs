@@ -12,3 +12,4 @@ mod walks;
 pub use remark::Remark;
 #[cfg(feature = "explorer")]
 pub use remark::Untimed;
+pub(super) use runs::Watchdog;

@@ -24,19 +24,19 @@ const EVENTS_PER_POLL: u64 = 256;
 const REPEATS: usize = 10;
 
 /// Counts the events of one run, and ends it when the search ends.
-pub(super) struct Watchdog<'g> {
+pub(crate) struct Watchdog<'g> {
     goes_on: GoesOn<'g>,
     events: AtomicU64,
     has_fired: AtomicBool,
 }
 
 impl<'g> Watchdog<'g> {
-    pub(super) fn new(goes_on: GoesOn<'g>) -> Self {
+    pub(crate) fn new(goes_on: GoesOn<'g>) -> Self {
         Watchdog { goes_on, events: AtomicU64::new(0), has_fired: AtomicBool::new(false) }
     }
 
     /// Counts an event. Returns whether the run must end.
-    pub(super) fn tick(&self) -> bool {
+    pub(crate) fn tick(&self) -> bool {
         // A run has one thread, so it needs no atomic increment.
         let events = self.events() + 1;
         self.events.store(events, Relaxed);
