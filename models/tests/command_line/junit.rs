@@ -74,7 +74,7 @@ fn a_sweep_has_a_suite_for_each_row_and_its_failures_replay() {
     let row = |value: &str| &report[format!("s nodes.node.environment.STATUS=\"{value}\"")];
     assert_eq!(*row("0"), json!({CHECK: null, "all seeds are run": null}), "{report}");
     let (status, said) = place.replay(&row("7")[CHECK]);
-    assert!(status == 1 && said.contains("seed 3") && said.contains("status 7"), "{said}");
+    assert!(status == 0 && said.contains("seed 3") && said.contains("status 7"), "{said}");
 }
 
 #[test]
@@ -84,7 +84,10 @@ fn a_missing_part_is_an_error() {
     assert!(place.shell(&format!("{part} --junit part.xml")).1.contains("give --junit to `netsplit merge`"));
     assert_eq!(place.shell(part).0, 0);
     let report = place.report("merge parts", 3);
-    assert_eq!(report["s"]["all seeds are run"], json!(["error", "finished 2 of 4 seeds; missing parts: 2"]));
+    assert_eq!(
+        report["s"]["all seeds are run"],
+        json!(["error", "incomplete: finished 2 of 4 runs; missing parts: 2"])
+    );
 }
 
 #[test]

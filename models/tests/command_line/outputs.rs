@@ -53,9 +53,9 @@ fn terminate(child: &Child) {
     Command::new("sh").args(["-c", &kill]).status().expect("a shell");
 }
 
-/// Reads the output of a command up to a line that contains `word`, interrupts it, and returns the rest and the status.
+/// Reads stderr up to a line that contains `word`, interrupts the command, and returns its stdout and the status.
 fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
-    let mut output = BufReader::new(child.stdout.take().expect("a pipe"));
+    let mut output = BufReader::new(child.stderr.take().expect("a pipe"));
     let mut line = String::new();
     while !line.contains(word) {
         line.clear();
@@ -63,16 +63,16 @@ fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
     }
     terminate(&child);
     let mut rest = String::new();
-    output.read_to_string(&mut rest).expect("text");
+    child.stdout.take().expect("a pipe").read_to_string(&mut rest).expect("text");
     (rest, child.wait().expect("the command ends").code())
 }
 
 #[test]
-fn a_run_prints_its_violation_before_it_shrinks_it_and_an_interrupt_ends_only_that() {
+fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_that() {
     let folder = folder("shrinking");
     fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
     let child = netsplit(&folder, &["run", "doubt.toml"]).spawn().expect("it starts");
-    let (rest, status) = interrupt_after("violated  eventually: nobody is in doubt", child);
+    let (rest, status) = interrupt_after("replay netsplit-failures/doubt-seed-1-", child);
     let is_cut_short = rest.contains("not shrunk: interrupted") || rest.contains("stopped early");
     assert!(is_cut_short && rest.contains("digest "), "{rest}");
     assert_eq!(status, Some(1));
@@ -102,7 +102,7 @@ fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
     Command::new("sleep").arg("1").status().expect("it sleeps");
     terminate(&child);
     let output = child.wait_with_output().expect("it ends");
-    assert!(text(&output.stdout).contains("holds "), "{output:?}");
+    assert!(text(&output.stdout).contains("finished  0 runs"), "{output:?}");
     assert_eq!(output.status.code(), Some(130));
 }
 

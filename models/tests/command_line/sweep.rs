@@ -105,10 +105,9 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
     let all = said(&output);
     assert_eq!(output.status.code(), Some(1), "{all}");
     assert!(all.contains("violated  eventually: a value is chosen"), "{all}");
-    assert!(all.contains("in 4 of 4 seeds; the lowest is 4 (never held"), "{all}");
+    assert!(all.contains("in 4 of 4 seeds; the lowest is 4") && all.contains("never held"), "{all}");
     assert!(all.contains("holds     always: at most one value is chosen"), "{all}");
-    let line = "/netsplit run duel.toml --seed 4 --set stagger=9ms";
-    assert!(all.contains(line), "{all}");
+    assert_eq!(all.matches("replay  ").count(), 1, "{all}");
 
     let [name] = &files(&folder.join("netsplit-failures"))[..] else { panic!("one failure is saved\n{all}") };
     assert!(all.contains(&format!("/netsplit replay netsplit-failures/{name}")), "{all}");
@@ -144,7 +143,7 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     assert!(said(&output).contains("differs  digest "), "{}", said(&output));
     let output = changed(&|json| json["violations"][0]["at"] = "1s".into());
     assert_eq!(output.status.code(), Some(1));
-    assert!(said(&output).contains("differs  violated  eventually: "), "{}", said(&output));
+    assert!(said(&output).contains("differs  eventually: "), "{}", said(&output));
     let output = changed(&|json| json["engine"] = 0.into());
     assert_eq!(output.status.code(), Some(0), "{}", said(&output));
     assert!(text(&output.stderr).contains("saved by engine 0"), "{}", said(&output));
@@ -450,7 +449,8 @@ fn a_check_with_nothing_to_check_is_inconclusive() {
         ["sweep", "election_split_votes", "--seeds", "0..3", "--set", "election_timeout_range=0ms"];
     let lines = said(&netsplit_in(&folder("vacuous"), &arguments));
     assert!(
-        lines.contains("inconclusive history: the history is linearizable (in every seed: there is no"),
+        lines
+            .contains("inconclusive history: the history is linearizable (in every seed: the history has no"),
         "{lines}"
     );
 }

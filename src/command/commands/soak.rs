@@ -89,7 +89,12 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
             for (index, Outcome { found, .. }) in outcomes.into_iter().enumerate() {
                 let Some(found) = found else { continue };
                 bar.finish_and_clear();
-                say_fitted(&format!("{}, after {}:\n", runners[index].scenario.name, runs(&tallies)));
+                say_fitted(&format!(
+                    "{} fails {}, after {}\n",
+                    runners[index].scenario.name,
+                    found.way,
+                    runs(&tallies)
+                ));
                 return fail(&runners[index], found, options, &|seed| {
                     run_line(&files[index], seed, &settings)
                 });

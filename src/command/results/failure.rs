@@ -8,9 +8,9 @@ use crate::system::terminal::{
 };
 use anyhow::{Context, Result};
 use netsplit::check::experiment::Trial;
-use netsplit::check::finding::{Finding, Shrinking};
+use netsplit::check::finding::Finding;
 use netsplit::check::report::Document;
-use netsplit::check::shrink::{Options as Search, Progress};
+use netsplit::check::shrink::{Options as Search, Progress, Shrinking};
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::runner::{Observe, Runner};
 use std::path::Path;
@@ -57,7 +57,15 @@ pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Searc
         log.tick(|_| line.clone());
         bar.set_message(line);
     };
-    let shrunk = found.shrink(runner, &Shrinking { options, progress, is_stopped: &interrupt::is_hurried });
+    let shrunk = found.shrink(
+        runner,
+        &Shrinking {
+            options,
+            progress,
+            is_stopped: &interrupt::is_hurried,
+            is_cancelled: &interrupt::is_cancelled,
+        },
+    );
     bar.finish_and_clear();
     report(shrunk);
 }
@@ -91,9 +99,9 @@ pub(crate) fn save(
     saved.map_err(|error| warn(&format!("{problem}: {error:#}"))).ok()
 }
 
-/// Traces a finding, and prints it.
+/// Prints a finding, with its trace unless a signal has come.
 pub(crate) fn tell(runner: &Runner, finding: &mut Finding, is_verbose: bool) {
-    if !interrupt::is_cancelled() {
+    if !interrupt::happened() {
         finding.describe(&runner.experiment);
     }
     say_finding(finding, is_verbose);

@@ -1,7 +1,7 @@
 //! Running and judging a scenario. Sweeps, the command line and the shrinker all call [`Experiment::run`].
 
 use super::faults::{Aimed, FaultSchedule};
-use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrunk, Subject, shrink};
+use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time, format_span, seconds};
@@ -404,9 +404,12 @@ impl Experiment<'_> {
 
     /// Runs a case. Returns how it violates `violated`, if it does, and a recording of the run if `listens`.
     pub(super) fn repeat(&self, case: &Case, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
+        self.repeat_trial(&self.trial_of(case, violated), violated, listens)
+    }
+
+    fn repeat_trial(&self, trial: &Trial<'_>, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
         let mut listener = None;
-        let trial = self.trial_of(case, violated);
-        let run = self.run(&trial, &mut |sim| {
+        let run = self.run(trial, &mut |sim| {
             sim.detach_all();
             listener = listens.then(|| sim.observe(Listener::default()));
         });
@@ -425,11 +428,30 @@ impl Experiment<'_> {
         progress: &(dyn Fn(Progress) + Sync),
         interrupted: &(dyn Fn() -> bool + Sync),
     ) -> Option<Shrunk> {
+        self.shrink_within(
+            case,
+            violated,
+            &Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) },
+        )
+    }
+
+    pub(super) fn shrink_within(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        shrinking: &Shrinking<'_>,
+    ) -> Option<Shrunk> {
+        let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
+        let run = |case: &Case, listens: bool| {
+            let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
+            let (failure, heard) = self.repeat_trial(&trial, violated, listens);
+            (failure.filter(|_| !is_cancelled()), heard)
+        };
+
         let is_eventual = !violated.must_hold(When::Always);
-        let run = |case: &Case, listens: bool| self.repeat(case, violated, listens);
         let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
         let permits = |fault: &_| allowed.permits(fault);
-        shrink(&Subject { run: &run, is_eventual, permits: &permits }, case, options, progress, interrupted)
+        shrink(&Subject { run: &run, is_eventual, permits: &permits }, case, options, progress, is_stopped)
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::driver::Driver;
 use super::experiment::{Experiment, Trial};
-use super::finding::{Finding, Shrinking};
+use super::finding::Finding;
 use super::harness::is_test;
 use super::search::rounds::Found;
-use super::shrink::{Case, Failure, Shrunk};
+use super::shrink::{Case, Failure, Shrinking, Shrunk};
 use super::sweep::{Swept, replay};
 use super::tally::{Extent, Gap, SEEDS_FOR_ALL_KINDS};
 use super::{Scene, Sweep, regressions};
@@ -132,10 +132,7 @@ impl Sweep<'_> {
         let run = self.run_seed(seed, &mut Engine::detach_all).ok()?;
         let case = Case::new(seed, &run.plan, &[]);
         let mut finding = Finding::new(experiment, Some(Way::Seed), case, run.violated()?.clone());
-        finding.shrink(
-            experiment,
-            &Shrinking { options: self.shrinking, progress: &|_| {}, is_stopped: &|| false },
-        );
+        finding.shrink(experiment, &Shrinking::new(self.shrinking));
 
         let shrunk = finding.shrunk.clone()?;
         finding.repeat(experiment, 1, &|| false);

@@ -8,8 +8,9 @@ use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
 use anyhow::Result;
 use file::{FailureFile, Saved};
 use netsplit::check::Way;
-use netsplit::check::finding::{Finding, Shrinking};
-use netsplit::check::shrink::Case;
+use netsplit::check::experiment::Trial;
+use netsplit::check::finding::Finding;
+use netsplit::check::shrink::{Case, Shrinking};
 use netsplit::judge::Checked;
 use netsplit::page::Run;
 
@@ -75,11 +76,13 @@ impl Counterexample {
         else {
             return Ok(());
         };
-        let again = runner.run(&finding.trial(), &Observe::STORY)?;
-        match again.violation_of(finding.check()) {
+        let again = runner
+            .run(&Trial { interrupted: Some(shrinking.is_cancelled), ..finding.trial() }, &Observe::STORY)?;
+        let is_cancelled = (shrinking.is_cancelled)();
+        match again.violation_of(finding.check()).filter(|_| !is_cancelled) {
             Some(violated) => file.set_shrunk(&shrunk.case, &again.digest, violated),
-            // The run was cancelled. The case is worth more than its digest.
-            None if (shrinking.is_stopped)() => {
+            // The case is worth more than its digest.
+            None if is_cancelled => {
                 let failure = shrunk.failure.clone();
                 let violated =
                     Checked::violated(finding.check(), finding.violated.when, failure.how, failure.time);

@@ -15,7 +15,7 @@ use crate::base::node::Names;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
-use crate::check::shrink::{Case, Failure, Options, Progress, Shrunk};
+use crate::check::shrink::{Case, Failure, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
 use crate::page::Entry;
 use crate::protocol::process::Style;
@@ -54,15 +54,6 @@ pub enum Trace {
     Cause(Box<Cause>),
     /// What programs have done and printed.
     Account(Vec<Entry>),
-}
-
-/// The budget of [`Finding::shrink`], and how the caller follows it.
-pub struct Shrinking<'s> {
-    /// Zero runs turn shrinking off.
-    pub options: Options,
-    pub progress: &'s (dyn Fn(Progress) + Sync),
-    /// Ends it with the smallest case so far.
-    pub is_stopped: &'s (dyn Fn() -> bool + Sync),
 }
 
 impl Finding {
@@ -113,17 +104,17 @@ impl Finding {
 
     /// Looks for a smaller case, and checks that it repeats.
     pub fn shrink(&mut self, experiment: &Experiment<'_>, shrinking: &Shrinking<'_>) {
-        let &Shrinking { options, progress, is_stopped } = shrinking;
+        let &Shrinking { options, is_stopped, .. } = shrinking;
         if options.runs == 0 || self.nondeterminism.is_some() {
             return;
         }
         if !is_stopped() {
-            self.shrunk = experiment.shrink(&self.case, &self.violated, options, progress, is_stopped);
+            self.shrunk = experiment.shrink_within(&self.case, &self.violated, shrinking);
         }
 
         if is_stopped() {
             self.shrunk.take_if(|shrunk| shrunk.case == self.case || shrunk.after == shrunk.before);
-            self.not_shrunk = self.shrunk.is_none().then_some("there was no time left");
+            self.not_shrunk = self.shrunk.is_none().then_some("interrupted, or out of time");
         } else if self.shrunk.is_none() {
             self.not_shrunk = Some("the failure does not occur again when its faults are replayed");
             self.repeat(experiment, 2, is_stopped);

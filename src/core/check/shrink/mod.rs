@@ -25,7 +25,7 @@ mod text;
 
 pub use heard::{Heard, Listener, Message};
 pub(crate) use minimize::{Subject, shrink};
-pub use outcome::{Options, Progress, Shrunk, Size};
+pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
 pub(crate) use rust::span;
 pub use rust::{commands, test};
 pub use text::ParseCaseError;

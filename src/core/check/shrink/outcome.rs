@@ -19,6 +19,23 @@ impl Default for Options {
     }
 }
 
+/// The limits of a search, and how its caller follows it.
+#[doc(hidden)]
+pub struct Shrinking<'s> {
+    pub options: Options,
+    pub progress: &'s (dyn Fn(Progress) + Sync),
+    /// Ends it with the smallest case so far.
+    pub is_stopped: &'s (dyn Fn() -> bool + Sync),
+    /// Also ends the runs in progress. It is asked after each event.
+    pub is_cancelled: &'s (dyn Fn() -> bool + Sync),
+}
+
+impl Shrinking<'_> {
+    pub(crate) fn new(options: Options) -> Self {
+        Shrinking { options, progress: &|_| {}, is_stopped: &|| false, is_cancelled: &|| false }
+    }
+}
+
 /// The progress of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {

@@ -4,10 +4,10 @@ use super::progress::Progress;
 use super::replay;
 use crate::check::driver::TimeLimit;
 use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::finding::{Finding, Shrinking};
+use crate::check::finding::Finding;
 use crate::check::regressions::{KEEP, Place};
 use crate::check::report::{Document, terminal};
-use crate::check::shrink::{self, Case, Failure};
+use crate::check::shrink::{self, Case, Failure, Shrinking};
 use crate::check::{Sweep, harness};
 use crate::observe::story::Story;
 use crate::simulation::Engine;
@@ -77,7 +77,8 @@ impl Sweep<'_> {
             log.tick(|_| format!("{found}; {items} faults are left after {runs} runs\n  replay  {replay}"));
         };
         let is_stopped = &|| time.is_some_and(|time| time.is_overdue());
-        finding.shrink(&self.experiment, &Shrinking { options: self.shrinking, progress, is_stopped });
+        finding
+            .shrink(&self.experiment, &Shrinking { progress, is_stopped, ..Shrinking::new(self.shrinking) });
     }
 
     /// Runs a case of the environment in place of the sweep.

@@ -19,6 +19,7 @@ use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
 use crate::simulation::Caveats;
+use std::collections::BTreeMap;
 
 /// The sum of some runs. The files of parts store it, so its serialized form is released.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,7 +34,7 @@ pub struct Tally {
     /// The number of checks of the scenario.
     planned: usize,
     /// For each kind of fault, in how many seeds one occurred, and in how many one had an effect.
-    pub faults: Map<String, (u64, u64)>,
+    pub faults: BTreeMap<String, (u64, u64)>,
     /// The kinds that are a part of the nemesis "all". It is enough that any kind has an effect.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Set::is_empty"))]
     pub optional: Set<String>,
@@ -111,7 +112,7 @@ impl Tally {
             self.check(&check.name, &check.when, namesakes).merge(check);
         }
 
-        for (kind, (occurred, had_effect)) in other.faults.iter() {
+        for (kind, (occurred, had_effect)) in &other.faults {
             if let Some(counts) = self.faults.get_mut(kind) {
                 *counts = (counts.0 + occurred, counts.1 + had_effect);
             }

@@ -15,7 +15,7 @@ const MAX_KINDS: usize = 64;
 /// programs have one kind, whose name is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub struct Requests(Map<String, Map<String, (u64, u64)>>);
+pub struct Requests(BTreeMap<String, BTreeMap<String, (u64, u64)>>);
 
 impl Requests {
     pub fn is_empty(&self) -> bool {
