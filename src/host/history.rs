@@ -7,7 +7,7 @@
 
 use crate::message::shortened;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail};
-use netsplit::checker::{Budget, Verdict, Witness};
+use netsplit::checker::{Budget, Verdict};
 use netsplit::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::process::Outcome;
 use netsplit::promise::Promise;
@@ -99,7 +99,7 @@ pub(crate) fn judge(
     let mut events = Vec::new();
     for operation in history.operations() {
         let mut add = |at: &Moment, kind: Kind, event: &ClientEvent| {
-            let process = operation.client.node * PROCESSES + u64::from(operation.client.number);
+            let process = process_of(operation.client);
             let value = Datum::parse(&event.value).unwrap_or(Datum::Nil);
             let (key, value) = match value.list() {
                 Some([key, value]) if has_keys => (Some(key.clone()), value.clone()),
@@ -119,37 +119,25 @@ pub(crate) fn judge(
         return Err(CannotCheck::Asked("no client has printed an event".to_string()));
     }
     events.sort_by_key(|event| event.line);
-    let file = RecordedHistory::new(events)?;
+    let clients = history.operations().iter().map(|it| (process_of(it.client), it.client));
+    let file = RecordedHistory::new(events)?.with_clients(clients.collect());
     let consistency = consistency.unwrap_or_else(|| Consistency::strongest_for(specification, &file));
     let (initial, fail) = (None, Fail::DidNotTakePlace);
     let mut verdict =
         CheckedFile { file: &file, specification, consistency, initial, fail }.check(&Budget::default())?;
-    if let Verdict::Violated(witness) = &mut verdict {
-        name_clients(witness);
-        if witness.draw().is_none() {
-            // The sentence says what the transactions did, so their names are enough: `T1`.
-            witness
-                .bars
-                .iter_mut()
-                .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
-        }
+    if let Verdict::Violated(witness) = &mut verdict
+        && witness.draw().is_none()
+    {
+        // The sentence says what the transactions did, so their names are enough: `T1`.
+        witness
+            .bars
+            .iter_mut()
+            .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
     }
     Ok(verdict)
 }
 
-/// The checker gets this many processes for each node.
-const PROCESSES: u64 = 1_000;
-
-/// Replaces the processes of the checker with the clients of the run, so that drawings find their operations.
-fn name_clients(witness: &mut Witness) {
-    let client = |process: u64| ClientId { node: process / PROCESSES, number: (process % PROCESSES) as u32 };
-    witness.bars.iter_mut().for_each(|bar| bar.client = client(bar.client.node));
-    let mut parts: Vec<String> = witness.sentence.split("client ").map(String::from).collect();
-    for part in &mut parts[1..] {
-        let digits = part.find(|c: char| !c.is_ascii_digit()).unwrap_or(part.len());
-        if let Ok(process) = part[..digits].parse() {
-            part.replace_range(..digits, &client(process).to_string());
-        }
-    }
-    witness.sentence = parts.join("client ");
+/// Returns the process that stands for a client in a recorded history.
+fn process_of(client: ClientId) -> u64 {
+    client.node << 32 | u64::from(client.number)
 }

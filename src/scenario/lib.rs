@@ -17,8 +17,7 @@ pub mod failure;
 pub mod file;
 #[doc(hidden)]
 pub mod models;
-#[doc(hidden)]
-pub mod names;
+mod names;
 #[doc(hidden)]
 pub mod page;
 #[doc(hidden)]

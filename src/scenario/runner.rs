@@ -6,7 +6,6 @@ use crate::file::faults::{FileFault, ends};
 use crate::file::{Scenario, roles_of};
 use crate::model::Count;
 use crate::models::{AnyModel, Models};
-use crate::names::Names;
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
@@ -17,8 +16,8 @@ use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::{Band, Metrics};
-use netsplit::node::NodeId;
-use netsplit::page::{Entry, EntryKind, Recording};
+use netsplit::node::{Names, NodeId};
+use netsplit::page::{Entry, Recording};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Observed};
@@ -31,7 +30,6 @@ pub struct Runner {
     pub model: Arc<dyn AnyModel>,
     pub scenario: Arc<Scenario>,
     pub experiment: Experiment<'static>,
-    /// Empty unless the model [hides ids](AnyModel::hides_ids).
     pub names: Names,
     /// The checks of the model that the scenario does not ask for. Pages say which of them a run violates.
     others: Option<Box<Runner>>,
@@ -165,7 +163,7 @@ impl Runner {
             model: model.clone(),
             scenario: scenario.clone(),
             experiment,
-            names: if model.hides_ids() { Names::of(sim.world()) } else { Names::default() },
+            names: Names::of(sim.world()),
             others: None,
             counts: model.counts(),
             file_faults,
@@ -253,18 +251,12 @@ impl Runner {
         let (run, mut tally) =
             self.experiment.count(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
         let stale = run.stale();
-        let Run { mut sim, plan, drawn, mut checks, .. } = run;
-        for breach in checks.iter_mut().filter_map(|check| check.breach.as_mut()) {
-            if !breach.moments.is_empty() {
-                breach.how = self.names.clients(&breach.how);
-                breach.drawing = self.names.clients(&breach.drawing);
-            }
-        }
+        let Run { mut sim, plan, drawn, checks, .. } = run;
         let (listener, metrics, impact, digest, recording) = observers.expect("observers were attached");
         let impact = sim.observer(impact).clone();
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
-        if !self.names.is_empty() {
+        if self.model.hides_ids() {
             recording.hide_ids();
         }
         let others =
@@ -321,16 +313,7 @@ impl Runner {
 
     /// Returns the [account](Experiment::account) of a trial that violates `check`.
     pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-        let mut entries = self.experiment.account(trial, check);
-        let is_promise = self.experiment.promises.iter().any(|promise| promise.name() == check);
-        for entry in &mut entries {
-            match entry.kind {
-                EntryKind::Fault => entry.text = self.names.nodes(&entry.text),
-                EntryKind::Violation if is_promise => entry.text = self.names.clients(&entry.text),
-                _ => {}
-            }
-        }
-        entries
+        self.experiment.account(trial, check)
     }
 
     fn file_faults_from(&self, ready: Time) -> Vec<FileFault> {

@@ -18,6 +18,7 @@ mod history_files;
 mod impact;
 mod kills;
 mod measures;
+mod names;
 mod outbox;
 mod plots;
 mod processing_time;

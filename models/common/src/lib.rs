@@ -39,3 +39,9 @@ pub fn validate_span(name: &str, span: Duration) -> Result<(), String> {
 pub fn majority(count: usize) -> usize {
     count / 2 + 1
 }
+
+/// Returns what stands between a value and its term, epoch or version: `@`, or these words in a failure report.
+#[doc(hidden)]
+pub fn at(words: &str) -> &str {
+    if netsplit::node::prints_names() { words } else { "@" }
+}

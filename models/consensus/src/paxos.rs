@@ -21,6 +21,7 @@
 mod consensus;
 mod mistake;
 pub mod parameters;
+mod text;
 mod votes;
 
 pub use consensus::Consensus;
@@ -34,7 +35,6 @@ use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::time::Duration;
 
 /// The number of a proposal. Ballots are totally ordered, and no two proposers use the same one. Displayed as `7.n4`.
@@ -44,12 +44,6 @@ pub struct Ballot {
     pub round: u64,
     /// The proposer that made the proposal.
     pub proposer: NodeId,
-}
-
-impl fmt::Debug for Ballot {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.round, self.proposer)
-    }
 }
 
 /// A proposed value: the proposer that is to be elected.
@@ -62,12 +56,6 @@ pub struct Vote {
     pub ballot: Ballot,
     /// The value.
     pub value: Value,
-}
-
-impl fmt::Debug for Vote {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}@{:?}", self.value, self.ballot)
-    }
 }
 
 /// The messages between proposers and acceptors.
@@ -167,7 +155,7 @@ pub enum Backoff {
 }
 
 /// How far a proposer has got.
-#[derive(Clone, Debug, Hash, PartialEq, Eq)]
+#[derive(Clone, Hash, PartialEq, Eq)]
 enum Phase {
     /// No ballot is under way.
     Waiting,

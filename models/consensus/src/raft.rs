@@ -69,6 +69,7 @@ pub use transfer::Operator;
 
 use crate::key_value::StateMachine;
 use netsplit::prelude::*;
+use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -108,7 +109,7 @@ impl<S: Service> fmt::Debug for Entry<S> {
             Command::Apply(command) => write!(f, "{command:?}")?,
             Command::Members(members) => write!(f, "{members:?}")?,
         }
-        write!(f, "@{}", self.term)
+        write!(f, "{}{}", at(" of term "), self.term)
     }
 }
 

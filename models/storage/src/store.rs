@@ -62,6 +62,7 @@ pub use replica::{Replica, Timer};
 
 use netsplit::client::{ClientOptions, KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
+use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;
@@ -78,7 +79,7 @@ pub struct Numbered {
 /// Displayed as `n5/3@2`: written by n5 in its third operation, with number 2.
 impl fmt::Debug for Numbered {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}@{}", self.value, self.number)
+        write!(f, "{:?}{}{}", self.value, at(" with version "), self.number)
     }
 }
 

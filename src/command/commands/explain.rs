@@ -10,7 +10,6 @@ use netsplit::check::experiment::{End, Trial};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::plot::Drawing;
-use netsplit::promise::Promise;
 use netsplit::time::{Time, seconds};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Observe, Runner, reason};
@@ -84,9 +83,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
-    let text = runner.names.nodes(&explanation.to_string());
-    let is_history = finished.violated().is_some_and(|check| check.when == Promise::WHEN);
-    say_fitted(&if is_history { runner.names.clients(&text) } else { text });
+    say_fitted(&runner.names.show(&explanation));
     if !options.against.is_empty() {
         let small = match &explanation {
             Explanation::Fails(explained) => explained.shrunk.as_ref().map(|shrunk| &shrunk.case),

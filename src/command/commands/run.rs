@@ -75,7 +75,11 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
     let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &figures));
     let mut directory = directory.transpose()?;
-    let trace = options.trace.as_deref().map(|path| Trace::create(path, runner.names.clone())).transpose()?;
+    let trace = options
+        .trace
+        .as_deref()
+        .map(|path| Trace::create(path, runner.model.hides_ids().then(|| runner.names.clone())))
+        .transpose()?;
     let format = options.trace.as_deref().map(format_of).transpose()?.flatten();
     let trace = trace.filter(|_| format.is_none());
     let seed = options.seed.unwrap_or(scenario.content.seed);

@@ -2,9 +2,9 @@
 
 use crate::system::output::PartialFile;
 use anyhow::{Result, bail};
+use netsplit::node::Names;
 use netsplit::page::{Format, Recording};
 use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
-use netsplit_scenario::names::Names;
 use serde_json::json;
 use std::cell::RefCell;
 use std::io::{self, Write};
@@ -42,13 +42,13 @@ pub(crate) struct Trace(Rc<RefCell<Inner>>);
 
 struct Inner {
     file: PartialFile,
-    names: Names,
+    names: Option<Names>,
     /// The first write error. Nothing is written after it.
     failed: Option<io::Error>,
 }
 
 impl Trace {
-    pub(crate) fn create(path: &Path, names: Names) -> Result<Trace> {
+    pub(crate) fn create(path: &Path, names: Option<Names>) -> Result<Trace> {
         Ok(Trace(Rc::new(RefCell::new(Inner { file: PartialFile::create(path)?, names, failed: None }))))
     }
 
@@ -64,7 +64,7 @@ impl Trace {
 impl Observer for Trace {
     fn observe(&mut self, record: Record<'_>) {
         let mut inner = self.0.borrow_mut();
-        let line = line(record, &inner.names);
+        let line = line(record, inner.names.as_ref());
         if inner.failed.is_none()
             && let Err(error) = writeln!(inner.file.writer, "{line}")
         {
@@ -76,7 +76,7 @@ impl Observer for Trace {
 /// A node's state is written after each of its events, up to this length.
 const LONGEST_STATE: usize = 4_096;
 
-fn line(record: Record<'_>, names: &Names) -> String {
+fn line(record: Record<'_>, names: Option<&Names>) -> String {
     // A long run has millions of events, and a map for each would take most of the time.
     macro_rules! fields {
         ($event:literal, $($name:literal: $value:expr),+) => {
@@ -126,8 +126,8 @@ fn line(record: Record<'_>, names: &Names) -> String {
             fields!("responded", "client": client, "operation": operation, "outcome": outcome, "value": format!("{value:?}"))
         }
     };
-    let named = if names.is_empty() { None } else { subject(record.what) };
-    let named = named.map(|ids| format!(",\"named\":{}", json!(names.nodes(&ids)))).unwrap_or_default();
+    let named = names.and_then(|names| names.scope(|| subject(record.what)));
+    let named = named.map(|named| format!(",\"named\":{}", json!(named))).unwrap_or_default();
     format!("{{{fields}{named},\"nanoseconds\":{}}}", record.time.as_nanoseconds())
 }
 

@@ -50,7 +50,7 @@ impl Names {
     }
 
     /// Returns the names of the current scope.
-    fn current() -> Names {
+    pub(crate) fn current() -> Names {
         // The destructor of another thread-local may print an id.
         SCOPE.try_with(|scope| scope.borrow().names.clone()).unwrap_or_default()
     }
@@ -89,6 +89,13 @@ impl fmt::Debug for Names {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter()).finish()
     }
+}
+
+/// Returns whether a failure report is being formatted, in which a [`NodeId`](crate::node::NodeId) prints the name of its node.
+///
+/// A type that uses an id only to be unique, such as a ballot, can then print something that does not look like a node.
+pub fn prints_names() -> bool {
+    Names::current().0.is_some()
 }
 
 /// Returns the name of the node with this index, inside a [scope](Names::scope).

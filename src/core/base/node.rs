@@ -12,6 +12,7 @@ use std::str::FromStr;
 
 #[doc(hidden)]
 pub use names::Names;
+pub use names::prints_names;
 
 /// The id of a node: its index in the order in which nodes were added. Displayed as `n3`, and in failure reports
 /// as the name of the node.

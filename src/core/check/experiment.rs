@@ -197,7 +197,8 @@ impl Experiment<'_> {
     ) -> Result<(Run, Evidence), Checked> {
         let (mut sim, mut plan, mut drawn, healed) = self.start(trial, observe)?;
         let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
-        let Judgement { checks, story, mut evidence } = self.judgement(&mut sim, trial, healed);
+        let Judgement { mut checks, story, mut evidence } = self.judgement(&mut sim, trial, healed);
+        self.name_by_repeating(trial, sim.world(), &mut checks);
 
         for ((property, unmet), inconclusive) in
             self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
@@ -220,16 +221,25 @@ impl Experiment<'_> {
     }
 
     fn judgement(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> Judgement {
-        let seen: Vec<usize> =
-            self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect();
+        let seen = self.observe_promises(sim);
+        let mut judgement = self.judge_with_ids(sim, trial, healed, &seen);
+        self.name_at_end(sim, healed, &seen, &mut judgement.checks);
+        judgement
+    }
+
+    fn observe_promises(&self, sim: &mut Engine) -> Vec<usize> {
+        self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
+    }
+
+    fn judge_with_ids(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time, seen: &[usize]) -> Judgement {
         let judge = Judge::new(&self.properties, healed);
         let Some(Programs { is_cancelled, .. }) = Programs::of(sim.world()) else {
-            return self.finish(sim, trial, healed, judge, &seen);
+            return self.finish(sim, trial, healed, judge, seen);
         };
 
         let interrupted = || is_cancelled() || trial.interrupted.is_some_and(|interrupted| interrupted());
         let trial = Trial { interrupted: Some(&interrupted), ..*trial };
-        let mut judgement = self.finish(sim, &trial, healed, judge, &seen);
+        let mut judgement = self.finish(sim, &trial, healed, judge, seen);
         // The programs were stopped in the middle of a turn, so the run proves nothing.
         if is_cancelled() {
             judgement.checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
@@ -402,18 +412,21 @@ impl Experiment<'_> {
         Trial { stop: Stop::At(&violated.name), limit, ..Trial::case(case) }
     }
 
-    /// Runs a case. Returns how it violates `violated`, if it does, and a recording of the run if `listens`.
+    /// Runs a case. Returns how it violates `violated`, if it does, and a recording of the run if `listens`. The reason
+    /// has ids.
     pub(super) fn repeat(&self, case: &Case, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
         self.repeat_trial(&self.trial_of(case, violated), violated, listens)
     }
 
     fn repeat_trial(&self, trial: &Trial<'_>, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
         let mut listener = None;
-        let run = self.run(trial, &mut |sim| {
+        let started = self.start(trial, &mut |sim| {
             sim.detach_all();
             listener = listens.then(|| sim.observe(Listener::default()));
         });
-        let Ok(Run { sim, checks, .. }) = run else { return Default::default() };
+        let Ok((mut sim, _, _, healed)) = started else { return Default::default() };
+        let seen = self.observe_promises(&mut sim);
+        let Judgement { checks, .. } = self.judge_with_ids(&mut sim, trial, healed, &seen);
         let same = checks.iter().find(|check| check.name == violated.name && !check.holds());
         let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
         (same.map(Failure::of), heard)
@@ -451,7 +464,12 @@ impl Experiment<'_> {
         let is_eventual = !violated.must_hold(When::Always);
         let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
         let permits = |fault: &_| allowed.permits(fault);
-        shrink(&Subject { run: &run, is_eventual, permits: &permits }, case, options, progress, is_stopped)
+        let subject = Subject { run: &run, is_eventual, permits: &permits };
+        let shrunk = shrink(&subject, case, options, progress, is_stopped)?;
+
+        let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(&shrunk.case, violated) };
+        let named = self.named_failure(&trial, violated).filter(|_| !is_cancelled());
+        Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
     }
 }
 

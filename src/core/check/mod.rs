@@ -16,6 +16,7 @@ pub mod faults;
 pub mod finding;
 mod harness;
 mod programs;
+mod reasons;
 #[doc(hidden)]
 pub mod regressions;
 mod released;

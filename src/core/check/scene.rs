@@ -5,23 +5,21 @@
 
 use super::experiment::{Experiment, Trial};
 use super::report::Cause;
-use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
-use crate::judging::involved::{Seen, describe_nodes, named, needed};
-use crate::judging::judge::{Breach, Checked, Judge};
-use crate::judging::property::{Memory, Property, When};
+use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
+use crate::judging::judge::{Breach, Checked};
+use crate::judging::property::When;
 use crate::observe::record::{Observer, Record, What};
-use crate::observe::state;
-use crate::observe::story::{Moment, Story};
+use crate::observe::state::{self, Change};
+use crate::observe::story::{Moment, Story, Topic};
 use crate::simulation::{Engine, Observed};
+use crate::world::World;
 use std::fmt;
 
-/// The lines of the states and the rows of the drawing together. With the violation and three headings, they fill a screen of 25.
-const LINES: usize = 21;
-/// The drawing may have this many rows, however long the states are.
-const ROWS: usize = 14;
+/// The max number of rows of a diagram. With the check and the headings above them, they fit a screen of 25 lines.
+const ROWS: usize = 18;
 
 /// The state of the nodes involved in a violation, and what led to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,10 +34,10 @@ pub struct Scene {
 impl fmt::Display for Scene {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Scene { state, story } = self;
-        if !state.is_empty() {
-            writeln!(f, "  state of the nodes involved, with what the last event changed:\n{state}")?;
-        }
-        if story.is_empty() { Ok(()) } else { write!(f, "  what led to it:\n{story}") }
+        let story = (!story.is_empty()).then(|| format!("  what led to it:\n{story}"));
+        let state = (!state.is_empty())
+            .then(|| format!("  state of the nodes involved, with what the last event changed:\n{state}"));
+        f.write_str(&story.into_iter().chain(state).collect::<Vec<_>>().join("\n"))
     }
 }
 
@@ -82,6 +80,46 @@ impl Observer for Events {
             _ => {}
         }
         self.story.observe(record);
+    }
+}
+
+/// The part of a run that a violation is about.
+#[derive(Default)]
+struct Focus {
+    /// The nodes whose state is shown, each with the line up to which it is followed.
+    shown: Map<NodeId, usize>,
+    /// See [`Moment::lines`].
+    lines: Set<usize>,
+    /// See [`Moment::ends`].
+    ends: Map<NodeId, usize>,
+}
+
+impl Events {
+    /// Focuses on the responses that clients got at these moments, and on their senders. Returns `None` if there are none.
+    fn at_responses(&self, moments: &[(NodeId, Time)]) -> Option<Focus> {
+        let mut focus = Focus::default();
+        for &(client, time) in moments.iter().filter(|moment| !self.pending.contains(moment)) {
+            let end = self.story.lines_until(time);
+            focus.ends.entry(client).and_modify(|known| *known = end.max(*known)).or_insert(end);
+            if let Some((line, server, handled)) = self.story.last_received(client, end) {
+                focus.lines.insert(line);
+                focus.shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
+            }
+        }
+        Some(focus).filter(|focus| !focus.ends.is_empty())
+    }
+
+    /// Focuses on these nodes at the end of the run, and on the last event if that violated the check.
+    fn at_end(&self, involved: &Set<NodeId>, is_by_event: bool, world: &World) -> Focus {
+        let last = self.handled.last().map_or(0, |(_, line)| *line);
+        let changed = self.handled.iter().rev().take_while(|(_, line)| *line == last).copied();
+        let mut shown: Map<NodeId, usize> = involved.iter().map(|node| (*node, usize::MAX)).collect();
+        shown.extend(changed.filter(|(node, _)| is_by_event || involved.contains(node)));
+
+        // If something did not happen, any node may be the reason.
+        let ends = world.ids().filter(|node| !is_by_event || shown.contains_key(node));
+        let ends = ends.map(|node| (node, self.story.len())).collect();
+        Focus { shown, lines: is_by_event.then_some(last).into_iter().collect(), ends }
     }
 }
 
@@ -137,6 +175,16 @@ impl Follower {
         changed
     }
 
+    /// Returns how the event in `line` changed a node.
+    fn changes(&self, node: NodeId, line: usize) -> Vec<Change> {
+        match self.seen(node, line) {
+            Seen { before: Some(before), after: Some(after), .. } if before != after => {
+                state::changes(before, after)
+            }
+            _ => Vec::new(),
+        }
+    }
+
     /// Returns the state of a node before and after the event in `line`.
     fn seen(&self, node: NodeId, line: usize) -> Seen<'_> {
         let states = &self.states[&node];
@@ -167,74 +215,47 @@ impl Experiment<'_> {
     /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
     pub fn cause_of(&self, mut sim: Engine, healed: Time, violated: &Checked) -> Cause {
         let names = Names::of(sim.world());
-        let Breach { how, at, moments, .. } = violated.breach.clone().unwrap_or_default();
-        let property = self.properties.iter().find(|property| property.name == violated.name);
-        let always = property.filter(|property| property.when == When::Always);
-        let (mut memory, mut before) = (property.map(Property::start).unwrap_or_default(), Memory::default());
-        let mut judge = Judge::new(&self.properties, healed);
         let mut follower = names.scope(|| Follower::new(&mut sim));
-        let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
-            judge.ask(sim.world(), sim.now());
+        let mut follow = |sim: &Engine| {
             names.scope(|| follower.follow(sim));
-            always.is_some_and(|property| {
-                // A copy for each event would take long: the memory may grow.
-                if sim.now() >= at {
-                    before = memory.clone();
-                }
-                property.ask(&mut memory, sim.world()).is_err()
-            })
+            false
         };
-        if caught(|| names.in_notes(|| self.drive(&mut sim, at, healed, &mut judge, &mut watch))).is_err() {
-            // The event that panicked has not been followed.
-            let _ = caught(|| names.scope(|| follower.follow(&sim)));
-        }
+        let memory = names.in_notes(|| self.run_to_violation(&mut sim, healed, violated, &mut follow));
         let (events, world) = (sim.observer(follower.events), sim.world());
-        let last = events.handled.last().map_or(0, |(_, line)| *line);
-        // The nodes whose state is shown, each with the line up to which it is followed.
-        let mut shown: Map<NodeId, usize> = Map::new();
-        let (mut moment, mut ends) = (Set::new(), Map::new());
-        let moments: Vec<_> = moments.iter().copied().filter(|it| !events.pending.contains(it)).collect();
-        if moments.is_empty() {
-            let needed = property.map(|property| needed(property, &before, world)).unwrap_or_default();
-            shown.extend(named(&how, world).into_iter().chain(needed).map(|node| (node, usize::MAX)));
-            let is_always = violated.must_hold(When::Always);
-            let changed = events.handled.iter().rev().take_while(|(_, line)| *line == last).copied();
-            let changed: Vec<_> = changed.filter(|(node, _)| is_always || shown.contains_key(node)).collect();
-            shown.extend(changed);
-            if is_always {
-                moment.insert(last);
-                ends.extend(shown.keys().map(|node| (*node, events.story.len())));
-            } else {
-                // Something did not happen, and any node may be the reason.
-                ends.extend(world.ids().map(|node| (node, events.story.len())));
-            }
-        }
-        for (client, time) in moments {
-            let end = events.story.lines_until(time);
-            ends.entry(client).and_modify(|known: &mut usize| *known = end.max(*known)).or_insert(end);
-            if let Some((line, server, handled)) = events.story.last_received(client, end) {
-                moment.insert(line);
-                shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
-            }
-        }
-        let state: Vec<Seen<'_>> = shown.iter().map(|(node, line)| follower.seen(*node, *line)).collect();
-        let state = names.scope(|| describe_nodes(world, &state));
-        let changes = |node, line| match follower.seen(node, line) {
-            Seen { before: Some(before), after: Some(after), .. } if before != after => {
-                state::changes(before, after)
-            }
-            _ => Vec::new(),
-        };
-        let moment =
-            Moment { how: &how, lines: moment, ends, changed: follower.changed(), changes: &changes };
-        let rows = LINES.saturating_sub(state.lines().count()).max(ROWS);
-        let (diagram, waiting) = names.scope(|| match violated.must_hold(When::EventuallyAfterHeal) {
-            true => (
-                events.story.draw_stall(&moment, &named(&how, world), healed..sim.now(), rows),
-                world.waiting_tasks(),
-            ),
-            false => (events.story.draw_past(&moment, rows), String::new()),
+
+        let Breach { how, moments, .. } = violated.breach.clone().unwrap_or_default();
+        let property = self.properties.iter().find(|property| property.name == violated.name);
+        let reason = property.and_then(|property| Reason::of(property, &memory, world));
+        // A panic cannot be asked again, so its message has ids.
+        let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };
+        let (error, named) = reason.map_or((how, ids.clone()), |reason| (reason.with_names, reason.nodes));
+
+        let Focus { shown, lines, ends } = events.at_responses(&moments).unwrap_or_else(|| {
+            let mut involved = property.map(|property| needed(property, &memory, world)).unwrap_or_default();
+            involved.extend(named.iter().copied());
+            events.at_end(&involved, violated.must_hold(When::Always), world)
         });
-        Cause { diagram, state, waiting }
+        let topic = Topic::new(&violated.name, &error, &names);
+        let changes =
+            |node, line| if world.is_workload(node) { Vec::new() } else { follower.changes(node, line) };
+        let moment = Moment { topic: &topic, lines, ends, changed: follower.changed(), changes: &changes };
+
+        let ids = ids.into_iter().map(|node| (node.to_string(), world.name(node).to_string())).collect();
+        let states: Vec<Seen<'_>> = shown.iter().map(|(node, line)| follower.seen(*node, *line)).collect();
+        names.scope(|| {
+            let (diagram, waiting) = match violated.must_hold(When::EventuallyAfterHeal) {
+                true => {
+                    (events.story.draw_stall(&moment, &named, healed..sim.now(), ROWS), world.waiting_tasks())
+                }
+                false => (events.story.draw_past(&moment, ROWS), None),
+            };
+            Cause {
+                ids,
+                diagram,
+                waiting,
+                fields: summarize_nodes(world, &states, &topic),
+                state: describe_nodes(world, &states),
+            }
+        })
     }
 }

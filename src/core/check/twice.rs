@@ -2,9 +2,10 @@
 
 use super::experiment::{Experiment, Trial};
 use crate::base::caught::caught;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
 use crate::judging::judge::{Checked, Judge};
+use crate::observe::named::Named;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::state;
 use crate::simulation::Engine;
@@ -107,22 +108,24 @@ impl Experiment<'_> {
                 None => "nothing more".to_string(),
             }),
         };
-        let node = format!("{node} ({})", sim.world().name(node));
+        let node = sim.world().name(node).to_string();
         Ok(Some(Difference { node, handler: before.map(|entry| (entry.text.clone(), entry.time)), runs }))
     }
 
     fn transcript(&self, trial: &Trial<'_>, in_detail: bool) -> Result<(Vec<Entry>, Engine), Checked> {
         let (mut sim, _, _, healed) = self.start(trial, &mut Engine::detach_all)?;
         sim.is_compared = in_detail;
+        // The first comparison is the verdict, which names must not affect.
+        let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
         let state = |sim: &Engine, node: NodeId| {
-            let text = sim.world().state(node)?;
+            let text = names.scope(|| sim.world().state(node))?;
             Some(Entry { time: sim.now(), node, kind: Kind::State, text })
         };
         let mut log: Vec<Entry> = sim.world().ids().filter_map(|node| state(&sim, node)).collect();
-        let transcript = sim.observe(Transcript::default());
+        let transcript = sim.observe(Named { names: names.clone(), observer: Transcript::default() });
         let mut known = 0;
         let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
-            let new = &sim.observer(transcript).0[known..];
+            let new = &sim.observer(transcript).observer.0[known..];
             known += new.len();
             log.extend_from_slice(new);
             let handled = new.iter().filter(|entry| entry.kind == Kind::Handles);

@@ -62,6 +62,12 @@ impl<'s> Memories<'s> {
         if self.is_empty() { None } else { self.get(number).violated }
     }
 
+    /// Returns what a property remembers in the memory with this number.
+    pub(super) fn of(&self, property: &Property<'_>, number: u32) -> Memory {
+        let place = self.properties.iter().position(|other| other.name == property.name);
+        place.map_or_else(|| property.start(), |place| self.get(number).values.swap_remove(place))
+    }
+
     fn get(&self, number: u32) -> Remembered {
         self.known.lock().expect("no thread panics with the lock")[number].clone()
     }

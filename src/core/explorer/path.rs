@@ -2,10 +2,11 @@
 
 use super::catalogue::{Envelope, LocalEvent};
 use super::outcome::Violated;
-use super::successors::{Initial, NO_OUTCOME, StateSpace, StepKind};
+use super::successors::{Initial, MEMORY, NO_OUTCOME, StateSpace, StepKind};
 use super::{Counterexample, PathEvent, PathStep, Trail};
-use crate::base::node::NodeId;
-use crate::judging::involved::{Seen, describe_nodes, named, needed};
+use crate::base::node::{Names, NodeId};
+use crate::base::sorted::Set;
+use crate::judging::involved::{Reason, Seen, describe_nodes, needed, unnamed};
 use crate::observe::diagram::TextRow;
 use crate::observe::record::kind_of;
 use crate::world::World;
@@ -26,8 +27,9 @@ pub(super) fn counterexample(
     start: &Initial,
     steps: impl IntoIterator<Item = u32>,
     panicked: Option<StepKind>,
-    violated: Violated,
+    mut violated: Violated,
 ) -> Counterexample {
+    let names = Names::of(&space.catalogue.world);
     let fingerprint_of = |number: u32| space.catalogue.node_states[number].fingerprint;
     let (mut state, mut fingerprint) = start.clone();
     let mut before = state.clone();
@@ -38,7 +40,7 @@ pub(super) fn counterexample(
         // A panic comes after the steps that were taken.
         let _ = space.successors(&state, fingerprint, &mut successors, &mut Vec::new());
         let step = successors[index as usize];
-        let (mut row, act) = describe(space, &state, step.action);
+        let (mut row, act) = names.scope(|| describe(space, &state, step.action));
         let mut after = None;
         if step.outcome != NO_OUTCOME {
             let outcome = &space.catalogue.outcomes[step.outcome as usize];
@@ -56,12 +58,12 @@ pub(super) fn counterexample(
         fingerprint = step.fingerprint;
     }
     if let Some(action) = panicked {
-        let (row, act) = describe(space, &state, action);
+        let (row, act) = names.scope(|| describe(space, &state, action));
         rows.push(row);
         trail.steps.push(PathStep { act, after: None });
     }
     let drawing = draw(&space.catalogue.world, &rows, &trail);
-    let last = describe_states(space, &before, &state, &violated);
+    let last = describe_states(space, &before, &state, &mut violated);
     let Violated { property, reason, cause } = violated;
     Counterexample {
         property,
@@ -75,8 +77,9 @@ pub(super) fn counterexample(
     }
 }
 
-/// Describes the nodes that the last step changed, that the reason names, or whose state violates the property.
-fn describe_states(space: &StateSpace<'_>, before: &[u32], after: &[u32], violated: &Violated) -> String {
+/// Describes the nodes that the last step changed, that the reason names, or whose state violates the property. Words
+/// the reason with names.
+fn describe_states(space: &StateSpace<'_>, before: &[u32], after: &[u32], violated: &mut Violated) -> String {
     let world_in = |state: &[u32]| {
         let mut world = space.catalogue.world.clone();
         for (node, number) in state[..space.nodes].iter().enumerate() {
@@ -85,18 +88,29 @@ fn describe_states(space: &StateSpace<'_>, before: &[u32], after: &[u32], violat
         world
     };
     let (old, new) = (world_in(before), world_in(after));
-    let mut involved = named(&violated.reason, &new);
+    let mut involved = Set::new();
     involved.extend(new.ids().filter(|node| before[node.index()] != after[node.index()]));
     if let Some(property) = space.properties.iter().find(|property| property.name == violated.property) {
         involved.extend(needed(property, &property.start(), &new));
+        let memory = space.memories.of(property, space.header(before)[MEMORY]);
+        if let Some(reason) = Reason::of(property, &memory, &new).filter(|it| it.with_ids == violated.reason)
+        {
+            involved.extend(reason.nodes);
+            violated.reason = reason.with_names;
+        }
     }
-    let states: Vec<_> = involved.into_iter().map(|node| (node, old.state(node), new.state(node))).collect();
-    let seen = states.iter().map(|(node, before, after)| Seen {
-        node: *node,
-        before: before.as_deref(),
-        after: after.as_deref(),
-    });
-    describe_nodes(&new, &seen.collect::<Vec<_>>())
+    involved.extend(unnamed(&violated.reason, &new));
+
+    Names::of(&new).scope(|| {
+        let states: Vec<_> =
+            involved.into_iter().map(|node| (node, old.state(node), new.state(node))).collect();
+        let seen = states.iter().map(|(node, before, after)| Seen {
+            node: *node,
+            before: before.as_deref(),
+            after: after.as_deref(),
+        });
+        describe_nodes(&new, &seen.collect::<Vec<_>>())
+    })
 }
 
 fn describe(space: &StateSpace<'_>, state: &[u32], action: StepKind) -> (PathRow, PathEvent) {

@@ -2,16 +2,42 @@
 
 use super::property::{Memory, Property};
 use crate::base::caught::caught;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::observe::state;
+use crate::observe::story::Topic;
 use crate::world::World;
 
-/// Returns the nodes that a text names. `n4/1` is an operation, and names no node.
-pub(crate) fn named(text: &str, world: &World) -> Set<NodeId> {
-    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '/');
-    let nodes = words.filter_map(|word| word.parse::<NodeId>().ok());
-    nodes.filter(|node| node.index() < world.count()).collect()
+/// The error of a violated property.
+#[derive(Default)]
+pub(crate) struct Reason {
+    /// As the verdict has it.
+    pub(crate) with_ids: String,
+    pub(crate) with_names: String,
+    /// The nodes whose ids it prints.
+    pub(crate) nodes: Set<NodeId>,
+}
+
+impl Reason {
+    /// Evaluates a property again, on copies of its memory. Returns `None` if it holds or panics.
+    pub(crate) fn of(property: &Property<'_>, memory: &Memory, world: &World) -> Option<Reason> {
+        let ask = || caught(|| property.ask(&mut memory.clone(), world)).ok()?.err();
+        let with_ids = ask()?;
+        let (with_names, nodes) = Names::of(world).mentions(ask);
+        Some(Reason {
+            with_ids,
+            with_names: with_names?,
+            nodes: nodes.into_iter().map(NodeId::new).collect(),
+        })
+    }
+}
+
+/// Returns the nodes whose ids a user's text seems to have in place of their names, as the message of a panic does.
+pub(crate) fn unnamed(text: &str, world: &World) -> Set<NodeId> {
+    let node = |word: &str| {
+        word.parse().ok().filter(|node: &NodeId| node.index() < world.count() && world.name(*node) != word)
+    };
+    text.split(|c: char| !c.is_ascii_alphanumeric()).filter_map(node).collect()
 }
 
 /// Returns a minimal set of nodes whose state violates a property, by removing nodes as long as it stays violated.
@@ -40,6 +66,22 @@ pub(crate) struct Seen<'s> {
     pub(crate) node: NodeId,
     pub(crate) before: Option<&'s str>,
     pub(crate) after: Option<&'s str>,
+}
+
+/// Returns the name of each node that has fields about the topic, with these fields.
+pub(crate) fn summarize_nodes(world: &World, nodes: &[Seen<'_>], topic: &Topic<'_>) -> Vec<(String, String)> {
+    let all: Vec<&str> = nodes.iter().filter_map(|seen| seen.after).collect();
+    let matters = |name: &str, value: &str| name.is_empty() || topic.has_field(name) || topic.is_in(value);
+    let summary = |seen: &Seen<'_>| match seen.after {
+        Some(after) => state::summary(&world.initial_state(seen.node), after, &all, matters),
+        None => "is down".to_string(),
+    };
+
+    let nodes = nodes.iter().filter(|seen| !world.is_workload(seen.node));
+    nodes
+        .map(|seen| (world.name(seen.node).to_string(), summary(seen)))
+        .filter(|(_, fields)| !fields.is_empty())
+        .collect()
 }
 
 /// Describes the states of nodes after an event, with what the event changed.

@@ -176,6 +176,11 @@ impl<'j> Judge<'j> {
         self.settled
     }
 
+    /// Returns what the property called `name` remembers.
+    pub(crate) fn memory(&self, name: &str) -> Memory {
+        self.judged.iter().find(|it| it.property.name == name).map(|it| it.memory.clone()).unwrap_or_default()
+    }
+
     /// Returns whether the property called `name` must always hold and is violated.
     pub(crate) fn is_violated(&self, name: &str) -> bool {
         self.judged.iter().any(|Judged { property, first, .. }| {

@@ -42,6 +42,13 @@ impl fmt::Display for Address {
     }
 }
 
+impl Address {
+    /// Returns `message 4 from n3 to n1`.
+    pub(crate) fn in_words(self) -> String {
+        format!("message {} from {} to {}", self.number, self.from, self.to)
+    }
+}
+
 impl FromStr for Address {
     type Err = InvalidValue;
     fn from_str(text: &str) -> Result<Self, InvalidValue> {

@@ -5,6 +5,7 @@ pub mod digest;
 pub(crate) mod fields;
 pub mod impact;
 pub mod metrics;
+pub(crate) mod named;
 pub(crate) mod print;
 pub mod record;
 pub mod staleness;

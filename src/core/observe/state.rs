@@ -59,6 +59,51 @@ pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str
     lines
 }
 
+/// Describes a state in one line: the fields that differ from `initial`, or only those that `matter` if not all fit. Long
+/// values are cut to where they differ from those of the `others`.
+pub(crate) fn summary(
+    initial: &str,
+    state: &str,
+    others: &[&str],
+    matters: impl Fn(&str, &str) -> bool,
+) -> String {
+    let (initial, mut state) = (fields(initial), fields(state));
+    let others: Vec<Fields> = others.iter().copied().map(fields).collect();
+    let shown = |(name, value): &(String, String)| {
+        let others: Vec<&str> = others.iter().filter_map(|other| value_of(other, name)).collect();
+        labelled(name, &cut_beside(value, &others))
+    };
+
+    state.retain(|field| !initial.contains(field));
+    let all = state.iter().map(shown).collect::<Vec<_>>().join(", ");
+    if all.chars().count() <= LONGEST {
+        return all;
+    }
+
+    // The fields of a new variant are not in the initial state, but may never have changed.
+    let is_blank = |name: &str, value: &str| {
+        value_of(&initial, name).is_none() && ["0", "false", "None", "[]", "{}"].contains(&value)
+    };
+    state.retain(|(name, value)| matters(name, value) && !is_blank(name, value));
+    let mut state: Vec<String> = state.iter().map(shown).collect();
+    state.sort_by_key(|field| field.len() > LONGEST);
+    fitting(&state, LINE)
+}
+
+/// Returns a heading and a line for each pair of a name and a text, or `None` if there are none.
+pub(crate) fn list(heading: &str, entries: &[(String, String)]) -> Option<String> {
+    const MAX_ENTRIES: usize = 12;
+    let (shown, more) = entries.split_at(entries.len().min(MAX_ENTRIES));
+    let width = shown.iter().map(|(name, _)| name.chars().count()).max()?;
+
+    let mut lines = vec![format!("  {heading}:")];
+    lines.extend(shown.iter().map(|(name, text)| format!("    {name:width$}  {text}")));
+    if !more.is_empty() {
+        lines.push(format!("    and {} more", more.len()));
+    }
+    Some(lines.join("\n"))
+}
+
 /// The direction in which a field has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Trend {
@@ -75,6 +120,9 @@ pub(crate) struct Change {
     pub(crate) trend: Trend,
     /// The name of the field with both values, or with what differs.
     pub(crate) text: String,
+    /// The old and the new value, without the elements that both have.
+    pub(crate) removed: String,
+    pub(crate) added: String,
 }
 
 /// Returns the changes of the fields that both states have. Structs in a list that keeps its length have fields of their own, such as
@@ -105,9 +153,18 @@ fn changes_below(path: &str, before: &str, after: &str) -> Vec<Change> {
             Some((old, new)) if old > new => Trend::Down,
             _ => Trend::Other,
         };
-        changes.push(Change { text: labelled(&field, &changed(old, &new)), field, trend });
+        let [removed, added] = removed_and_added(old, &new);
+        changes.push(Change { text: labelled(&field, &changed(old, &new)), field, trend, removed, added });
     }
     changes
+}
+
+fn removed_and_added(old: &str, new: &str) -> [String; 2] {
+    let (old, new) = unwrapped(old, new);
+    match elements(old).zip(elements(new)) {
+        Some((old, new)) => [without(&old, &new), without(&new, &old)].map(|elements| elements.join(", ")),
+        None => [old, new].map(String::from),
+    }
 }
 
 /// Returns the fields in which two states differ, as they are in the first and in the second.
@@ -268,9 +325,14 @@ fn inside_some(text: &str) -> Option<&str> {
     text.strip_prefix("Some(")?.strip_suffix(')')
 }
 
+/// Returns whether a value is `None` inside any number of `Some`, which then tell it from `None`.
+fn wraps_none(text: &str) -> bool {
+    inside_some(text).map_or(text == "None", wraps_none)
+}
+
 /// Cuts a long value to where it first differs from `others`, and removes `Some` around a value.
 fn cut_beside(text: &str, others: &[&str]) -> String {
-    if let Some(text) = inside_some(text) {
+    if let Some(text) = inside_some(text).filter(|_| !wraps_none(text)) {
         return cut_beside(text, &others.iter().filter_map(|other| inside_some(other)).collect::<Vec<_>>());
     }
     if text.chars().count() <= LONGEST {
@@ -416,6 +478,13 @@ mod tests {
         assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(0, "{1, 2}")), "term: 2, 3 from keys");
         assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(2, "{}")), "keys: {1, 2, 3}");
         assert_eq!(lost(&node(2, "{1}"), &node(2, "{1, 2}")), "");
+    }
+
+    #[test]
+    fn nested_options_can_be_told_apart() {
+        assert_eq!(changed("None", "Some(None)"), "None -> Some(None)");
+        assert_eq!(changed("Some(None)", "Some(Some(None))"), "Some(None) -> Some(Some(None))");
+        assert_eq!(changed("Some(None)", "Some(Some(3))"), "Some(None) -> 3");
     }
 
     #[test]

@@ -344,7 +344,7 @@ impl Engine {
                 panic!(
                     "run_until: nothing is pending at {}, and the condition does not hold{}",
                     self.now,
-                    self.world.waiting_tasks()
+                    self.world.waiting_tasks().map(|list| format!("\n{list}")).unwrap_or_default()
                 );
             }
         }
@@ -353,7 +353,7 @@ impl Engine {
             self.step_limit,
             self.now,
             self.describe_pending(),
-            self.world.waiting_tasks()
+            self.world.waiting_tasks().map(|list| format!("\n{list}")).unwrap_or_default()
         );
     }
 

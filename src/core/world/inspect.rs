@@ -3,6 +3,7 @@
 use super::World;
 use crate::base::node::{Names, NodeId};
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
+use crate::observe::state;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Status;
 use crate::protocol::process::Style;
@@ -101,19 +102,18 @@ impl World {
         Some((process.process(), process.status()))
     }
 
-    /// Lists where the tasks of async nodes wait, in lines that each begin with a line break. Empty if there are none.
-    pub(crate) fn waiting_tasks(&self) -> String {
-        const SHOWN: usize = 12;
-        let mut lines = self.nodes.iter().zip(self.ids()).flat_map(|(node, id)| {
+    /// Lists where the tasks of async nodes wait, or returns `None` if there are none.
+    pub(crate) fn waiting_tasks(&self) -> Option<String> {
+        let waits = self.nodes.iter().zip(self.ids()).flat_map(|(node, id)| {
             let waits = node.process.iter().flat_map(|process| process.get().waiting_tasks());
-            waits.map(move |wait| format!("\n    {}  {wait}", self.name(id)))
+            waits.map(move |wait| (self.name(id).to_string(), wait))
         });
-        let shown: String = lines.by_ref().take(SHOWN).collect();
-        match lines.count() {
-            _ if shown.is_empty() => shown,
-            0 => format!("\n  tasks that still wait:{shown}"),
-            more => format!("\n  tasks that still wait:{shown}\n    and {more} more"),
-        }
+        state::list("tasks that still wait", &waits.collect::<Vec<_>>())
+    }
+
+    /// Returns whether a node runs the library's [`Client`](crate::client::Client), whose state explains no failure.
+    pub(crate) fn is_workload(&self, node: NodeId) -> bool {
+        self.roster.type_of(node.index()).starts_with(crate::protocol::client::MODULE)
     }
 
     /// Returns the names of the types of processes that nodes run.

@@ -214,6 +214,10 @@ impl Roster {
         groups.flat_map(|placed| placed.nodes.clone())
     }
 
+    pub(super) fn type_of(&self, node: usize) -> &'static str {
+        self.group(node).0.initial_processes.type_name()
+    }
+
     pub(super) fn types(&self) -> impl Iterator<Item = &'static str> {
         let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
         groups.map(|placed| placed.group.initial_processes.type_name())

@@ -280,7 +280,9 @@ impl Saved {
         let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
         let runner = Runner::new(models, scenario).with_context(inner)?;
         // Reports on programs print cases with the names of nodes.
-        let parse = |lines: String| lines.parse::<Case>().or_else(|_| runner.names.ids(&lines).parse());
+        let parse = |lines: String| {
+            lines.parse::<Case>().or_else(|_| crate::names::with_ids(&lines, &runner.names).parse())
+        };
         let case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
         runner.model.check_saved(&runner.scenario)?;
         check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;

@@ -1,5 +1,6 @@
 //! The specification of consensus: an object that is decided once.
 
+use super::text::shown;
 use netsplit::checker::Specification;
 use netsplit::prelude::*;
 
@@ -31,6 +32,6 @@ impl Specification for Consensus {
     }
 
     fn describe(&self, _: &&'static str, learned: Option<&NodeId>) -> String {
-        learned.map_or_else(|| "learn".to_string(), |learned| format!("learn {learned}"))
+        learned.map_or_else(|| "learn".to_string(), |learned| format!("learn {}", shown(*learned)))
     }
 }

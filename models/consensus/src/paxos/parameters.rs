@@ -1,5 +1,6 @@
 //! The Paxos model: its parameters, its nodes and its properties.
 
+use super::text::shown;
 use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, Value, Votes};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
@@ -99,8 +100,9 @@ impl Model for Paxos {
                 |decided| {
                     let learned: Map<Value, NodeId> =
                         decided.iter().map(|(node, value)| (*value, *node)).collect();
-                    let each =
-                        learned.iter().map(|(value, proposer)| format!("{proposer} has learned {value}"));
+                    let each = learned
+                        .iter()
+                        .map(|(value, proposer)| format!("{proposer} has learned {}", shown(*value)));
                     if learned.len() <= 1 { Ok(()) } else { Err(each.collect::<Vec<_>>().join(", ")) }
                 },
             ),
@@ -113,7 +115,9 @@ impl Model for Paxos {
                         .changed::<Proposer>(seen)
                         .filter_map(|node| world.get::<Proposer>(node)?.decided());
                     match changed.find(|value| !chosen.contains_key(value)) {
-                        Some(value) => Err(format!("no majority has voted for {value} in one ballot")),
+                        Some(value) => {
+                            Err(format!("no majority has voted for {} in one ballot", shown(value)))
+                        }
                         None => Ok(()),
                     }
                 },

@@ -1,5 +1,6 @@
 //! What is chosen and what is learned: what the properties of Paxos are made of.
 
+use super::text::shown;
 use super::{Acceptor, Value, Vote};
 use crate::majority;
 use netsplit::prelude::*;
@@ -31,7 +32,7 @@ impl Votes {
     pub(super) fn describe(&self, chosen: &Map<Value, Vote>) -> String {
         let by = |vote: &Vote| {
             let voters: Vec<String> = self.0[vote].iter().map(NodeId::to_string).collect();
-            format!("{} is chosen in ballot {:?} by {}", vote.value, vote.ballot, voters.join(" and "))
+            format!("{} is chosen in ballot {:?} by {}", shown(vote.value), vote.ballot, voters.join(" and "))
         };
         chosen.values().map(by).collect::<Vec<_>>().join(", ")
     }

@@ -3,6 +3,7 @@
 use super::{Command, Entry, Index, Service, Term};
 use crate::key_value::StateMachine;
 use netsplit::prelude::*;
+use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -23,7 +24,7 @@ pub struct Snapshot<S: Service = StateMachine> {
 impl<S: Service> fmt::Debug for Snapshot<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (term, index) = self.last_included;
-        write!(f, "1..={index}@{term}")
+        write!(f, "1..={index}{}{term}", at(" of term "))
     }
 }
 

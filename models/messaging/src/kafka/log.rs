@@ -3,6 +3,7 @@
 use super::Offset;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -28,13 +29,13 @@ pub struct OffsetAndEpoch {
 
 impl fmt::Debug for Record {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}@{}", self.id, self.leader_epoch)
+        write!(f, "{:?}{}{}", self.id, at(" of epoch "), self.leader_epoch)
     }
 }
 
 impl fmt::Debug for OffsetAndEpoch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}@{}", self.offset, self.epoch)
+        write!(f, "{}{}{}", self.offset, at(" of epoch "), self.epoch)
     }
 }
 

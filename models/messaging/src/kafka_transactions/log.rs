@@ -4,6 +4,7 @@ use crate::kafka::Offset;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
+use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -27,7 +28,7 @@ pub struct ProducerEpoch {
 
 impl fmt::Debug for ProducerEpoch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}@{}", self.id, self.epoch)
+        write!(f, "{}{}{}", self.id, at(" in epoch "), self.epoch)
     }
 }
 

@@ -65,7 +65,7 @@ impl Experiment<'_> {
     /// `violated` holds. Returns `None` if the case does not violate it.
     pub fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
         let (failure, heard) = self.repeat(case, violated, true);
-        let failure = failure?;
+        let failure = self.named_failure(&self.trial_of(case, violated), violated).or(failure)?;
         let end = if violated.must_hold(When::Always) { failure.time } else { Time::MAX };
         let suspects = self.suspects(case, &heard, end);
         let trial = self.trial_of(case, violated);
@@ -199,7 +199,7 @@ impl fmt::Display for Suspect {
             Suspect::Fault(spell) => write!(f, "{spell} (left out)"),
             Suspect::Place(spell) => write!(f, "{spell} (at another time and place)"),
             Suspect::Message(Message { address, kind, sent, arrived }) => {
-                write!(f, "{address} ({kind}), sent at {}, ", readable(*sent))?;
+                write!(f, "{} ({kind}), sent at {}, ", address.in_words(), readable(*sent))?;
                 match arrived {
                     Some(arrived) => write!(f, "handled at {}", readable(*arrived)),
                     None => f.write_str("never handled"),

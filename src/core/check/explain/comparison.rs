@@ -4,10 +4,12 @@
 
 use super::log::{Event, Key, Log};
 use super::readable;
+use crate::base::node::Names;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Run, Stop, Trial};
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
+use crate::observe::named::Named;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -86,9 +88,9 @@ impl Experiment<'_> {
         let mut log = None;
         let Run { sim, .. } = self.run(trial, &mut |sim| {
             sim.detach_all();
-            log = Some(sim.observe(Log::default()));
+            log = Some(sim.observe(Named { names: Names::of(sim.world()), observer: Log::default() }));
         })?;
-        Ok(log.map(|log| sim.observer(log).clone()).unwrap_or_default())
+        Ok(log.map(|log| sim.observer(log).observer.clone()).unwrap_or_default())
     }
 }
 
@@ -148,4 +150,4 @@ impl fmt::Display for Comparison {
 }
 
 /// The number of characters of an event that are printed.
-const LONGEST: usize = 100;
+const LONGEST: usize = 120;

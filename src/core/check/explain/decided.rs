@@ -40,7 +40,7 @@ impl Experiment<'_> {
     /// Runs a case that violates `violated` many times, and draws everything again from some moment on. Returns `None` if
     /// the case does not violate it.
     pub fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
-        let failure = self.repeat(case, violated, false).0?;
+        let failure = self.named_failure(&self.trial_of(case, violated), violated)?;
         let end = failure.time.as_nanoseconds();
         let times = (0..=MOMENTS).map(|place| Time::from_nanoseconds(end / MOMENTS * place));
         let mut moments = self.moments(case, violated, times.collect(), effort);
@@ -98,6 +98,11 @@ const SHOWN: usize = 8;
 
 impl fmt::Display for Decided {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.moments.is_empty() && self.moments.iter().all(|moment| moment.failed == moment.runs) {
+            let runs: usize = self.moments.iter().map(|moment| moment.runs).sum();
+            return write!(f, "fails with every timing tried ({runs} runs)");
+        }
+
         let mut moments: Vec<Moment> = self.moments.first().copied().into_iter().collect();
         match self.between() {
             Some([before, after]) => {
@@ -105,17 +110,17 @@ impl fmt::Display for Decided {
                 moments.extend([before, after]);
             }
             None => {
-                f.write_str("not decided at one moment")?;
+                f.write_str("no single moment decides it")?;
                 moments.extend(self.moments.get(self.moments.len() / 2));
             }
         }
         moments.dedup();
-        f.write_str(": how often the run fails if all randomness is resampled from a given time")?;
+        f.write_str(": runs that are the same up to a time, and random after it")?;
         for Moment { at, runs, failed } in moments {
-            write!(f, "\n  {failed:>3} of {runs:>2}  from {} on", readable(at))?;
+            write!(f, "\n  {failed:>3} of {runs:>2} fail if they are the same up to {}", readable(at))?;
         }
         if !self.events.is_empty() {
-            write!(f, "\nbetween the last two")?;
+            write!(f, "\nevents between the last two times")?;
         }
         for Event { time, text, .. } in self.events.iter().take(SHOWN) {
             write!(f, "\n    {:<10} {text}", readable(*time))?;

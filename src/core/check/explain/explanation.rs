@@ -1,6 +1,7 @@
 //! The whole explanation of a run, as `netsplit explain` prints it.
 
 use super::{Causes, Comparison, Decided, Effort, SingleFault, SingleFaults};
+use crate::base::node::Names;
 use crate::base::time::Time;
 use crate::check::Sweep;
 use crate::check::experiment::Experiment;
@@ -112,7 +113,7 @@ impl fmt::Display for Explained {
         writeln!(f, "`{}` is violated: {}", failure.property, failure.how)?;
         if let Some(Shrunk { case, .. }) = shrunk {
             writeln!(f, "\nthe smallest run found that fails in the same way")?;
-            case.to_string().lines().try_for_each(|line| writeln!(f, "    {line}"))?;
+            case.describe(&Names::current()).iter().try_for_each(|line| writeln!(f, "    {line}"))?;
         }
         writeln!(f, "\n{causes}")?;
         if let (Some(difference), Some(cause)) = (difference, causes.causes.first()) {

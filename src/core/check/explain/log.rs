@@ -5,6 +5,7 @@ use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::network::Address;
 use crate::observe::fields::{Fields, fields};
+use crate::observe::named::transmission;
 use crate::observe::record::{Observer, Record, What};
 use std::collections::BTreeMap;
 
@@ -88,13 +89,13 @@ impl Observer for Log {
                 if let Some(sent) = self.sent.get(&address) {
                     self.causes.insert(self.events.len(), (address.from, *sent));
                 }
-                let name = message_name(address, copy);
-                self.add(time, Some(address.to), name.clone(), format!("{name} {message:?}"));
+                let text = transmission([address.from, address.to], &format!("{message:?}"), copy, None);
+                self.add(time, Some(address.to), message_name(address, copy), text);
             }
             What::Dropped { address, copy, message, reason } => {
-                let name = message_name(address, copy);
-                let reason = format!("{reason:?}").to_lowercase();
-                self.add(time, Some(address.to), name.clone(), format!("{name} {message:?} lost: {reason}"));
+                let text =
+                    transmission([address.from, address.to], &format!("{message:?}"), copy, Some(reason));
+                self.add(time, Some(address.to), message_name(address, copy), text);
             }
             What::Fired { node, timer } => {
                 let name = format!("{node} timer {timer:?}");
@@ -121,11 +122,11 @@ impl Observer for Log {
             }
             What::Invoked { client, operation, value } => {
                 let name = format!("{client}/{operation} invoked");
-                self.add(time, Some(client), name, format!("{client}/{operation} asks {value:?}"));
+                self.add(time, Some(client), name, format!("{client} asks {value:?}"));
             }
             What::Responded { client, operation, outcome, value } => {
                 let outcome = format!("{outcome:?}").to_lowercase();
-                let text = format!("{client}/{operation} is answered {value:?} ({outcome})");
+                let text = format!("{client} is answered {value:?} ({outcome})");
                 self.add(time, Some(client), format!("{client}/{operation} responded"), text);
             }
             _ => {}

@@ -110,6 +110,17 @@ impl Experiment<'_> {
                 |failure| Weakness { fault, message: message.clone(), case: change.apply(case), failure };
             weaknesses.extend(outcome.map(weakness));
         }
+
+        // A branch cannot be repeated up to its violation, so its reason has ids.
+        let named = effort.map(&weaknesses, |weakness: &Weakness| {
+            let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&weakness.case) };
+            failure(&self.run(&trial, &mut |sim| sim.detach_all()).ok()?.checks)
+        });
+        for (weakness, named) in weaknesses.iter_mut().zip(named) {
+            if let Some(named) = named {
+                weakness.failure = named;
+            }
+        }
         Ok(SingleFaults { seed: case.seed, tried, weaknesses })
     }
 
@@ -205,7 +216,7 @@ impl fmt::Display for SingleFaults {
                     group.iter().take(SHOWN)
                 {
                     let how = failure.how.lines().next().unwrap_or_default();
-                    write!(f, "\n      {address} at {}: {how}", readable(*sent))?;
+                    write!(f, "\n      {}, sent at {}: {how}", address.in_words(), readable(*sent))?;
                 }
                 if group.len() > SHOWN {
                     write!(f, "\n      and {} more", group.len() - SHOWN)?;

@@ -4,7 +4,6 @@ use super::{Base, Case, Drawn, Redraw};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::{Time, format_span};
 use crate::faults::fault::{Change, Edit};
-use crate::network::Address;
 
 /// The max number of entries that are printed of a list.
 const MAX_ENTRIES: usize = 6;
@@ -37,15 +36,14 @@ impl Case {
         match self.base {
             Base::Drawn => None,
             Base::Lossless => Some("messages have random delays, and none is lost at random".to_string()),
-            Base::Constant(delay) => Some(format!("every{other} message takes {}", format_span(delay))),
+            Base::Constant(delay) => Some(format!("all{other} messages take {}", format_span(delay))),
         }
     }
 }
 
 impl Edit {
     /// Returns `message 4 from proposer-0 to acceptor-1 (Accept) is dropped`.
-    pub(crate) fn describe(&self) -> String {
-        let Address { from, to, number } = self.address;
+    fn describe(&self) -> String {
         let kind = self.kind.as_ref().filter(|kind| !kind.is_empty());
         let kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
         let fate = match self.change {
@@ -53,7 +51,7 @@ impl Edit {
             Change::Delay(delay) => format!("takes {}", format_span(delay)),
             Change::Duplicate(delay) => format!("has a duplicate that takes {}", format_span(delay)),
         };
-        format!("message {number} from {from} to {to}{kind} {fate}")
+        format!("{}{kind} {fate}", self.address.in_words())
     }
 }
 

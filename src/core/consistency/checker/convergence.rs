@@ -97,10 +97,10 @@ fn check_convergence(
         let first = *quiet.first.get_or_insert(index);
         if operations[first].value != operation.value {
             let sentence = format!(
-                "client {} reads {} and client {} {}, more than {convergence} after the last write and fault",
-                operations[first].client,
+                "{} reads {} and {} {}, more than {convergence} after the last write and fault",
+                operations[first].client.label(),
                 value_of(first),
-                operation.client,
+                operation.client.label(),
                 value_of(index),
             );
             return violated(object, operations, vec![first, index], index, sentence);

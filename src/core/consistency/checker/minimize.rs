@@ -81,7 +81,7 @@ pub(super) fn minimize(
     let sentence = sentence.unwrap_or_else(|| {
         let Bar { client, label, responded, .. } = object.bar(impossible);
         let when = responded.map(|moment| format!(" at {moment}")).unwrap_or_default();
-        format!("client {client}: {label}{when}, which no {valid_order} allows")
+        format!("{}: {label}{when}, which no {valid_order} allows", client.label())
     });
     let order: Vec<usize> = found.iter().map(|operation| operation.index).collect();
     let operations: Vec<usize> = smallest.iter().map(|operation| operation.index).collect();

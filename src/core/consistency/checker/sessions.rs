@@ -152,7 +152,7 @@ fn check_numbered(
         let version = if operation.is_initial { Some(0) } else { versions[value] };
         let Some(version) = version else {
             let sentence =
-                format!("client {} read {}, but nobody has written it", operation.client, value_of(index));
+                format!("{} read {}, but nobody has written it", operation.client.label(), value_of(index));
             return Ok(violated(object, operations, vec![index], index, sentence));
         };
         let is_read = operation.access == Access::Read;
@@ -173,7 +173,7 @@ fn explain(
     let (mut operations, mut reasons) = (Vec::new(), Vec::new());
     for constraint in cycle {
         let [first, second] = constraint.operations.map(|index| object.bar(index));
-        reasons.push(format!("client {} did {} and then {}", first.client, first.label, second.label));
+        reasons.push(format!("{} did {} and then {}", first.client.label(), first.label, second.label));
         let [one, other] = constraint.operations;
         for operation in [Some(one), Some(other), graph.writes[constraint.from], graph.writes[constraint.to]]
         {

@@ -80,13 +80,14 @@ impl Witness {
         let label = |bar: &Bar| shortened(&bar.label, LABEL);
         let layout = Layout::new(&self.bars, &|bar| label(bar).chars().count());
         let clients = by_client(&self.bars);
-        let margin = clients.iter().map(|(client, _)| client.to_string().len()).max().unwrap_or(0) + 9;
+        let name = |client: ClientId| client.node_name().unwrap_or_else(|| client.label());
+        let margin = clients.iter().map(|(client, _)| name(*client).chars().count()).max().unwrap_or(0) + 2;
         if margin + layout.width > WIDTH {
             return None;
         }
         let mut text = String::new();
         for (client, bars) in clients {
-            let mut line = format!("{:<margin$}", format!("client {client}"));
+            let mut line = format!("{:<margin$}", name(client));
             let mut column = 0;
             for bar in bars {
                 let (from, to) = layout.span(bar);
@@ -120,7 +121,7 @@ impl fmt::Display for Witness {
                 Some(place) => format!("{place}."),
                 None => "-".to_string(),
             };
-            writeln!(f, "  {place:>3} client {client}: {label} ({invoked} {end})")?;
+            writeln!(f, "  {place:>3} {}: {label} ({invoked} {end})", client.label())?;
         }
         if let hidden @ 1.. = self.operations.len().saturating_sub(self.bars.len()) {
             writeln!(f, "      and {hidden} more operations")?;

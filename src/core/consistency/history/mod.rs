@@ -20,6 +20,7 @@ mod text_log;
 pub use datum::Datum;
 pub use recorded::{Kind, Recorded, RecordedHistory};
 
+use crate::base::names;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::observe::record::{ClientNumbers, Observer, Record, What};
@@ -42,12 +43,26 @@ impl From<u64> for ClientId {
     }
 }
 
-/// `3` for client number 0 of node 3, `3.1` for number 1.
+impl ClientId {
+    /// Returns the name of the client's node, in a failure report.
+    pub(crate) fn node_name(self) -> Option<String> {
+        names::mention(usize::try_from(self.node).ok()?)
+    }
+
+    /// Returns the client as the subject of a sentence: its name, or `client 3`.
+    pub(crate) fn label(self) -> String {
+        if self.node_name().is_some() { self.to_string() } else { format!("client {self}") }
+    }
+}
+
+/// `3` for client number 0 of node 3, `3.1` for number 1. Failure reports have the name of the node.
 impl fmt::Display for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.number {
-            0 => write!(f, "{}", self.node),
-            number => write!(f, "{}.{number}", self.node),
+        match (self.node_name(), self.number) {
+            (Some(name), 0) => f.write_str(&name),
+            (Some(name), number) => write!(f, "{name} (session {})", u64::from(number) + 1),
+            (None, 0) => write!(f, "{}", self.node),
+            (None, number) => write!(f, "{}.{number}", self.node),
         }
     }
 }

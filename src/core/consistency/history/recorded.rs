@@ -21,9 +21,10 @@
 pub use super::event::{HistoryError, Kind, Recorded};
 
 use super::notation::Reader;
-use super::{Datum, keys, maps, order, text_log};
+use super::{ClientId, Datum, keys, maps, order, text_log};
 use crate::consistency::ranks::ranks;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 /// The events of a file. Each response follows its invocation, and each process has at most one operation open.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,6 +34,8 @@ pub struct RecordedHistory {
     is_final: Vec<bool>,
     has_responses_only: bool,
     warnings: Vec<HistoryError>,
+    /// The client behind each process, if the history comes from a simulation.
+    clients: BTreeMap<u64, ClientId>,
 }
 
 impl RecordedHistory {
@@ -121,7 +124,38 @@ impl RecordedHistory {
     #[cfg(feature = "files")]
     pub(in crate::consistency) fn with_events(&self, events: Vec<Recorded>) -> RecordedHistory {
         let has_responses_only = self.has_responses_only;
-        RecordedHistory { events, has_responses_only, ..RecordedHistory::default() }
+        RecordedHistory {
+            events,
+            has_responses_only,
+            clients: self.clients.clone(),
+            ..RecordedHistory::default()
+        }
+    }
+
+    /// Sets the clients that witnesses name for these processes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_clients(self, clients: BTreeMap<u64, ClientId>) -> RecordedHistory {
+        RecordedHistory { clients, ..self }
+    }
+
+    /// Makes new processes further clients on the nodes of their owners. Each pair has a process and its owner.
+    #[cfg(feature = "files")]
+    pub(in crate::consistency) fn with_owners(mut self, owners: &[(u64, u64)]) -> RecordedHistory {
+        let free = self.clients.values().map(|client| client.number + 1).max().unwrap_or(0);
+        for (number, (process, owner)) in (free..).zip(owners) {
+            if let Some(&owner) = self.clients.get(owner) {
+                self.clients.entry(*process).or_insert(ClientId { number, ..owner });
+            }
+        }
+        self
+    }
+
+    /// Returns the client of a process after this many unknown outcomes.
+    #[cfg(feature = "files")]
+    pub(in crate::consistency) fn client(&self, process: u64, unknown: u32) -> ClientId {
+        let first = self.clients.get(&process).copied().unwrap_or(process.into());
+        ClientId { number: first.number + unknown, ..first }
     }
 
     /// Returns what is uncertain about the meaning of the file.

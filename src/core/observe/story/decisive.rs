@@ -3,8 +3,9 @@
 //! The last events show the symptom, and the cause is often much earlier. No single rule finds it in all protocols, so several
 //! rankings take turns.
 
+use super::subject::{Topic, mentions};
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::Map;
 use crate::observe::state::{Change, Trend};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,9 +18,12 @@ const RARE: usize = 12;
 const MOST_ALIKE: usize = 4;
 /// A slice is longer than any drawing with so many lines.
 const LONGEST_SLICE: usize = 64;
+/// A change with a longer text comes last in its row, where it would be cut off.
+const LONG_CHANGE: usize = 80;
 
 /// The changes of some lines of a story.
 pub(super) struct Decisive<'c> {
+    topic: &'c Topic<'c>,
     changes: Map<usize, &'c [Change]>,
     /// The lines that change each field of each node, in order.
     writes: BTreeMap<(&'c str, NodeId), Vec<usize>>,
@@ -30,12 +34,12 @@ pub(super) struct Decisive<'c> {
 }
 
 impl<'c> Decisive<'c> {
-    /// `lines` has each line with its node and its changes, in order. `how` describes the violation.
-    pub(super) fn new(lines: &[(usize, NodeId, &'c [Change])], how: &'c str) -> Self {
+    /// `lines` has each line with its node and its changes, in order.
+    pub(super) fn new(lines: &[(usize, NodeId, &'c [Change])], topic: &'c Topic<'c>) -> Self {
         let (mut writes, mut kinds) = (BTreeMap::<_, Vec<usize>>::new(), BTreeMap::<_, Vec<usize>>::new());
         let mut first: BTreeMap<&str, NodeId> = BTreeMap::new();
         for &(line, node, changes) in lines {
-            for Change { field, trend, text } in changes {
+            for Change { field, trend, text, .. } in changes {
                 writes.entry((&**field, node)).or_default().push(line);
                 let is_own = *first.entry(text).or_insert(node) == node;
                 kinds.entry((&**field, *trend)).or_default().extend(is_own.then_some(line));
@@ -46,10 +50,10 @@ impl<'c> Decisive<'c> {
             let lines = lines.filter(|(_, _, changes)| changes.iter().any(|it| mentions(&it.text, value)));
             (value, lines.map(|(line, ..)| *line).collect::<Vec<usize>>())
         };
-        let mut mentions: Vec<_> = values(how).into_iter().map(changing).collect();
+        let mut mentions: Vec<_> = topic.values().map(changing).collect();
         mentions.retain(|(_, lines)| lines.len() <= MOST_MENTIONS);
         let changes = lines.iter().map(|&(line, _, changes)| (line, changes)).collect();
-        Decisive { changes, writes, mentions, kinds }
+        Decisive { topic, changes, writes, mentions, kinds }
     }
 
     /// Returns the lines that change a value that the violation names.
@@ -93,12 +97,17 @@ impl<'c> Decisive<'c> {
         lines
     }
 
-    /// Describes the changes of a line: those of named values first, and then the rare ones.
+    /// Describes the changes of a line: those of named values and fields first, and then the rare ones.
     pub(super) fn describe(&self, line: usize) -> Vec<String> {
         let mut changes: Vec<&Change> = self.changes.get(&line).copied().unwrap_or_default().iter().collect();
         changes.sort_by_key(|change| {
             let is_named = self.mentions.iter().any(|(value, _)| mentions(&change.text, value));
-            (!is_named, self.kinds[&(&*change.field, change.trend)].len())
+            (
+                change.text.len() > LONG_CHANGE,
+                !is_named,
+                !self.topic.has_field(&change.field),
+                self.kinds[&(&*change.field, change.trend)].len(),
+            )
         });
         changes.iter().map(|change| change.text.clone()).collect()
     }
@@ -129,50 +138,9 @@ pub(super) fn in_turns(rankings: Vec<Vec<usize>>) -> Vec<usize> {
     merged
 }
 
-/// Returns the values in a sentence: words, bracketed groups and entries of maps that have a digit. Names of nodes and bare numbers
-/// are left out, because they are often equal by chance.
-pub(super) fn values(text: &str) -> Set<&str> {
-    let (mut depth, mut last) = (0i32, [' '; 2]);
-    let words = text.split(|letter| {
-        depth += i32::from("([{".contains(letter)) - i32::from(")]}".contains(letter));
-        let follows_key = last[0].is_ascii_digit() && last[1] == ':';
-        last = [last[1], letter];
-        letter == ' ' && depth <= 0 && !follows_key
-    });
-    let words = words.map(|word| word.trim_end_matches([',', '.', ':', ';']));
-    let is_value = |word: &&str| word.parse::<NodeId>().is_err() && word.parse::<u64>().is_err();
-    words.filter(|word| word.contains(|letter: char| letter.is_ascii_digit())).filter(is_value).collect()
-}
-
-/// Returns whether `text` has this value, and not only as a part of a longer word.
-fn mentions(text: &str, value: &str) -> bool {
-    places(text, value).next().is_some()
-}
-
-/// Returns where `text` [`mentions`] a value.
-pub(super) fn places(text: &str, value: &str) -> impl Iterator<Item = usize> {
-    let is_word = |letter: char| letter.is_alphanumeric() || letter == '.';
-    let places = text.match_indices(value).map(|(at, _)| at);
-    places.filter(move |&at| !text[..at].ends_with(is_word) && !text[at + value.len()..].starts_with(is_word))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn values_are_words_and_groups_with_digits_but_not_nodes_or_bare_numbers() {
-        let found = values("n1 has committed (7, 12) as operation 13, in ballot 2.n4, and has 3: (5, true).");
-        assert_eq!(found.into_iter().collect::<Vec<_>>(), ["(7, 12)", "2.n4", "3: (5, true)"]);
-    }
-
-    #[test]
-    fn a_value_is_not_mentioned_by_a_longer_one() {
-        assert!(
-            mentions("log: removed (4, 12), now 3 entries", "(4, 12)") && mentions("vote: n3@1.n5", "1.n5")
-        );
-        assert!(!mentions("committed: b41", "b4") && !mentions("vote: n3@11.n5", "1.n5"));
-    }
 
     #[test]
     fn rankings_take_turns_and_repeat_no_line() {

@@ -5,13 +5,14 @@ use super::{Story, StoryEvent, StoryLine};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Duration;
+use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::diagram::{Diagram, Row, Shape};
-use crate::observe::record::DropReason;
+use crate::observe::named::transmission;
 use crate::observe::state::{cut, fitting};
 
 /// The max length of a message or a timer.
-const MAX_EVENT: usize = 90;
+const MAX_EVENT: usize = 110;
 /// Further effects of an event are left out if the text of its row would be longer.
 const MAX_TEXT: usize = 130;
 /// Longer names take turns in two lines of the heading.
@@ -46,7 +47,11 @@ impl Story {
     fn row(&self, places: &[usize], lanes: &Map<NodeId, usize>, late: Duration) -> Row {
         let &StoryLine { time, ref event, .. } = &self.lines[places[0]];
         let StoryEvent::Arrow { address, copy, message, lost } = event else {
-            return Row { time, shape: event.shape(lanes), text: cut(&event.with_address(), MAX_TEXT) };
+            let mut text = cut(&event.with_address(), MAX_TEXT);
+            if matches!(event, StoryEvent::Fault { fault: Fault::Partition(links), .. } if links.one_way) {
+                text += " (in this direction only)";
+            }
+            return Row { time, shape: event.shape(lanes), text };
         };
 
         let addresses: Vec<Address> =
@@ -56,17 +61,8 @@ impl Story {
         let [from, to] = [&senders, &receivers]
             .map(|nodes| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", "));
 
-        let copy = if *copy { "a duplicate of " } else { "" };
-        let message = format!("{copy}{}", cut(&format!("{message:?}"), MAX_EVENT));
-        let mut text = match lost {
-            None if receivers.len() == 1 => format!("{to} gets {message} from {from}"),
-            None => format!("{to} get {message} from {from}"),
-            Some(DropReason::Loss | DropReason::Edit) => {
-                format!("the network drops {message} from {from} to {to}")
-            }
-            Some(DropReason::Partition) => format!("the partition drops {message} from {from} to {to}"),
-            Some(DropReason::Crash) => format!("{to}, being down, cannot get {message} from {from}"),
-        };
+        let to = if receivers.len() > 1 { format!("each of {to}") } else { to };
+        let mut text = transmission([from, to], &cut(&format!("{message:?}"), MAX_EVENT), *copy, *lost);
         if let Some(sent) =
             self.sent_at.get(address).filter(|sent| lost.is_none() && time.since(**sent) > late)
         {

@@ -8,6 +8,7 @@ mod stall;
 mod subject;
 
 pub(crate) use past::Moment;
+pub(crate) use subject::Topic;
 
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};

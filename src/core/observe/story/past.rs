@@ -1,6 +1,7 @@
 //! Selects the lines of a story that led to a moment.
 
 use super::decisive::{Decisive, in_turns};
+use super::subject::Topic;
 use super::{Story, StoryEvent, StoryLine};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
@@ -8,13 +9,19 @@ use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::diagram::Diagram;
-use crate::observe::record::DropReason;
+use crate::observe::record::{DropReason, text_up_to};
 use crate::observe::state::Change;
+use std::collections::BTreeSet;
 
 /// The most lines with faults.
 pub(super) const FAULTS: usize = 4;
 /// The most lines whose changes are compared with each other.
 pub(super) const COMPARED: usize = 2_000;
+
+/// The number of bytes of a message that are searched for a subject.
+pub(super) const SEARCHED: usize = 2_000;
+/// The max number of messages that are drawn only because they have a value of the violation.
+const TOPICAL: usize = 6;
 
 /// The priority of a line if not all lines fit. Among equal ones, the latest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,8 +40,7 @@ enum Weight {
 
 /// The moment of a violation.
 pub(crate) struct Moment<'m> {
-    /// The description of the violation.
-    pub(crate) how: &'m str,
+    pub(crate) topic: &'m Topic<'m>,
     /// The lines of the moment itself.
     pub(crate) lines: Set<usize>,
     /// For each node involved, the number of lines up to the moment. Only the causal past of these nodes is drawn.
@@ -64,9 +70,12 @@ impl Story {
         };
         let (first, notes, lost) = (of(&[Weight::First]), of(&[Weight::Note]), of(&[Weight::Fourth]));
         let latest = of(&[Weight::Second, Weight::Third]);
-        let needed = [&first[..], &notes, &latest].concat();
+        let (topical, lost) = (self.topical(moment), self.distinct(lost.into_iter()));
+        let mut needed = [&first[..], &notes, &latest].concat();
+        needed.extend(topical.iter().filter(|place| !first.contains(place) && !latest.contains(place)));
 
-        let compared: Set<usize> = latest.iter().take(COMPARED).chain(&first).copied().collect();
+        let compared: Set<usize> =
+            latest.iter().take(COMPARED).chain(&first).chain(&topical).copied().collect();
         let changes = compared.iter().filter_map(|&place| {
             let node = self.lines[place].handler()?;
             Some((place, node, (moment.changes)(node, place)))
@@ -74,7 +83,7 @@ impl Story {
         let changes: Vec<_> = changes.collect();
         let changes: Vec<_> =
             changes.iter().map(|(place, node, changes)| (*place, *node, &changes[..])).collect();
-        let decisive = Decisive::new(&changes, moment.how);
+        let decisive = Decisive::new(&changes, moment.topic);
         let effects = |place| moment.lost(place).into_iter().chain(decisive.describe(place)).collect();
 
         let drawn = self.fitting(&[&needed[..], &lost].concat(), rows);
@@ -84,6 +93,7 @@ impl Story {
 
         let mut rankings = vec![
             decisive.named(),
+            topical,
             self.outliving(&compared),
             decisive.slice(moment.lines.iter().copied().collect(), |place| self.cause(place)),
             decisive.last_writes(|node| moment.ends.contains_key(node)),
@@ -162,6 +172,34 @@ impl Story {
         // The sort is stable, so the latest lines of a weight stay in front.
         weighted.sort_by_key(|&(weight, _)| weight);
         weighted
+    }
+
+    /// Returns deliveries of messages with a value of the violation, the latest first. They may be outside of the causal past,
+    /// like the confirmation of a write that is lost later.
+    fn topical(&self, moment: &Moment<'_>) -> Vec<usize> {
+        let end = moment.ends.values().copied().max().unwrap_or(0);
+        let is_topical = |place: &usize| match &self.lines[*place] {
+            StoryLine { event: StoryEvent::Arrow { message, lost: None, .. }, is_minor: false, .. } => {
+                moment.topic.is_in(&text_up_to(message, SEARCHED))
+            }
+            _ => false,
+        };
+
+        let mut topical = self.distinct((0..end).rev().take(COMPARED).filter(is_topical));
+        topical.truncate(TOPICAL);
+        topical
+    }
+
+    /// Returns these lines without repetitions of a message on the same link.
+    fn distinct(&self, places: impl Iterator<Item = usize>) -> Vec<usize> {
+        let mut seen = BTreeSet::new();
+        let is_new = |place: &usize| match &self.lines[*place].event {
+            StoryEvent::Arrow { address, message, .. } => {
+                seen.insert((address.from, address.to, message.fingerprint()))
+            }
+            _ => true,
+        };
+        places.filter(is_new).collect()
     }
 
     /// Returns the lines that fit into `rows` rows, the first ones of `ranked` before the others.

@@ -4,7 +4,7 @@
 //! that the error names and the nodes that fell silent, and leaves out events that still repeat at the end.
 
 use super::decisive::in_turns;
-use super::past::{COMPARED, FAULTS, Moment};
+use super::past::{COMPARED, FAULTS, Moment, SEARCHED};
 use super::subject::Subject;
 use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
@@ -20,8 +20,6 @@ use std::ops::Range;
 const SILENT: usize = 3;
 /// The max number of lost messages that are drawn before other events.
 const LOST: usize = 2;
-/// The number of bytes of a message that are searched for a subject.
-const SEARCHED: usize = 2_000;
 /// The max number of repeating kinds of events that are named.
 const NAMED_KINDS: usize = 5;
 
@@ -49,9 +47,8 @@ impl Story {
         rows: usize,
     ) -> Diagram {
         let stall = Stall::new(self, moment, waiting);
-        // The error of the property follows the judge's own words.
-        let subjects = Subject::all(moment.how.split_once(": ").map_or("", |(_, error)| error));
-        let (named, silent, mut unusual) = (stall.named(&subjects), stall.silent(nodes), stall.unusual());
+        let subjects = &moment.topic.subjects;
+        let (named, silent, mut unusual) = (stall.named(subjects), stall.silent(nodes), stall.unusual());
         let last_events = silent.iter().flat_map(|&(node, line)| [Some(line), stall.lost_after(node, line)]);
         let last_events: Vec<usize> = last_events.flatten().collect();
         let focus = *named.first().or(unusual.last()).unwrap_or(&stall.idle);
@@ -82,7 +79,7 @@ impl Story {
         let describe = |line: usize| {
             let mut changes =
                 self.lines[line].handler().map(|node| (moment.changes)(node, line)).unwrap_or_default();
-            changes.sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(&it.text, false)));
+            changes.sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(it, false)));
             let last =
                 silent.iter().find(|(_, last)| *last == line).map(|(node, _)| format!("{node} falls silent"));
             last.into_iter().chain(moment.lost(line)).chain(changes.into_iter().map(|it| it.text)).collect()
@@ -154,7 +151,7 @@ impl<'s> Stall<'s> {
             for line in 0..self.story.len() {
                 let mut changes = self.changes.get(&line).into_iter().flatten();
                 if subject.is_in(&text(line), is_strict)
-                    || changes.any(|it| subject.is_changed_by(&it.text, is_strict))
+                    || changes.any(|it| subject.is_changed_by(it, is_strict))
                 {
                     kinds.entry(self.kind(line)).or_default().insert(line);
                 }

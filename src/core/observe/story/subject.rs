@@ -1,10 +1,51 @@
 //! The things that the error of a property names, such as `order 17`, and whether a text is about them.
 
-use super::decisive::{places, values};
+use crate::base::node::{Names, NodeId};
+use crate::base::sorted::Set;
+use crate::observe::state::Change;
 
 /// A number after one of these words counts things, and names none.
 const BEFORE_COUNTS: [&str; 12] =
     ["and", "are", "but", "for", "from", "has", "have", "not", "only", "than", "the", "with"];
+
+/// Words count as equal if so many of their first letters are, as in `voted` and `votes`.
+const STEM: usize = 4;
+
+/// The values and words of a violation, by which a report selects events and fields.
+pub(crate) struct Topic<'t> {
+    pub(super) subjects: Vec<Subject<'t>>,
+    stems: Set<String>,
+}
+
+impl<'t> Topic<'t> {
+    /// Returns the topic of a check with this name and error. Nodes are not part of it.
+    pub(crate) fn new(check: &str, error: &'t str, names: &Names) -> Self {
+        let mut subjects = Subject::all(error);
+        subjects.retain(|subject| names.iter().all(|name| name != subject.value));
+        Topic { subjects, stems: stems(check).chain(stems(error)).collect() }
+    }
+
+    /// Returns the values that are recognized without a noun.
+    pub(super) fn values(&self) -> impl Iterator<Item = &'t str> {
+        self.subjects.iter().filter(|subject| subject.noun.is_none()).map(|subject| subject.value)
+    }
+
+    /// Returns whether the name of a field has one of the words.
+    pub(crate) fn has_field(&self, path: &str) -> bool {
+        stems(path.rsplit('.').next().unwrap_or(path)).any(|stem| self.stems.contains(&stem))
+    }
+
+    /// Returns whether a text has one of the values.
+    pub(crate) fn is_in(&self, text: &str) -> bool {
+        self.subjects.iter().any(|subject| subject.is_in(text, true))
+    }
+}
+
+fn stems(text: &str) -> impl Iterator<Item = String> {
+    let words = text.split(|letter: char| !letter.is_alphabetic());
+    let words = words.filter(|word| word.len() > 2 && !BEFORE_COUNTS.contains(word));
+    words.map(|word| word.to_lowercase().chars().take(STEM).collect())
+}
 
 /// A value that an error names.
 #[derive(Debug, PartialEq)]
@@ -16,7 +57,7 @@ pub(super) struct Subject<'t> {
 
 impl<'t> Subject<'t> {
     /// Returns the values in an error: those with digits, numbers after a word, and quoted strings.
-    pub(super) fn all(error: &'t str) -> Vec<Subject<'t>> {
+    fn all(error: &'t str) -> Vec<Subject<'t>> {
         let quoted = error.split('"').skip(1).step_by(2).filter(|text| !text.is_empty());
         let mut all: Vec<_> =
             values(error).into_iter().chain(quoted).map(|value| Subject { value, noun: None }).collect();
@@ -39,12 +80,10 @@ impl<'t> Subject<'t> {
         places(text, self.value).any(|at| self.follows_noun(&text[..at]) || !is_strict)
     }
 
-    /// Returns whether the description of a change adds or removes the value.
-    pub(super) fn is_changed_by(&self, change: &str, is_strict: bool) -> bool {
-        let change = change.split(", now ").next().unwrap_or(change);
-        let (field, values) = change.split_once(": ").unwrap_or(("", change));
-        let (old, new) = values.split_once(" -> ").unwrap_or(("", values));
-        self.is_in(old, false) != self.is_in(new, false) && (self.follows_noun(field) || !is_strict)
+    /// Returns whether a change adds or removes the value.
+    pub(super) fn is_changed_by(&self, change: &Change, is_strict: bool) -> bool {
+        self.is_in(&change.removed, false) != self.is_in(&change.added, false)
+            && (self.follows_noun(&change.field) || !is_strict)
     }
 
     fn follows_noun(&self, before: &str) -> bool {
@@ -54,9 +93,51 @@ impl<'t> Subject<'t> {
     }
 }
 
+/// Returns the values in a sentence: words, bracketed groups and entries of maps that have a digit. Ids of nodes and bare numbers
+/// are left out, because they are often equal by chance.
+fn values(text: &str) -> Set<&str> {
+    let (mut depth, mut last) = (0i32, [' '; 2]);
+    let words = text.split(|letter| {
+        depth += i32::from("([{".contains(letter)) - i32::from(")]}".contains(letter));
+        let follows_key = last[0].is_ascii_digit() && last[1] == ':';
+        last = [last[1], letter];
+        letter == ' ' && depth <= 0 && !follows_key
+    });
+    let words = words.map(|word| word.trim_end_matches([',', '.', ':', ';']));
+    let is_value = |word: &&str| word.parse::<NodeId>().is_err() && word.parse::<u64>().is_err();
+    words.filter(|word| word.contains(|letter: char| letter.is_ascii_digit())).filter(is_value).collect()
+}
+
+/// Returns whether `text` has this value, and not only as a part of a longer word.
+pub(super) fn mentions(text: &str, value: &str) -> bool {
+    places(text, value).next().is_some()
+}
+
+/// Returns where `text` [`mentions`] a value.
+fn places(text: &str, value: &str) -> impl Iterator<Item = usize> {
+    let is_word = |letter: char| letter.is_alphanumeric() || ".-".contains(letter);
+    let places = text.match_indices(value).map(|(at, _)| at);
+    places.filter(move |&at| !text[..at].ends_with(is_word) && !text[at + value.len()..].starts_with(is_word))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::observe::state::changes;
+
+    #[test]
+    fn values_are_words_and_groups_with_digits_but_not_nodes_or_bare_numbers() {
+        let found = values("n1 has committed (7, 12) as operation 13, in ballot 2.n4, and has 3: (5, true).");
+        assert_eq!(found.into_iter().collect::<Vec<_>>(), ["(7, 12)", "2.n4", "3: (5, true)"]);
+    }
+
+    #[test]
+    fn a_value_is_not_mentioned_by_a_longer_one() {
+        assert!(
+            mentions("log: removed (4, 12), now 3 entries", "(4, 12)") && mentions("vote: n3@1.n5", "1.n5")
+        );
+        assert!(!mentions("committed: b41", "b4") && !mentions("vote: n3@11.n5", "1.n5"));
+    }
 
     #[test]
     fn a_number_is_recognized_by_the_word_before_it() {
@@ -68,8 +149,9 @@ mod tests {
             assert!(order.is_in(text, true), "{text}");
         }
         assert!(!order.is_in("Publish { call: 17, order: 170 }", true) && order.is_in("Publish(17)", false));
-        assert!(order.is_changed_by("orders: {1} -> {1, 17}", true));
-        assert!(!order.is_changed_by("orders: {17} -> {17, 18}", true));
-        assert!(!order.is_changed_by("orders: added 20, now 17 entries", true));
+
+        let shop = |orders| format!("Shop {{ orders: {orders} }}");
+        let is_changed = |old, new| order.is_changed_by(&changes(&shop(old), &shop(new))[0], true);
+        assert!(is_changed("{1}", "{1, 17}") && !is_changed("{17}", "{17, 18}"));
     }
 }

@@ -318,3 +318,6 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
         &mut self.servers
     }
 }
+
+/// The beginning of the type name of every [`Client`].
+pub(crate) const MODULE: &str = module_path!();

@@ -6,7 +6,7 @@ use crate::packet::Purpose;
 use crate::wire::Topic;
 use netsplit::fault::Fault;
 use netsplit::links::Links;
-use netsplit::node::NodeId;
+use netsplit::node::{Names, NodeId};
 use netsplit::page::{Entry, EntryKind};
 use netsplit::record::DropReason;
 use netsplit::time::Time;
@@ -108,7 +108,7 @@ impl Account<'_> {
                     Vec::new(),
                 )
             }
-            _ => (format!("FAULT: {fault}; {}", lasting("ends")), Vec::new()),
+            _ => (format!("FAULT: {}; {}", Names::of(self.world).show(fault), lasting("ends")), Vec::new()),
         };
         let nodes = match fault {
             Fault::Partition(links) if links.to.len() < links.from.len() => links.to.clone(),

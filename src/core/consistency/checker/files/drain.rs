@@ -28,6 +28,7 @@ pub(super) fn without_drains(
     let mut events: Vec<Recorded> = Vec::new();
     // For each event, the events that come with it.
     let mut extra: Vec<Vec<Recorded>> = vec![Vec::new(); all.len()];
+    let mut owners = Vec::new();
     let dequeue =
         |event: &Recorded, value: Datum| Recorded { f: "dequeue".to_string(), value, ..event.clone() };
     for (&invoked, responded) in operations.by_ref().filter(|(index, _)| all[**index].f == "drain") {
@@ -58,6 +59,7 @@ pub(super) fn without_drains(
                 _ if is_alone => invocation.process,
                 _ => free.next().unwrap_or(u64::MAX),
             };
+            owners.push((process, invocation.process));
             let begin = Recorded { process, ..dequeue(invocation, Datum::Nil) };
             extra[if is_alone { responded } else { invoked }].push(begin);
             extra[responded].push(Recorded { process, ..dequeue(response, value) });
@@ -69,5 +71,5 @@ pub(super) fn without_drains(
         }
         events.extend(extra);
     }
-    Ok(Some(file.with_events(events)))
+    Ok(Some(file.with_events(events).with_owners(&owners)))
 }

@@ -163,7 +163,7 @@ fn calls(file: &RecordedHistory) -> Vec<(ClientId, usize)> {
         if event.kind == Kind::Invoke {
             *index = operations.next().unwrap_or_default();
         }
-        calls.push((ClientId { node: event.process, number: *number }, *index));
+        calls.push((file.client(event.process, *number), *index));
         *number += u32::from(event.kind == Kind::Info);
     }
     calls

@@ -114,7 +114,7 @@ impl<K: Content + Ord> Specification for Bank<K> {
         self.judge(history)?.err()?;
         let read = &history[impossible];
         let [seen, all] = self.sums(read).filter(|[seen, all]| seen != all)?;
-        let what = format!("client {} read balances with the sum {seen}{}", read.client, at(read));
+        let what = format!("{} read balances with the sum {seen}{}", read.client.label(), at(read));
         Some(format!("{what}, but there were only transfers, which keep it at {all}"))
     }
 

@@ -223,7 +223,7 @@ impl Specification for Cell {
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
         let entry = &history[impossible];
         let Some(CellResponse::Value(value)) = entry.response else { return None };
-        let start = format!("client {} got {value}{}, but", entry.client, super::at(entry));
+        let start = format!("{} got {value}{}, but", entry.client.label(), super::at(entry));
         if history.len() == 1 {
             return Some(format!("{start} no put or append writes that"));
         }

@@ -86,7 +86,7 @@ impl Specification for Counter {
             false if least == most => format!("{least}"),
             false => format!("between {least} and {most}"),
         };
-        Some(format!("client {} read {value}{}, but the value was {possible}", read.client, at(read)))
+        Some(format!("{} read {value}{}, but the value was {possible}", read.client.label(), at(read)))
     }
 
     fn describe(&self, operation: &CounterOperation, response: Option<&CounterResponse>) -> String {

@@ -193,8 +193,8 @@ impl<V: Content> Specification for Log<V> {
         });
         let (value, entry) = found.filter(|(_, entry)| entry.responded < Some(read.invoked))?;
         Some(format!(
-            "client {} read nothing at index {index}{}, but {value:?} had been appended there {}",
-            read.client,
+            "{} read nothing at index {index}{}, but {value:?} had been appended there {}",
+            read.client.label(),
             at(read),
             by(entry)
         ))

@@ -95,11 +95,8 @@ impl Specification for Mutex {
                 .any(|other| matches!(other.operation, Release(_)) && other.invoked > holder.invoked)
         };
         let holder = history.iter().find(|it| it.index != entry.index && acquires(it) && !is_released(it))?;
-        let [client, holder] = [entry.client, holder.client];
-        Some(format!(
-            "client {client} acquired the mutex{}, but client {holder} had not released it",
-            at(entry)
-        ))
+        let [client, holder] = [entry.client.label(), holder.client.label()];
+        Some(format!("{client} acquired the mutex{}, but {holder} had not released it", at(entry)))
     }
 
     fn describe(&self, operation: &MutexOperation, response: Option<&MutexResponse>) -> String {

@@ -81,10 +81,10 @@ pub(super) fn explain<V: Content>(
             (Take, _) => None,
         })
         .collect();
-    let (client, at) = (entry.client, at(entry));
+    let (client, at) = (entry.client.label(), at(entry));
     match (entry.response?, &others[..]) {
         (Value(value), []) => {
-            let start = format!("client {client} {took} {value:?}{at}, but");
+            let start = format!("{client} {took} {value:?}{at}, but");
             match found.len() {
                 1 => Some(format!("{start} nobody had {put} it")),
                 3 => Some(format!("{start} it had been {put} once and {taken} already")),
@@ -92,11 +92,11 @@ pub(super) fn explain<V: Content>(
             }
         }
         (Value(value), [other]) => {
-            Some(format!("client {client} {took} {value:?}{at}, but {other:?} {first} and was still there"))
+            Some(format!("{client} {took} {value:?}{at}, but {other:?} {first} and was still there"))
         }
-        (Empty, [other]) => Some(format!(
-            "client {client} found nothing{at}, but {other:?} had been {put} and was still there"
-        )),
+        (Empty, [other]) => {
+            Some(format!("{client} found nothing{at}, but {other:?} had been {put} and was still there"))
+        }
         _ => None,
     }
 }

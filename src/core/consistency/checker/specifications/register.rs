@@ -165,11 +165,11 @@ impl<V: Content> Register<V> {
             precedes(entry, read) && writes.all(|write| precedes(write, entry))
         })?;
         Some(format!(
-            "client {} read {value:?}{}, but client {} had found something else {} ({}), and nobody has written \
+            "{} read {value:?}{}, but {} had found something else {} ({}), and nobody has written \
              {value:?} since",
-            read.client,
+            read.client.label(),
             at(read),
-            observer.client,
+            observer.client.label(),
             by(observer),
             self.describe(observer.operation, observer.response)
         ))
@@ -191,7 +191,7 @@ pub(super) fn explain_read<V: Eq + Debug, O, R>(
     written: impl Fn(&Entry<'_, O, R>) -> Option<V>,
 ) -> Option<String> {
     let read = &history[impossible];
-    let start = format!("client {} read {value:?}{}, but", read.client, at(read));
+    let start = format!("{} read {value:?}{}, but", read.client.label(), at(read));
     let writes: Vec<_> = history.iter().filter(|entry| written(entry).as_ref() == Some(value)).collect();
     if writes.is_empty() && value != initial {
         return Some(format!("{start} nobody had written it"));

@@ -178,8 +178,8 @@ impl<V: Content + Ord> Specification for Set<V> {
         });
         let (element, add) = missing.filter(|_| !removes)?;
         Some(format!(
-            "client {} read a set without {element:?}{}, but it had been added and acknowledged {}",
-            read.client,
+            "{} read a set without {element:?}{}, but it had been added and acknowledged {}",
+            read.client.label(),
             at(read),
             by(add)
         ))
@@ -195,7 +195,7 @@ impl<V: Content + Ord> Specification for Set<V> {
             }
         }
         let unknown = elements.iter().find(|element| !added.contains(element))?;
-        let start = format!("client {} read a set with {unknown:?}{}", read.client, at(read));
+        let start = format!("{} read a set with {unknown:?}{}", read.client.label(), at(read));
         Some(format!("{start}, but nobody had added it"))
     }
 
