@@ -107,7 +107,10 @@ fn the_table_has_what_differs_and_names_the_rest_below() {
     let folder = folder("gauges", OUTAGE);
     let text = netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "consumers=2,5", "-v"]);
     let table = text.split("the same in every row").next().expect("a table");
-    assert!(table.contains("line (mean)") && table.contains("line (median time above zero)"), "{text}");
+    assert!(
+        table.contains("queue length (mean)") && table.contains("queue length (median time above zero)"),
+        "{text}"
+    );
     assert!(!table.contains("seeds  ") && !table.contains("lost"), "{text}");
     let rest = text.split("the same in every row").nth(1).expect("a list");
     assert!(rest.contains("seeds 2; failing 0;") && rest.contains("lost 0"), "{text}");

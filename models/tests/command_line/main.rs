@@ -4,6 +4,7 @@ mod clients;
 mod command;
 mod course;
 mod explore;
+mod exports;
 mod failures;
 mod faults;
 mod figures;

@@ -18,9 +18,10 @@ use netsplit::check::experiment::Trial;
 use netsplit::check::finding::Finding;
 use netsplit::check::tally::{Extent, Verdict};
 use netsplit::judge::Checked;
-use netsplit::metrics::{Band, Gauge, Level, Measures, Metrics, Side, percentile};
+use netsplit::metrics::{Band, Gauge, Level, Measures, Metrics, Side, gauge_label, percentile};
 use netsplit::plot::sweep::{Runs, Warning};
 use netsplit::plot::{self, Measure};
+use netsplit::process::Outcome;
 use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
 use netsplit::time::{Time, format_span};
@@ -344,18 +345,28 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics) {
     };
     let processing = metrics.measures_of_processing().and_then(|it| line(&it, "publish to processing"));
     say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(processing));
-    let in_vain = metrics.measured_operations().iter().filter(|operation| operation.latency().is_none());
-    if let Some(longest) =
-        in_vain.map(|operation| metrics.waited(operation)).max().filter(|wait| !wait.is_zero())
-    {
-        say_under("waiting", [format!("up to {} for operations that did not succeed", rounded(longest))]);
-    }
+    say_under("waiting", longest_waits(metrics));
 
     say_under("available", availability(scenario, &measures));
     say_under(
         "by side",
         metrics.sides().iter().map(|(band, sides)| by_side(metrics, &metrics.bands()[*band], sides)),
     );
+}
+
+/// Describes the longest waits of the operations that have no latency, by their outcome.
+fn longest_waits(metrics: &Metrics) -> impl Iterator<Item = String> {
+    let kinds = [
+        (Some(Outcome::Failed), "that failed"),
+        (Some(Outcome::Unknown), "with an unknown outcome"),
+        (None, "still running at the end"),
+    ];
+    kinds.into_iter().filter_map(|(outcome, which)| {
+        let operations = metrics.measured_operations().iter();
+        let operations = operations.filter(|it| it.responded.map(|(_, outcome)| outcome) == outcome);
+        let longest = operations.map(|it| metrics.waited(it)).max().filter(|wait| !wait.is_zero())?;
+        Some(format!("up to {} for operations {which}", rounded(longest)))
+    })
 }
 
 /// Describes the time and the operations that were served. The one that counts as availability comes first.
@@ -414,7 +425,7 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     say_under("storage", has_written.then(|| format!("{syncs} syncs of {writes} writes{unsynced}")));
     let gauges = levels(finished).map(|(name, level)| {
         let (mean, above_zero) = (three_digits(level.mean), rounded(level.above_zero));
-        format!("{name}: mean {mean}, max {}, above zero for {above_zero}", level.maximum)
+        format!("{}: mean {mean}, max {}, above zero for {above_zero}", gauge_label(name), level.maximum)
     });
     say_under("gauges", gauges);
     say_under("counted", finished.counts.iter().map(|(name, count)| format!("{name}: {count}")));
@@ -442,16 +453,19 @@ fn print_verdicts(finished: &Finished) {
 
 /// Describes how available a system was on both sides of a partition.
 fn by_side(metrics: &Metrics, band: &Band, sides: &[Side; 2]) -> String {
-    let [(smaller, few), (larger, many)] = sides.each_ref().map(|side| {
+    let [smaller, larger] = sides.each_ref().map(|side| {
         let during = band.from.max(metrics.start())..band.to.unwrap_or(metrics.end());
-        let share = metrics
+        let available = metrics
             .of_clients(&side.clients)
             .measures_during(during)
             .availability()
-            .map_or("nothing finished".to_string(), percent);
-        (share, side.clients.len())
+            .map_or("nothing finished".to_string(), |it| format!("{} available", percent(it)));
+        match side.clients.len() {
+            1 => format!("{available} for 1 client"),
+            count => format!("{available} for {count} clients"),
+        }
     });
-    format!("{smaller} for {few} of the clients, {larger} for the other {many} (partition at {})", band.from)
+    format!("partition at {}: {smaller}, {larger}", band.from)
 }
 
 /// Formats a duration with four significant digits.

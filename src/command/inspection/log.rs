@@ -2,7 +2,7 @@
 
 use crate::system::terminal::{printable, say};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
+use netsplit::node::{Names, NodeId};
 use netsplit::time::Time;
 use netsplit::world::World;
 use netsplit_host::inspection::Turn;
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub(super) struct Log {
-    names: Vec<String>,
+    names: Names,
     width: usize,
     /// Whether lines are printed at once, instead of kept.
     prints: bool,
@@ -22,13 +22,13 @@ pub(super) struct Log {
 
 impl Log {
     pub(super) fn new(world: &World, prints: bool) -> Log {
-        let names: Vec<String> = world.ids().map(|node| world.name(node).to_string()).collect();
+        let names = Names::of(world);
         let width = names.iter().map(|name| name.chars().count()).max().unwrap_or_default();
         Log { names, width, prints, ..Log::default() }
     }
 
-    pub(super) fn name(&self, node: NodeId) -> &str {
-        &self.names[node.index()]
+    pub(super) fn name(&self, node: NodeId) -> String {
+        self.names.show(node)
     }
 
     pub(super) fn turn(&mut self, time: Time, node: NodeId, turn: &Turn) {
@@ -53,14 +53,7 @@ impl Log {
         if let Fault::Crash(node) = fault {
             self.finish_lines(time, *node);
         }
-        let named = |piece: &str| {
-            let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
-            let name = word.strip_prefix('n').and_then(|index| self.names.get(index.parse::<usize>().ok()?));
-            name.map_or(piece.to_string(), |name| format!("{name}{}", &piece[word.len()..]))
-        };
-        let text: String =
-            fault.to_string().split_inclusive(|c: char| !c.is_alphanumeric()).map(named).collect();
-        self.add(time, None, '*', &text);
+        self.add(time, None, '*', &self.names.show(fault));
     }
 
     /// Adds the lines that have no newline at the end of the run.
@@ -79,7 +72,7 @@ impl Log {
         // Rounded up, so that `--at` with this time comes after the line.
         let microseconds = time.as_nanoseconds().div_ceil(1_000);
         let (seconds, fraction) = (microseconds / 1_000_000, microseconds % 1_000_000);
-        let (name, width) = (node.map_or("", |node| self.name(node)), self.width);
+        let (name, width) = (node.map(|node| self.name(node)).unwrap_or_default(), self.width);
         let line = format!("{seconds:>3}.{fraction:06}s {name:<width$} {mark} {text}");
         if self.prints { say(&line) } else { self.lines.push((node, line)) }
     }

@@ -40,7 +40,7 @@ pub(crate) fn keep(runner: &Runner, trial: &Trial<'_>, directory: &mut Directory
     drop(run);
     let mut kept = Vec::new();
     for (node, machine) in machines {
-        let name = files::file_name(log.name(node));
+        let name = files::file_name(&log.name(node));
         directory.add(&format!("{name}.log"), log.text_of(node))?;
         kept.extend(has_failed.then_some((name, machine)));
     }

@@ -298,8 +298,8 @@ impl Directory {
     /// Adds a figure in all formats. If it is empty, says on stderr what it needs instead.
     pub(crate) fn add_figure(&mut self, figure: &Drawing) -> Result<()> {
         let name = &figure.name;
-        if let Some(why) = figure.why_empty {
-            say_aside(&format!("note: {name} is not written: {why}; it needs {}", needs(why)));
+        if let Some((why, needs)) = figure.why_empty.zip(figure.needs()) {
+            say_aside(&format!("note: {name} is not written: {why}; it needs {needs}"));
             return Ok(());
         }
         figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
@@ -346,22 +346,6 @@ impl Directory {
         let Some((written, _)) = &self.written else { return Ok(()) };
         let (_, mut list) = self.write(written::NAME, written.text().as_bytes())?;
         list.finish()
-    }
-}
-
-/// Returns what a figure needs that is empty for this reason.
-fn needs(why: &str) -> &'static str {
-    match why {
-        _ if why.contains("earlier version") => "a new sweep",
-        _ if why.contains("recovery") => "a fault after the warm-up, and operations that succeed after it",
-        _ if why.contains("costs") => "a scenario without figures.operations",
-        _ if why.contains("counts") => "a model that counts something at the end of a run",
-        _ if why.contains("gauge") => "a model with gauges, such as the length of a queue",
-        _ if why.contains("reads") => "clients that read keys and values",
-        _ if why.contains("partition") => "the same partition in every run, with clients on both sides",
-        _ => {
-            "clients whose operations succeed: programs must have `client = true` and send requests over TCP, or print a history"
-        }
     }
 }
 

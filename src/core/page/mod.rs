@@ -30,6 +30,7 @@
 //!   figures: [{ name, svg }],
 //!   recording: {
 //!     end, full, nodes: [{ name, client }], kinds: [..], texts: [..], minor: [..],
+//!     faults: [{ row, end, kind, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
 //!     measures: { invoked, availability, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
 //!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }
 //! ```
@@ -38,6 +39,7 @@
 //! the time since the row before, `kind` an index into `kinds`, `node` into `nodes`, and `text` into `texts`, where text 0 is
 //! empty. `of` is -1 if there is nothing to refer to. `full` is when the recording reached its bounds, or null: later rows are
 //! missing. `minor` has the texts of [minor](crate::record::is_minor) messages and timers.
+//! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
 //! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
 //!
 //! | kind | `of` | `text` | `number` |
@@ -66,6 +68,7 @@
 mod account;
 mod captions;
 mod export;
+mod faults;
 mod json;
 mod lesson;
 mod measures;

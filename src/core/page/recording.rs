@@ -1,6 +1,7 @@
 //! An observer that keeps a whole run, with the state of each node after each event.
 
 use super::account::Entry;
+use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::Caption;
 use crate::base::node::NodeId;
@@ -9,7 +10,7 @@ use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
 use crate::network::Address;
 use crate::observe::fields::visit_fields;
-use crate::observe::metrics::{Band, Metrics};
+use crate::observe::metrics::{Band, GAUGE_LABELS, Metrics};
 use crate::observe::print::print;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::client::RequestId;
@@ -39,7 +40,10 @@ pub struct Recording {
     pub(super) end: Time,
     /// When it reached its bounds. Nothing later is recorded.
     full: Option<Time>,
-    in_force: InForce<()>,
+    /// The faults and repairs, by their rows.
+    pub(super) faults: BTreeMap<usize, RecordedFault>,
+    /// The faults in force, with their rows.
+    in_force: InForce<usize>,
     /// A buffer for formatting.
     formatted: String,
     has_no_states: bool,
@@ -194,15 +198,16 @@ impl Recording {
         describe(self.in_force.lasting(), &|node| self.nodes[node.index()].name.clone())
     }
 
-    /// Updates the facts about the whole run, which go on when the recording is full.
-    fn summarize(&mut self, record: Record<'_>) {
+    /// Updates the facts about the whole run, which go on when the recording is full. Returns the rows of the faults that end.
+    fn summarize(&mut self, record: Record<'_>) -> Vec<usize> {
         self.end = record.time;
         // Counting messages by kind takes time, and the page does not need it.
         if !matches!(record.what, What::Sent { .. } | What::Delivered { .. }) {
             self.metrics.observe(record);
         }
-        if let What::Fault { fault, .. } = record.what {
-            self.in_force.happen(fault, ());
+        match record.what {
+            What::Fault { fault, .. } => self.in_force.happen(fault, self.rows.len()),
+            _ => Vec::new(),
         }
     }
 
@@ -278,10 +283,10 @@ impl Recording {
 
     /// Returns when which node led: as long as its [status](crate::process::Status) began with "leads".
     pub fn leaders(&self) -> Vec<Band> {
-        let is_end = |fault: &str| fault.starts_with("crash ") || fault.starts_with("kill ");
+        let is_end = |row: usize| self.faults[&row].is_fatal();
         let mut leaders: Vec<Band> = Vec::new();
         let mut leading: Map<NodeId, usize> = Map::new();
-        for Row { time, kind, node, text, .. } in &self.rows {
+        for (row, Row { time, kind, node, text, .. }) in self.rows.iter().enumerate() {
             let text = &self.texts.all[*text as usize];
             if *kind == Kind::Status && text.starts_with("leads") {
                 leading.entry(*node).or_insert_with(|| {
@@ -289,7 +294,7 @@ impl Recording {
                     leaders.push(Band { label, from: *time, to: None });
                     leaders.len() - 1
                 });
-            } else if (*kind == Kind::Status || *kind == Kind::Fault && is_end(text))
+            } else if (*kind == Kind::Status || *kind == Kind::Fault && is_end(row))
                 && let Some(place) = leading.remove(node)
             {
                 leaders[place].to = Some(*time);
@@ -320,6 +325,8 @@ impl Recording {
             ("kinds", &|json| json.list(KINDS, |json, kind| json.text(kind))),
             ("texts", &|json| json.list(&self.texts.all, |json, text| json.text(text))),
             ("minor", &|json| json.list(&self.minor, |json, text| json.plain(text))),
+            ("faults", &|json| json.list(&self.faults, RecordedFault::write)),
+            ("gaugeLabels", &|json| json.list(GAUGE_LABELS, |json, pair| json.list(pair, Json::text))),
             ("measures", &|json| super::measures::write(json, &self.metrics)),
             ("time", &|json| {
                 let mut before = 0;
@@ -346,7 +353,7 @@ impl Recording {
 
 impl Observer for Recording {
     fn observe(&mut self, record: Record<'_>) {
-        self.summarize(record);
+        let ended = self.summarize(record);
         if self.full.is_some() {
             return;
         }
@@ -412,7 +419,11 @@ impl Observer for Recording {
             What::Fault { fault, lost_writes, .. } => {
                 let text = self.texts.number(&fault.to_string());
                 let node = fault.nodes().first().copied().unwrap_or(NodeId::new(0));
-                self.add(Kind::Fault, node, None, text, lost_writes as u64);
+                let row = self.add(Kind::Fault, node, None, text, lost_writes as u64);
+                self.faults.insert(row, RecordedFault { fault: fault.clone(), end: None });
+                for begun in ended {
+                    self.faults.entry(begun).and_modify(|fault| fault.end = Some(row));
+                }
             }
             What::Noted { node, text } => {
                 let text = self.texts.number(&shortened(text, LONGEST));

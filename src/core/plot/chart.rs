@@ -1,6 +1,7 @@
 //! The data of a figure as series of points, which runs and sweeps produce, and which `frame` draws.
 
 use super::colour::{BLACK, Colour};
+use super::empty::Missing;
 use super::measure::Measure;
 use super::values::Unit;
 use crate::base::time::{Duration, Time, format_span, seconds};
@@ -217,8 +218,8 @@ pub(super) struct Chart {
     /// The faults and the leaders that are named above the plot. The horizontal axis is time.
     pub lanes: Vec<Band>,
     pub captions: Vec<Caption>,
-    /// The text that is shown instead of data.
-    pub why_empty: Option<&'static str>,
+    /// The reason that is shown instead of data.
+    pub why_empty: Option<Missing>,
     pub csv: String,
 }
 
@@ -240,16 +241,14 @@ impl Chart {
     pub fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
         let has = |wanted: Measure| measures.contains(&wanted);
         let why = match measures.iter().map(Measure::quantity).find(|it| ["gauge", "count"].contains(it)) {
-            Some("gauge") => "no node has a gauge",
-            Some(_) => "no counts: the model has none",
-            _ if has(Measure::StaleReads) => "no reads of keys and values",
-            _ if has(Measure::SmallerSide) || has(Measure::LargerSide) => "no partition separates clients",
-            _ if has(Measure::Recovery) => "no recovery from a fault",
-            _ if any_finished && (has(Measure::Messages) || has(Measure::Syncs)) => {
-                "no costs for single types of operation"
-            }
-            _ if any_finished => "no operation succeeded",
-            _ => "no operations finished",
+            Some("gauge") => Missing::Gauges,
+            Some(_) => Missing::Counts,
+            _ if has(Measure::StaleReads) => Missing::Reads,
+            _ if has(Measure::SmallerSide) || has(Measure::LargerSide) => Missing::Partition,
+            _ if has(Measure::Recovery) => Missing::Recovery,
+            _ if any_finished && (has(Measure::Messages) || has(Measure::Syncs)) => Missing::Costs,
+            _ if any_finished => Missing::Successes,
+            _ => Missing::Outcomes,
         };
         Chart { why_empty: self.series.iter().all(|series| series.points.is_empty()).then_some(why), ..self }
     }

@@ -1,6 +1,7 @@
 //! A finished figure, and the errors of drawing one.
 
 use super::canvas::Canvas;
+use super::empty::Missing;
 use super::{pdf, raster, svg};
 use std::path::Path;
 use std::{fmt, fs, io};
@@ -17,6 +18,7 @@ pub struct Drawing {
     pub why_empty: Option<&'static str>,
     /// Each part of the data or the description that the figure cannot show.
     pub warnings: Vec<String>,
+    pub(super) missing: Option<Missing>,
     pub(super) canvas: Canvas,
 }
 
@@ -26,6 +28,12 @@ pub(super) const EMPTY: &str = "<desc>Empty: ";
 impl Drawing {
     /// The extensions of the formats.
     pub const FORMATS: [&str; 4] = ["svg", "png", "pdf", "csv"];
+
+    /// Returns what the figure needs, if it is empty.
+    #[doc(hidden)]
+    pub fn needs(&self) -> Option<&'static str> {
+        self.missing.map(Missing::needs)
+    }
 
     /// Returns the figure as an SVG document.
     pub fn svg(&self) -> String {

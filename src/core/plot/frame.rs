@@ -7,6 +7,7 @@ use super::chart::{Caption, Chart, LINE, Mark, Panel, Point, Series};
 use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, VERMILLION, YELLOW};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
+use super::empty::Missing;
 use super::formula::evaluate;
 use super::marks::{Area, sample};
 use super::reference::Source;
@@ -38,7 +39,14 @@ pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Re
     warnings.extend(
         lacking.map(|character| format!("the font of PNG and PDF has no `{character}`; use the SVG")),
     );
-    Ok(Drawing { name: name.to_string(), csv: chart.csv, why_empty: chart.why_empty, warnings, canvas })
+    Ok(Drawing {
+        name: name.to_string(),
+        csv: chart.csv,
+        why_empty: chart.why_empty.map(Missing::text),
+        missing: chart.why_empty,
+        warnings,
+        canvas,
+    })
 }
 
 fn blank(plot: &Plot) -> Result<Canvas, String> {
@@ -145,7 +153,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
         canvas.write(line, EM, (MARGIN + EM / 2 + row * ROW, (top + bottom) / 2), Anchor::Upright);
     }
     if let Some(why) = chart.why_empty {
-        canvas.write(why, TITLE, ((left + right) / 2, (top + bottom) / 2), Anchor::Middle);
+        canvas.write(why.text(), TITLE, ((left + right) / 2, (top + bottom) / 2), Anchor::Middle);
     }
     Ok(canvas)
 }

@@ -2,6 +2,7 @@
 
 use super::values::{Parse, choice};
 use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::observe::metrics::gauge_label;
 use crate::observe::metrics::{Fraction, Measures, Metrics, percentile};
 use std::fmt;
 
@@ -119,6 +120,14 @@ impl Measure {
 
     /// Returns its name in a legend.
     pub(super) fn label(&self) -> String {
+        match self {
+            Gauge(name) => gauge_label(name).to_string(),
+            _ => self.csv_label(),
+        }
+    }
+
+    /// Returns its name in a cell of a CSV file.
+    pub(super) fn csv_label(&self) -> String {
         match self {
             Gauge(name) | Count(name) => name.clone(),
             Load => "offered load".to_string(),

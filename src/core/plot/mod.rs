@@ -14,6 +14,7 @@ mod colour;
 mod decided;
 mod description;
 mod drawing;
+mod empty;
 mod formula;
 mod frame;
 mod grouping;

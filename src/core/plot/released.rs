@@ -6,6 +6,7 @@ use super::chart::{Chart, Form, Mark, Point, Quantity, Series};
 use super::colour::line_colour;
 use super::description::Plot;
 use super::drawing::{Drawing, EMPTY, PlotError, csv_cell};
+use super::empty::Missing;
 use super::presets::NAMES;
 use super::values::Unit;
 use super::{frame, raster};
@@ -94,7 +95,7 @@ pub fn spans(
     }
     let x = Quantity::names(size, sizes.iter().map(|size| with_commas(*size as f64)).collect());
     let y = Quantity::new(span, Unit::Microseconds, Form::Wide);
-    let why_empty = (sizes.is_empty() || lines.is_empty()).then_some("nothing was measured");
+    let why_empty = (sizes.is_empty() || lines.is_empty()).then_some(Missing::Measurements);
     let chart = Chart { why_empty, ..Chart::new(x, y, series, rows.join("\n") + "\n") };
     Figure::of("spans", &["spans"], |_| frame::draw(chart, &Plot::default(), "spans", title))
 }

@@ -183,7 +183,8 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
     let y = each_named(y, &Vec::from_iter(totals.keys().copied()))?;
     let end = totals.values().filter_map(|gauge| Some(gauge.steps().last()?.0)).fold(end, Time::max);
     let (mut series, mut csv) = (Vec::new(), "gauge,from_s,value\n".to_string());
-    for (index, name) in y.iter().map(Measure::label).enumerate() {
+    for (index, gauge) in y.iter().enumerate() {
+        let name = gauge.csv_label();
         let (mut points, mut before) = (vec![Point::new(0.0, 0.0)], 0.0);
         for &(time, value) in totals[&*name].steps() {
             let _ = writeln!(csv, "{},{},{value}", csv_cell(&name), time.as_seconds());
@@ -191,7 +192,7 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
             before = value as f64;
         }
         points.push(Point::new(end.as_seconds(), before));
-        let name = if y.len() > 1 { name } else { String::new() };
+        let name = if y.len() > 1 { gauge.label() } else { String::new() };
         series.push(Series::new(name, Mark::Line(LINE, 0), line_colour(index, y.len()), points));
     }
     Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, None), series, csv))

@@ -395,7 +395,10 @@ impl Scenario {
         let replaying = requests.iter().filter_map(|requests| requests.clients.as_ref());
         let mut roles = placed.chain(processing.keys()).chain(linked).chain(replaying);
         match roles.find(|role| world.role(role.get_ref()).next().is_none()) {
-            Some(role) => Err(self.error(role.span(), unknown("role", role.get_ref(), &roles_of(world)))),
+            Some(role) => {
+                let error = self.error(role.span(), unknown("role", role.get_ref(), &roles_of(world)));
+                Err(UnknownRole(error.to_string()).into())
+            }
             None => Ok(()),
         }
     }
@@ -452,3 +455,15 @@ mod tests {
         );
     }
 }
+
+/// The error of [`Scenario::check_roles`].
+#[derive(Debug)]
+pub struct UnknownRole(String);
+
+impl fmt::Display for UnknownRole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for UnknownRole {}

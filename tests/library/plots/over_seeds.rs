@@ -379,7 +379,7 @@ fn the_second_gauge_has_a_dashed_line_in_the_colour_of_its_setting() {
     let sweep = SweepData { title: "Title", keys: &[], settings: vec![&alone] };
     let alone = sweep.draw(&preset("gauges-over-time")).expect("a figure");
     assert!(!dashed(&alone, "0072B2") && !dashed(&alone, "D55E00"), "each count has a colour");
-    for text in ["handed out", "line", ">Count<"] {
+    for text in ["unacknowledged", "queue length", ">Count<"] {
         assert!(varied.svg().contains(text) && alone.svg().contains(text), "{text}");
     }
 }
@@ -402,7 +402,7 @@ fn a_gauge_against_another_has_a_point_for_each_setting() {
                     1,1,,,2,,\n2,5,,,2,,\n";
     assert_eq!(figure.csv, expected);
     assert_nothing_overlaps(&figure.svg());
-    for text in ["Line", "Handed out", "clients 2"] {
+    for text in ["Queue length", "Unacknowledged", "clients 2"] {
         assert!(figure.svg().contains(text), "{text}");
     }
 }

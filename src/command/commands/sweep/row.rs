@@ -18,6 +18,7 @@ use netsplit::property::When;
 use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Content;
+use netsplit_scenario::file::UnknownRole;
 use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner};
@@ -70,8 +71,8 @@ impl Plan {
                 scenario.plots.listed.clear();
             }
             scenario.plots.check(Some(&self.free_keys()))?;
-            let runner = Runner::new(models, scenario).map_err(|error| match error.to_string() {
-                text if text.contains("unknown role") && changes.iter().any(|(key, _)| key == "model") => {
+            let runner = Runner::new(models, scenario).map_err(|error| match error.downcast_ref::<UnknownRole>() {
+                Some(text) if changes.iter().any(|(key, _)| key == "model") => {
                     anyhow!("{text}; to compare models with different roles, sweep a scenario for each: a.toml b.toml")
                 }
                 _ => error,

@@ -13,6 +13,7 @@ use crate::system::output::say_written;
 use crate::system::terminal::{say, say_caveats, say_heading, say_under};
 use netsplit::check::finding::Finding;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
+use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::OverSeeds;
 use netsplit::plot::sweep::{Runs, Warning, csv_cell, estimate_cells};
@@ -338,6 +339,7 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     }
     let mut estimates = estimates(row, is_verbose);
     for (name, [_, above_zero]) in runs.gauges() {
+        let name = gauge_label(name);
         estimates.extend(
             with_band(above_zero, latency).map(|text| format!("{name} (time above zero) median {text}")),
         );

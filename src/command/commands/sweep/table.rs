@@ -5,6 +5,7 @@ use super::values::{DETAIL, Stated, latency, method, with_band};
 use crate::results::operations::percent;
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
+use netsplit::metrics::gauge_label;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -143,7 +144,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     for name in gauges {
         let gauge =
             |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
-        columns.push(column(&format!("{name} (median time above zero)"), &|row| {
+        columns.push(column(&format!("{} (median time above zero)", gauge_label(name)), &|row| {
             with_band(gauge(row)?[1], latency)
         }));
     }

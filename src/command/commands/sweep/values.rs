@@ -3,6 +3,7 @@
 use super::row::Row;
 use crate::commands::run::rounded;
 use crate::results::operations::{percent, three_digits};
+use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::{OverSeeds, Runs, share_text};
 use std::collections::BTreeSet;
@@ -63,7 +64,8 @@ impl Stated {
         }
         for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
         {
-            all.push(new(&format!("{name} (mean)"), Measure::Gauge(name.to_string()), mean, "gauge"));
+            let label = format!("{} (mean)", gauge_label(name));
+            all.push(new(&label, Measure::Gauge(name.to_string()), mean, "gauge"));
         }
         all
     }

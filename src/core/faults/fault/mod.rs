@@ -182,6 +182,11 @@ impl Fault {
         }
     }
 
+    /// Returns the links that the fault hits or repairs, if it names some.
+    pub(crate) fn links(&self) -> Option<Links> {
+        self.clone().links_mut().cloned()
+    }
+
     fn links_mut(&mut self) -> Option<&mut Links> {
         match self {
             Fault::Partition(links) | Fault::HealPartition(links) => Some(links),

@@ -4,6 +4,15 @@ use crate::base::time::Time;
 use std::ops::Range;
 use std::time::Duration;
 
+/// The gauges of the model `queue`, with their labels. Their names are keys in JSON, CSV and scenarios, so they cannot change.
+pub(crate) const GAUGE_LABELS: [[&str; 2]; 2] = [["line", "queue length"], ["handed out", "unacknowledged"]];
+
+/// Returns the words for a gauge in reports and figures.
+#[doc(hidden)]
+pub fn gauge_label(name: &str) -> &str {
+    GAUGE_LABELS.iter().find(|[known, _]| *known == name).map_or(name, |[_, label]| label)
+}
+
 /// A value over time, as set by [`Context::gauge`](crate::process::Context::gauge). It is zero until it is
 /// first set. If it is set several times at one instant, the last value counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

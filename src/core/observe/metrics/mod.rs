@@ -12,7 +12,8 @@ mod sides;
 mod stalls;
 mod timeline;
 
-pub use gauge::{Gauge, Level};
+pub(crate) use gauge::GAUGE_LABELS;
+pub use gauge::{Gauge, Level, gauge_label};
 pub use measures::{Fraction, Measures};
 pub(crate) use operations::{Details, Drain};
 pub use selection::Limit;

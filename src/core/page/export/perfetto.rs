@@ -1,7 +1,8 @@
 //! Traces for Perfetto, in the Trace Event Format of Chrome.
 //!
-//! Each node is a process, with threads for its events, its statuses, the times in which it is down or paused, and its
-//! operations. Slices of one thread never overlap, or Perfetto would cut them. Messages are arrows between the events that
+//! Each node is a process, with threads for its events, its statuses, its faults, and its operations. A fault of
+//! links is shown on their smaller side.
+//! Slices of one thread never overlap, or Perfetto would cut them. Messages are arrows between the events that
 //! sent and received them; gauges are counters.
 
 use super::super::json::{Field, Json};
@@ -10,6 +11,7 @@ use super::kind;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
+use crate::faults::fault::smaller_side;
 
 /// The maximum length at which an event is drawn, in nanoseconds. In the simulation, events take no time.
 const EVENT: u64 = 1_000;
@@ -17,8 +19,25 @@ const EVENT: u64 = 1_000;
 /// The threads of a node. A client has more for operations at the same time.
 const EVENTS: usize = 1;
 const STATUS: usize = 2;
-const DOWN: usize = 3;
+const FAULTS: usize = 3;
 const OPERATIONS: usize = 4;
+/// The threads for faults at the same time begin beyond those of all operations that a recording can hold.
+const MORE_FAULTS: usize = 1_000_000;
+
+/// Assigns the slices of each node to lanes in which they do not overlap. It holds the end of the last slice in each lane.
+#[derive(Default)]
+struct Lanes(Map<NodeId, Vec<Time>>);
+
+impl Lanes {
+    /// Returns the first lane that is free at `begin`, and takes it until `end`.
+    fn take(&mut self, node: NodeId, begin: Time, end: Time) -> usize {
+        let lanes = self.0.entry(node).or_default();
+        let free = lanes.iter().position(|until| *until <= begin).unwrap_or(lanes.len());
+        lanes.resize(lanes.len().max(free + 1), end);
+        lanes[free] = end;
+        free
+    }
+}
 
 /// One entry of the trace: its phase, as the format calls it, and its fields.
 struct Entry<'e> {
@@ -44,7 +63,7 @@ pub(super) fn write(recording: &Recording) -> String {
         json.object(&[&fields[..], entry.more].concat());
         entries.push(json.0);
     };
-    let threads = [(EVENTS, "events"), (STATUS, "status"), (DOWN, "faults"), (OPERATIONS, "operations")];
+    let threads = [(EVENTS, "events"), (STATUS, "status"), (FAULTS, "faults"), (OPERATIONS, "operations")];
     for (node, watched) in recording.nodes.iter().enumerate() {
         let mut named = |what: &str, thread: usize, name: &str| {
             let arguments = |json: &mut Json| json.object(&[("name", &|json| json.text(name))]);
@@ -60,11 +79,9 @@ pub(super) fn write(recording: &Recording) -> String {
         let more: [Field<'_>; 2] = [("dur", &length), ("args", &arguments)];
         add(Entry { phase: "X", name, node, thread, at: from, more: &more });
     };
-    // The statuses that last, and the faults of nodes.
+    // The statuses that last.
     let mut lasting: Map<NodeId, Row> = Map::new();
-    let mut down: Map<NodeId, Row> = Map::new();
-    // The end of the last operation on each thread.
-    let mut operations: Map<NodeId, Vec<Time>> = Map::new();
+    let mut operations = Lanes::default();
     for (row, end) in recording.rows.iter().zip(ends(recording)) {
         let text = recording.text_of(row);
         match (row.kind, row.of) {
@@ -76,10 +93,7 @@ pub(super) fn write(recording: &Recording) -> String {
             (Kind::Sent, _) => slice(EVENTS, &format!("send {}", kind(text)), row.node, row.time, end, text),
             (Kind::Responded, Some(of)) => {
                 let begin = recording.rows[of].time;
-                let threads = operations.entry(row.node).or_default();
-                let free = threads.iter().position(|until| *until <= begin).unwrap_or(threads.len());
-                threads.resize(threads.len().max(free + 1), row.time);
-                threads[free] = row.time;
+                let free = operations.take(row.node, begin, row.time);
                 let operation = recording.text_of(&recording.rows[of]);
                 slice(OPERATIONS + free, operation, row.node, begin, row.time, text);
             }
@@ -91,22 +105,27 @@ pub(super) fn write(recording: &Recording) -> String {
                     lasting.insert(row.node, *row);
                 }
             }
-            (Kind::Fault, _) if text.starts_with("crash ") || text.starts_with("pause ") => {
-                down.insert(row.node, *row);
-            }
-            (Kind::Fault, _) if text.starts_with("restart ") || text.starts_with("resume ") => {
-                if let Some(before) = down.remove(&row.node) {
-                    slice(DOWN, recording.text_of(&before), row.node, before.time, row.time, "");
-                }
-            }
             _ => {}
         }
     }
-    for (thread, rows) in [(STATUS, lasting), (DOWN, down)] {
-        for row in rows.into_values() {
-            slice(thread, recording.text_of(&row), row.node, row.time, recording.end, "");
+    for row in lasting.into_values() {
+        slice(STATUS, recording.text_of(&row), row.node, row.time, recording.end, "");
+    }
+
+    let mut faults = Lanes::default();
+    for (row, recorded) in recording.faults.iter().filter(|(_, it)| it.fault.kind().is_some()) {
+        let row = &recording.rows[*row];
+        let end = recorded.end.map_or(recording.end, |end| recording.rows[end].time).max(row.time);
+        let links = recorded.fault.links();
+        for node in links.map_or(vec![row.node], |links| smaller_side(&links)) {
+            let thread = match faults.take(node, row.time, end) {
+                0 => FAULTS,
+                lane => MORE_FAULTS + lane,
+            };
+            slice(thread, recording.text_of(row), node, row.time, end, "");
         }
     }
+
     for (number, fate) in recording.fates().enumerate().filter(|(_, fate)| fate.lost.is_none()) {
         let id = |json: &mut Json| json.plain(number);
         let category = |json: &mut Json| json.text("message");

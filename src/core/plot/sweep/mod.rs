@@ -28,6 +28,7 @@ use super::chart::{Caption, Chart};
 use super::colour::COLOURS;
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
+use super::empty::Missing;
 use super::frame::draw;
 use super::measure::Measure;
 use super::presets::{Complete, NAMES, PRESETS, complete};
@@ -91,7 +92,7 @@ impl SweepData<'_> {
                 let caution = "A count of operations hides the outages of clients that wait.";
                 chart.captions.push(Caption::Warning(caution.to_string()));
             }
-            chart.why_empty = chart.why_empty.and(Some("missing from runs that an earlier version saved"));
+            chart.why_empty = chart.why_empty.and(Some(Missing::SavedMeasure));
         }
         let types = self.settings.iter().find_map(|runs| runs.pooled.method.types.as_ref());
         chart.captions.extend(types.map(|types| Caption::Note(format!("Operations: {}.", types.join(", ")))));

@@ -50,7 +50,7 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         for (runs, measure) in setting.iter().flat_map(|runs| y.iter().map(move |measure| (runs, measure))) {
             let all = runs.by_window(measure);
             let cells = runs.csv_values()
-                + &if first.is_empty() { String::new() } else { csv_cell(&measure.label()) + "," };
+                + &if first.is_empty() { String::new() } else { csv_cell(&measure.csv_label()) + "," };
             for Step { from, value, seeds, .. } in &all {
                 let _ = writeln!(
                     csv,

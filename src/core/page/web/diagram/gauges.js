@@ -67,7 +67,7 @@ export function labelGauges({ pen, view, gauges, left }, withPeak) {
   const { colours } = view;
   if (left < NAMES) return;
   for (const { gauge, y, height } of gauges) {
-    const words = gauge.name.split(" ");
+    const words = (view.run.recording.gaugeLabels.get(gauge.name) ?? gauge.name).split(" ");
     const rest = [];
     while (words.length > 1 && pen.measure(words.join(" "), 14, 600) > NAMES - 20) rest.unshift(words.pop());
     const lines = [words, rest].map((line, place) => pen.shortened(line.join(" "), NAMES - (place ? 90 : 20), 14, 600));

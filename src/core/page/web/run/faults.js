@@ -1,13 +1,26 @@
 // Faults, from their beginning to their repair.
 
-import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
+
+/** @typedef {"restart" | "resume" | "heal" | "healPartition" | "healDelay" | "setClock" | "repairDisk"} RepairKind */
+
+/**
+ * A fault or a repair.
+ * @typedef {object} Fault
+ * @property {keyof typeof FAULT_KINDS | RepairKind} kind
+ * @property {number[][]} sides the two sides of links, or one with the node
+ * @property {boolean} oneWay
+ * @property {string} amount a duration with its unit, parts per million, bytes per second, or empty
+ */
+
+/** @typedef {Fault & {row: number, end: number}} RecordedFault `end` is the row of its repair, or -1 */
 
 /**
  * A fault with its repair.
  * @typedef {object} Spell
  * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
  *   process counts as crashed, and a throttled link as slow
+ * @property {string} label of its bar
  * @property {string} text as in a case, such as `crash n2`
  * @property {number} from the step of the fault
  * @property {number} to the step of its repair, or -1
@@ -18,33 +31,47 @@ import { ROW } from "./recording.js";
  * @property {boolean} oneWay whether only links from the first side to the second are concerned
  */
 
-const REPAIRS = Object.freeze({ restart: "crash", resume: "pause", set: "clock", heal: "links", repair: "disk" });
+/** The kinds of faults, each with the kind of its spell and the label of its bar. */
+const FAULT_KINDS = /** @type {const} */ ({
+  crash: ["crash", "down"],
+  kill: ["crash", "down"],
+  terminate: ["crash", "down"],
+  pause: ["pause", "paused"],
+  reset: ["reset", "reset"],
+  partition: ["partition", "cut off"],
+  slow: ["slow", "slow links"],
+  throttle: ["slow", "slow links"],
+  jump: ["clock", "clock jumps"],
+  drift: ["clock", "clock drifts"],
+  slowDisk: ["disk", "slow disk"],
+  writeErrors: ["disk", "disk errors"],
+  syncErrors: ["disk", "disk errors"],
+  fullDisk: ["disk", "full disk"],
+});
 
 /**
  * @param {Recording} recording
  * @returns {Spell[]}
  */
 export function spellsOf(recording) {
-  const { count, kind, text, texts, step, time, end } = recording;
-  /** @type {Spell[]} */
-  const spells = [];
-  /** @type {Spell[]} */
-  let open = [];
-  for (let row = 0; row < count; row++) {
-    if (kind[row] !== ROW.fault) continue;
-    const what = texts[text[row]];
-    const repaired = repairedBy(what);
-    if (!repaired) {
-      const spell = spellOf(what, step[row], time[row], end);
-      // A crash ends a pause.
-      if (spell.kind === "crash")
-        open = close(open, step[row], time[row], (other) => other.text === `pause n${spell.nodes[0]}`);
-      spells.push(spell);
-      if (spell.kind === "reset") close([spell], step[row], time[row], () => true);
-      else open.push(spell);
-    } else open = close(open, step[row], time[row], repaired);
-  }
-  return spells;
+  const { faults, text, texts, step, time } = recording;
+  const begun = Object.values(faults).filter(({ kind }) => kind in FAULT_KINDS);
+  return begun.map((fault) => {
+    const { row, end, sides, oneWay } = fault;
+    const [kind, label] = FAULT_KINDS[/** @type {keyof typeof FAULT_KINDS} */ (fault.kind)];
+    return {
+      kind,
+      label: kind === "partition" && oneWay ? "one-way partition" : label,
+      text: texts[text[row]],
+      from: step[row],
+      to: end < 0 ? -1 : step[end],
+      begin: time[row],
+      end: end < 0 ? recording.end : time[end],
+      nodes: sides.reduce((a, b) => (b.length < a.length ? b : a)),
+      sides: sides.length > 1 ? sides : [],
+      oneWay,
+    };
+  });
 }
 
 /**
@@ -64,56 +91,37 @@ export function bandsOf(spells) {
 }
 
 /**
- * @param {Spell[]} open
- * @param {number} step
- * @param {number} time
- * @param {(spell: Spell) => boolean} isRepaired
+ * The faults in the syntax of a case. The group of a pattern is the amount.
+ * @type {[Fault["kind"], RegExp][]}
  */
-function close(open, step, time, isRepaired) {
-  return open.filter((spell) => {
-    if (!isRepaired(spell)) return true;
-    spell.to = step;
-    spell.end = time;
-    return false;
-  });
-}
+const FAULT_SYNTAX = [
+  ["crash", /^crash /],
+  ["kill", /^kill /],
+  ["terminate", /^terminate /],
+  ["reset", /^reset /],
+  ["pause", /^pause /],
+  ["partition", /^partition /],
+  ["slow", /^slow .* \+(\S+)$/],
+  ["throttle", /^throttle .* (\d+)B\/s$/],
+  ["drift", /^clock \S+ (\S+)ppm$/],
+  ["jump", /^clock \S+ (\S+)$/],
+  ["slowDisk", /^disk \S+ slow \+(\S+)$/],
+  ["writeErrors", /^disk \S+ write errors$/],
+  ["syncErrors", /^disk \S+ sync errors$/],
+  ["fullDisk", /^disk \S+ full$/],
+];
 
 /**
- * Returns which faults a repair ends, or `null` if `text` is not a repair.
- * @param {string} text such as `restart n2`, `heal {n0} | {n1}`, `heal` or `set clock n1`
- * @returns {((spell: Spell) => boolean) | null}
+ * Reads a fault of a case, which the reader edits before it is run and recorded.
+ * @param {string} text such as `crash n2`
+ * @returns {Fault | null}
  */
-function repairedBy(text) {
-  const [word, ...rest] = text.split(" ");
-  const what = REPAIRS[/** @type {keyof typeof REPAIRS} */ (word)];
-  if (!what) return null;
-  if (what === "clock") return (spell) => spell.text.startsWith(`clock ${rest[1]} `);
-  if (what === "disk") return (spell) => spell.text === rest.join(" ");
-  if (what !== "links") return (spell) => spell.kind === what && spell.text.split(" ")[1] === rest[0];
-  if (!rest.length) return (spell) => spell.sides.length > 0;
-  const links = ["slow", "throttle"].includes(rest[0]) ? rest.join(" ") : `partition ${rest.join(" ")}`;
-  return (spell) => spell.text === links;
-}
-
-/**
- * @param {string} text
- * @param {number} step
- * @param {number} begin
- * @param {number} end
- * @returns {Spell}
- */
-function spellOf(text, step, begin, end) {
-  const word = text.split(" ")[0];
-  const kind = /** @type {Spell["kind"]} */ (word.replace(/kill|terminate/, "crash").replace("throttle", "slow"));
-  const sides = text.includes("{") ? text.split(/[|>]/).map(nodesIn) : [];
-  const nodes = sides.length ? sides.reduce((a, b) => (b.length < a.length ? b : a)) : nodesIn(text);
-  return { kind, text, from: step, to: -1, begin, end, nodes, sides, oneWay: text.includes(">") };
-}
-
-/**
- * Returns the nodes that a text names.
- * @param {string} text
- */
-export function nodesIn(text) {
-  return [...text.matchAll(/\bn(\d+)\b/g)].map(([, index]) => Number(index));
+export function faultOfCase(text) {
+  const nodesIn = (/** @type {string} */ side) => [...side.matchAll(/\bn(\d+)\b/g)].map(([, index]) => Number(index));
+  for (const [kind, pattern] of FAULT_SYNTAX) {
+    const found = pattern.exec(text);
+    if (!found) continue;
+    return { kind, sides: text.split(/[|>]/).map(nodesIn), oneWay: text.includes(">"), amount: found[1] ?? "" };
+  }
+  return null;
 }

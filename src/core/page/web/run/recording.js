@@ -1,5 +1,7 @@
 // The records of a run, in typed arrays: rows, the steps that they form, and which row answers which.
 
+/** @import { RecordedFault } from "./faults.js" */
+
 /** The kinds of rows. The JSON has them in any order. */
 export const ROW = Object.freeze({
   started: 0,
@@ -46,6 +48,8 @@ export const ROW = Object.freeze({
  * @property {string[]} kinds
  * @property {string[]} texts
  * @property {number[]} [minor]
+ * @property {RecordedFault[]} faults
+ * @property {[string, string][]} gaugeLabels
  * @property {Measures} [measures]
  * @property {number[]} time
  * @property {number[]} kind
@@ -64,6 +68,8 @@ export const ROW = Object.freeze({
  * @property {{name: string, client: boolean}[]} nodes
  * @property {string[]} texts
  * @property {Set<number>} minor the texts of minor messages and timers
+ * @property {Record<number, RecordedFault>} faults by row
+ * @property {Map<string, string>} gaugeLabels for the gauges that are not shown under their names
  * @property {Float64Array} time since the start, in nanoseconds
  * @property {Uint8Array} kind
  * @property {Int32Array} node
@@ -103,7 +109,10 @@ export function decode(given) {
   const recorded = json.full ?? json.end;
   const rows = { count, end: json.end, recorded, nodes: json.nodes, texts: json.texts, time, kind, node, of, text };
   const minor = new Set(json.minor);
-  const linked = { ...rows, minor, number: Float64Array.from(json.number), answer: answers(count, kind, of, json.number) };
+  const faults = Object.fromEntries(json.faults.map((fault) => [fault.row, fault]));
+  const gaugeLabels = new Map(json.gaugeLabels);
+  const number = Float64Array.from(json.number);
+  const linked = { ...rows, minor, faults, gaugeLabels, number, answer: answers(count, kind, of, json.number) };
   return { ...linked, ...stepsOf(linked) };
 }
 

@@ -75,9 +75,9 @@ function statusCaptions({ recording, states, violation }) {
  */
 function faultCaptions(run) {
   const { recording, spells, violation } = run;
-  const { text, texts, first } = recording;
+  const { faults, first } = recording;
   const isCalm = spells.length <= 5;
-  const textAt = (/** @type {number} */ step) => `${faultSentence(run, texts[text[first[step]]])}.`;
+  const textAt = (/** @type {number} */ step) => `${faultSentence(run, faults[first[step]])}.`;
   return spells.flatMap(({ from, to, begin, end }) => {
     const weight = violation?.causes.has(from) || isCalm ? 5 : 1;
     const fault = { at: begin, step: from, text: textAt(from), weight };

@@ -1,13 +1,13 @@
 // Events of a run in plain English.
 
 import { brief, scalar, taken } from "./debug.js";
-import { nodesIn } from "./faults.js";
+import { faultOfCase } from "./faults.js";
 import { capitalized, counted, duration, listed, rounded } from "./format.js";
 import { TIMERS, nameOf } from "./kinds.js";
 import { OUTCOME } from "./operations.js";
 import { ROW } from "./recording.js";
 /** @import { Run } from "./run.js" */
-/** @import { Spell } from "./faults.js" */
+/** @import { Fault, Spell } from "./faults.js" */
 
 /**
  * A piece of a sentence. Names of nodes are emphasized, and values are set as code.
@@ -83,7 +83,7 @@ export function whatHappened(run, step) {
     case ROW.waits:
       return ["An event waits for ", at, ", which is paused"];
     case ROW.fault:
-      return [faultSentence(run, texts[text[row]])];
+      return [faultSentence(run, recording.faults[row])];
     default:
       return ["The run begins"];
   }
@@ -199,7 +199,7 @@ export function inShort(run, step) {
     case ROW.waits:
       return "an event waits";
     case ROW.fault:
-      return faultInWords(run, texts[text[row]]);
+      return faultInWords(run, run.recording.faults[row]);
     default:
       return "";
   }
@@ -208,7 +208,7 @@ export function inShort(run, step) {
 /**
  * Says what a fault or a repair does, as a sentence without its end. Names of nodes keep their first letter.
  * @param {Run} run
- * @param {string} fault
+ * @param {Fault} fault
  */
 export function faultSentence(run, fault) {
   const text = faultInWords(run, fault);
@@ -218,15 +218,13 @@ export function faultSentence(run, fault) {
 /**
  * Says what a fault or a repair does, without a capital letter.
  * @param {Run} run
- * @param {string} fault as in a case, such as `crash n2`
+ * @param {Fault} fault
  */
 export function faultInWords({ recording }, fault) {
   const { nodes } = recording;
   const names = (/** @type {number[]} */ list) => listed(list.map((index) => nodes[index]?.name ?? `n${index}`));
-  const [word, second] = fault.split(" ");
-  const by = rounded(fault.split(/} \+/)[1] ?? "");
-  const isOneWay = fault.includes(">");
-  const [one, other = []] = fault.split(/[|>]/).map(nodesIn);
+  const { kind, sides, oneWay: isOneWay, amount } = fault;
+  const [one, other = []] = sides;
   const small = one.length <= other.length ? one : other;
 
   // If a fault separates some nodes from all others, only those are named.
@@ -238,7 +236,7 @@ export function faultInWords({ recording }, fault) {
     : isRest
       ? `to and from ${names(small)}`
       : `between ${names(one)} and ${names(other)}`;
-  switch (word) {
+  switch (kind) {
     case "crash":
       return `${names(one)} crashes`;
     case "kill":
@@ -248,7 +246,7 @@ export function faultInWords({ recording }, fault) {
     case "reset":
       return `the connections of ${names(one)} are reset`;
     case "throttle":
-      return `links ${links} carry only ${fault.split(" ").at(-1)?.replace("B/s", " bytes per second")}`;
+      return `links ${links} carry only ${amount} bytes per second`;
     case "restart":
       return `${names(one)} restarts`;
     case "pause":
@@ -259,27 +257,33 @@ export function faultInWords({ recording }, fault) {
       if (isOneWay) return `a partition blocks messages ${links}`;
       return isRest ? `${names(small)} ${are} cut off` : `a partition separates ${names(one)} from ${names(other)}`;
     case "slow":
-      return `messages ${links} take ${by} longer`;
-    case "set":
+      return `messages ${links} take ${rounded(amount)} longer`;
+    case "setClock":
       return `the clocks of ${names(one)} are correct again`;
-    case "clock":
-      return fault.endsWith("ppm")
-        ? `the clocks of ${names(one)} run ${driftInWords(fault.split(" ")[2])}`
-        : `the wall clock of ${names(one)} jumps by ${fault.split(" ")[2]}`;
-    case "disk":
-      return `the disk of ${names(one)} ${diskInWords(fault)}`;
-    case "repair":
+    case "drift":
+      return `the clocks of ${names(one)} run ${driftInWords(Number(amount))}`;
+    case "jump":
+      return `the wall clock of ${names(one)} jumps by ${amount}`;
+    case "slowDisk":
+      return `the disk of ${names(one)} takes ${rounded(amount)} longer to sync`;
+    case "writeErrors":
+      return `the disk of ${names(one)} fails writes`;
+    case "syncErrors":
+      return `the disk of ${names(one)} fails syncs`;
+    case "fullDisk":
+      return `the disk of ${names(one)} is full`;
+    case "repairDisk":
       return `the disk of ${names(one)} is repaired`;
+    case "healDelay":
+      return `messages ${links} are no longer delayed`;
     case "heal":
-      if (second === "slow" || second === "throttle") return `messages ${links} are no longer delayed`;
-      if (!second) return "all links work again";
+      return "all links work again";
+    case "healPartition":
       return isOneWay
         ? `messages ${links} get through again`
         : isRest
           ? `${names(small)} ${are} connected again`
           : `${names(one)} and ${names(other)} are connected again`;
-    default:
-      return fault;
   }
 }
 
@@ -299,8 +303,9 @@ export function withNames({ json, recording }, text) {
  */
 export function lineInWords(run, line) {
   const edit = /^(drop|delay|duplicate) n(\d+)>n(\d+)#\d+ \(([^)]*)\) ?(.*)$/.exec(line);
-  const fault = /^((?:crash|kill|terminate|reset|pause|partition|slow|throttle|clock|disk) .*) at (.*)$/.exec(line);
-  if (fault) return `${faultInWords(run, fault[1])} at ${fault[2]}`;
+  const [, what, times] = /^(.*) at (.*)$/.exec(line) ?? [];
+  const fault = what && faultOfCase(what);
+  if (fault) return `${faultInWords(run, fault)} at ${times}`;
   if (!edit) return withNames(run, line);
   const [, word, from, to, kind] = edit;
   const delay = rounded(edit[5]);
@@ -309,17 +314,10 @@ export function lineInWords(run, line) {
   return `${kind} from ${name(from)} to ${name(to)} ${fate}`;
 }
 
-/** @param {string} fault such as `disk n2 slow +50ms` or `disk n2 write errors` */
-function diskInWords(fault) {
-  const [, , how, by] = fault.split(" ");
-  if (how === "slow") return `takes ${rounded(by.slice(1))} longer to sync`;
-  return how === "full" ? "is full" : `fails ${how}s`;
-}
-
-/** @param {string} drift such as `+400ppm` */
+/** @param {number} drift in parts per million */
 function driftInWords(drift) {
-  const percent = Math.abs(parseInt(drift, 10)) / 1e4;
-  return `${+percent.toPrecision(2)} % too ${drift.startsWith("-") ? "slow" : "fast"}`;
+  const percent = Math.abs(drift) / 1e4;
+  return `${+percent.toPrecision(2)} % too ${drift < 0 ? "slow" : "fast"}`;
 }
 
 /**
@@ -327,18 +325,9 @@ function driftInWords(drift) {
  * @param {Run} run
  * @param {Spell} spell
  */
-export function spellLabels({ recording }, { kind, nodes: concerned, oneWay, text }) {
+export function spellLabels({ recording }, { label: what, nodes: concerned }) {
   const { nodes } = recording;
   const names = listed(concerned.map((node) => nodes[node].name));
-  const what = {
-    crash: "down",
-    pause: "paused",
-    partition: oneWay ? "one-way partition" : "cut off",
-    slow: "slow links",
-    reset: "reset",
-    clock: text.endsWith("ppm") ? "clock drifts" : "clock jumps",
-    disk: text.endsWith("errors") ? "disk errors" : text.endsWith("full") ? "full disk" : "slow disk",
-  }[kind];
   return [`${what}: ${names}`, ...(concerned.length > 1 ? [`${what}: ${concerned.length} nodes`] : []), what, names];
 }
 
