@@ -31,7 +31,7 @@ fn each_kind() -> Vec<Fault> {
 fn recording(faults: &[Fault]) -> Recording {
     let mut recording = Recording::default();
     let mut record = |at, what: What<'_>| recording.observe(Record { time: Time::ZERO + seconds(at), what });
-    for (index, name) in ["a", "b", "c"].into_iter().enumerate() {
+    for (index, name) in ["web", "db", "cache"].into_iter().enumerate() {
         record(0, What::Added { node: NodeId::new(index), name, client: false });
     }
 
@@ -57,7 +57,7 @@ fn each_kind_of_fault_is_exported_until_its_repair() {
 
         let [slice] = &slices(&recording)[..] else { panic!("{fault}: expected one slice") };
         let name = slice["name"].as_str().expect("a name");
-        assert!(name.starts_with(&kind) && slice["pid"] == 2, "{slice}");
+        assert!(name.starts_with(&kind) && name.contains("db") && slice["pid"] == 2, "{slice}");
         assert!(slice["ts"] == 1e6 && slice["dur"] == 2_000_000 * repairs, "{slice}");
 
         for format in [Format::Mermaid, Format::ShiViz] {

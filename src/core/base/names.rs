@@ -13,6 +13,12 @@ pub(crate) trait Directory: Send + Sync {
     fn name_at(&self, index: usize) -> Option<&str>;
 }
 
+impl Directory for Vec<String> {
+    fn name_at(&self, index: usize) -> Option<&str> {
+        self.get(index).map(String::as_str)
+    }
+}
+
 /// The names of the nodes of a simulation. The default has none, so that ids stay ids.
 #[derive(Clone, Default)]
 pub struct Names(Option<Arc<dyn Directory>>);

@@ -22,7 +22,9 @@ impl Recording {
 
     fn sentence(&self, row: &Row) -> String {
         let name = |row: &Row| &self.nodes[row.node.index()].name;
-        let text = |row: &Row| &self.texts.all[row.text as usize];
+        let text = |row: &Row| {
+            self.with_ids.get(&row.text).map_or(&*self.texts.all[row.text as usize], String::as_str)
+        };
         let sent = row.of.map_or(row, |of| &self.rows[of]);
         match row.kind {
             Kind::Delivered => format!("{} receives {} from {}", name(row), text(sent), name(sent)),

@@ -4,7 +4,7 @@ use super::account::Entry;
 use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::Caption;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
@@ -18,7 +18,7 @@ use crate::protocol::process::{Mark, Outcome, Status};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{Debug, Write};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// A recorded run.
 ///
@@ -26,8 +26,12 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub struct Recording {
     pub(super) nodes: Vec<Watched>,
+    /// See [`naming`](Self::naming).
+    naming: OnceLock<Names>,
     pub(super) rows: Vec<Row>,
     pub(super) texts: Texts,
+    /// The texts of messages and timers, with ids for names. The steps of scenarios are written so.
+    pub(super) with_ids: BTreeMap<u32, String>,
     pub(super) captions: Vec<Caption>,
     pub(super) account: Vec<Entry>,
     pub(super) hides_ids: bool,
@@ -161,10 +165,24 @@ impl Recording {
         Recording { has_no_states: true, ..Recording::default() }
     }
 
+    /// Returns the names that texts have in place of ids.
+    pub(super) fn naming(&self) -> Names {
+        let names = || self.nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>();
+        self.naming.get_or_init(|| Names::new(Arc::new(names()))).clone()
+    }
+
+    /// Like [`text`](Self::text), for a message or a timer.
+    fn text_of_event(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
+        let text = self.text(value);
+        self.minor.extend(is_minor(value).then_some(text));
+        self.with_ids.entry(text).or_insert_with(|| shortened(&format!("{value:?}"), LONGEST).into());
+        text
+    }
+
     /// Returns the number of the text that `value` prints.
     fn text(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
         self.formatted.clear();
-        let _ = write!(self.formatted, "{value:?}");
+        let _ = self.naming().scope(|| write!(self.formatted, "{value:?}"));
         self.texts.number(&shortened(&self.formatted, LONGEST))
     }
 
@@ -236,7 +254,7 @@ impl Recording {
 
     fn fields_of(&mut self, node: NodeId, state: &dyn Debug) {
         let mut text = std::mem::take(&mut self.formatted);
-        let is_whole = print(state, &mut text, LONGEST_STATE);
+        let is_whole = self.naming().scope(|| print(state, &mut text, LONGEST_STATE));
         if !is_whole {
             // The last field is cut off, and those behind it are missing.
             text.push_str("… }");
@@ -365,6 +383,7 @@ impl Observer for Recording {
         }
         match record.what {
             What::Added { node, name, client } => {
+                self.naming.take();
                 *self.node(node) =
                     Watched { name: name.to_string(), is_client: client, ..Watched::default() };
             }
@@ -372,8 +391,7 @@ impl Observer for Recording {
                 self.add(Kind::Started, node, None, 0, 0);
             }
             What::Sent { address, message } => {
-                let text = self.text(message);
-                self.minor.extend(is_minor(message).then_some(text));
+                let text = self.text_of_event(message);
                 let to = Some(address.to.index());
                 let row = self.add(Kind::Sent, address.from, to, text, address.number);
                 self.sent.insert(address, row);
@@ -403,8 +421,7 @@ impl Observer for Recording {
                 self.node(node).timers.insert(text, row);
             }
             What::Fired { node, timer } => {
-                let text = self.text(timer);
-                self.minor.extend(is_minor(timer).then_some(text));
+                let text = self.text_of_event(timer);
                 let set = self.node(node).timers.remove(&text);
                 self.add(Kind::Fired, node, set, text, 0);
             }

@@ -12,7 +12,7 @@ pub(super) fn write(recording: &Recording) -> String {
         let kind = if watched.is_client { "actor" } else { "participant" };
         let _ = writeln!(out, "    {kind} n{node} as {}", escaped(&watched.name));
     }
-    for row in &recording.rows {
+    for (place, row) in recording.rows.iter().enumerate() {
         let text = recording.text_of(row);
         let _ = match (row.kind, row.of) {
             (Kind::Delivered | Kind::Dropped, Some(of)) => {
@@ -25,7 +25,12 @@ pub(super) fn write(recording: &Recording) -> String {
             (Kind::Noted, _) => writeln!(out, "    Note over {}: {}", row.node, escaped(text)),
             (Kind::Fault, _) => {
                 let last = recording.nodes.len().saturating_sub(1);
-                writeln!(out, "    Note over n0,n{last}: {} at {}", escaped(text), row.time)
+                writeln!(
+                    out,
+                    "    Note over n0,n{last}: {} at {}",
+                    escaped(&recording.fault_at(place)),
+                    row.time
+                )
             }
             _ => Ok(()),
         };

@@ -58,6 +58,11 @@ impl Recording {
         })
     }
 
+    /// Returns the fault of a row with names. The text of the row has ids, as in a case.
+    fn fault_at(&self, row: usize) -> String {
+        self.naming().show(&self.faults[&row].fault)
+    }
+
     fn text_of(&self, row: &Row) -> &str {
         &self.texts.all[row.text as usize]
     }

@@ -114,7 +114,7 @@ pub(super) fn write(recording: &Recording) -> String {
 
     let mut faults = Lanes::default();
     for (row, recorded) in recording.faults.iter().filter(|(_, it)| it.fault.kind().is_some()) {
-        let row = &recording.rows[*row];
+        let (name, row) = (recording.fault_at(*row), &recording.rows[*row]);
         let end = recorded.end.map_or(recording.end, |end| recording.rows[end].time).max(row.time);
         let links = recorded.fault.links();
         for node in links.map_or(vec![row.node], |links| smaller_side(&links)) {
@@ -122,7 +122,7 @@ pub(super) fn write(recording: &Recording) -> String {
                 0 => FAULTS,
                 lane => MORE_FAULTS + lane,
             };
-            slice(thread, recording.text_of(row), node, row.time, end, "");
+            slice(thread, &name, node, row.time, end, "");
         }
     }
 

@@ -29,7 +29,8 @@ pub(super) fn write(recording: &Recording) -> String {
             }
             (Kind::Fired, _) => format!("timer {text}"),
             (Kind::Synced, _) => "writes are durable".to_string(),
-            (Kind::Noted | Kind::Fault | Kind::Invoked | Kind::Responded, _) => text.to_string(),
+            (Kind::Fault, _) => recording.fault_at(place),
+            (Kind::Noted | Kind::Invoked | Kind::Responded, _) => text.to_string(),
             _ => continue,
         };
         *clocks[node].entry(node).or_default() += 1;

@@ -193,11 +193,10 @@ function newHead({ run }, node, choose) {
   const whole = nodes[node].name;
 
   const short = whole.replace(/^(\w)\w*-(?=\d+$)/, "$1").slice(0, 5);
-  const id = !run.json.hidesIds && `n${node}`;
   const name = element(
     "button",
-    { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": id ? `${whole}, ${id}` : whole },
-    element("span", { class: "whole" }, whole, id && element("small", {}, id)),
+    { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": whole },
+    element("span", { class: "whole" }, whole),
     element("span", { class: "short" }, short),
   );
   name.addEventListener("click", () => choose(node, name));

@@ -135,7 +135,7 @@ export function causesOf(known, step, others) {
  * timers and syncs lead from the last delivery to `step`, and the same ones follow the first delivery, returns their last step, too.
  * @param {Known} known
  * @param {number} step
- * @param {string} how what the check says, such as `n3/1 was processed 2 times`
+ * @param {string} how what the check says, such as `op3.1 was processed 2 times`
  */
 export function doneBefore(known, step, how) {
   const { recording, messages } = known;

@@ -20,8 +20,8 @@ export const HUES = 4;
 /** With more values than this, colours would say nothing, unless they are ballots: few of them are alive at a time. */
 const MOST_VALUES = 8;
 
-/** A ballot with its proposer, such as `3.n4`. */
-const BALLOT = /\b\d+\.n\d+\b/;
+/** A ballot with its proposer, such as `3.4` in `Prepare(3.4)` or `in ballot 3.4`. */
+const BALLOT = /(?<=\(|ballot:? )\d+\.\d+(?=[,) ])/;
 
 /**
  * Colours messages like the status of their sender. In runs without statuses the first value in a message decides, if

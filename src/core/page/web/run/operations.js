@@ -84,7 +84,7 @@ function differing(operations, texts) {
 }
 
 /**
- * Names an operation in a few words: `Write n3/1`, and `Read: n3/1` with its response.
+ * Names an operation in a few words: `Write op3.1`, and `Read: op3.1` with its response.
  * @param {Recording} recording
  * @param {Operations} operations
  * @param {number} index

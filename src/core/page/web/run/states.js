@@ -99,7 +99,9 @@ function watchedOf({ texts, text }, fields) {
       // A long state is only known in part.
       if (texts[text[row]] === "…") continue;
       for (const [path, value] of leaves(name, texts[text[row]])) {
-        values.set(path, [...(values.get(path) ?? []), brief(value, 16)]);
+        // A value such as `Follower replica-0` is not left out for the length of a name.
+        const compact = value.replace(/\b([a-z])\w*-(?=\d)/g, "$1");
+        values.set(path, [...(values.get(path) ?? []), brief(compact, 16)]);
       }
     }
     for (const [path, seen] of values) {

@@ -14,7 +14,7 @@ import { ROW } from "./recording.js";
  * @typedef {{votes: Vote[], chosen: Map<number, {step: number, command: string}>}} Votes
  */
 
-const ACCEPT = /^Accept \{ slot: (\d+), vote: Vote \{ ballot: ((\d+)\.n\d+), command: (.*) \} \}$/;
+const ACCEPT = /^Accept \{ slot: (\d+), vote: Vote \{ ballot: ((\d+)\.[^,]+), command: (.*) \} \}$/;
 const ACCEPTED = /^Accepted \{ ballot: (\S+), slot: (\d+) \}$/;
 
 /** @type {WeakMap<Run, Votes>} */
