@@ -10,7 +10,8 @@ use netsplit::world::World;
 
 /// Returns the checks that a sweep in Rust has without being asked.
 pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
-    let mut checks = vec![no_program_fails()];
+    let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
+    let mut checks = vec![no_program_fails_with(advice)];
     checks.extend(harness(world).map(|_| no_assertion_fails()));
     checks.extend(has_test_commands(world).then(no_test_command_fails));
 
@@ -21,10 +22,14 @@ pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
 }
 
 /// Returns the check that no program ends with an unexpected status.
-///
-/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
 pub fn no_program_fails() -> Property<'static> {
-    Property::blaming(When::Always, "no program fails", (false, false), |(is_harness, was_struck), world| {
+    no_program_fails_with("")
+}
+
+/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
+fn no_program_fails_with(advice: &'static str) -> Property<'static> {
+    let name = "no program fails";
+    Property::blaming(When::Always, name, (false, false), move |(is_harness, was_struck), world| {
         let is_starting = world.ready_at().is_none();
         *is_harness |= is_starting && has_test_commands(world);
         *was_struck = is_starting && (*was_struck || !world.is_whole());
@@ -34,7 +39,8 @@ pub fn no_program_fails() -> Property<'static> {
             let restarts = host.supervisor.policy.is_some_and(|policy| policy != Restart::No);
             let is_excused = *is_harness && *was_struck && restarts;
             if !(host.may_fail || host.expected_status == Some(status) || is_excused) {
-                return Err((node, format!("{} {}", world.name(node), host.ending().unwrap_or_default())));
+                let ending = host.ending().unwrap_or_default();
+                return Err((node, format!("{} {ending}{advice}", world.name(node))));
             }
         }
         Ok(())

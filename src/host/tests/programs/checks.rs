@@ -30,7 +30,10 @@ fn a_program_that_panics_fails_the_sweep() {
     fn client() {
         assert_eq!(1, 2);
     }
-    assert_eq!(violated(sweep(|| Host::function(client))).as_deref(), Some("no program fails"));
+    let report = panic_of(|| sweep(|| Host::function(client)).shrink_runs(0).run());
+    for part in ["`no program fails`", "status 101", "may_fail", "node  prints"] {
+        assert!(report.contains(part), "{report}");
+    }
 }
 
 #[test]
@@ -115,6 +118,18 @@ fn a_false_assertion_fails_the_sweep_in_any_readable_form() {
         "always(True) + always(False)",
     ] {
         assert_eq!(violated(sweep(|| reporting(record))).as_deref(), Some("no assertion fails"), "{record}");
+    }
+}
+
+#[test]
+fn a_missed_or_unreadable_assertion_fails_the_sweep() {
+    need_python!();
+    for (record, cause) in [
+        ("always(False).replace('always', 'sometimes')", "passes under no seed"),
+        ("always(None)", "condition"),
+    ] {
+        let report = panic_of(|| sweep(|| reporting(record)).run());
+        assert!(report.contains(cause), "{report}");
     }
 }
 
