@@ -79,12 +79,12 @@ function logOf({ run, step }, node) {
     return field ? valueAt(recording, field, step).now : "";
   };
   const [, list] = /^\[([^…]*)\]$/.exec(now("log.entries")) ?? [];
-  const [, last] = /^\d+\.\.=(\d+)@\d+$/.exec(now("log.snapshot")) ?? [];
+  const [, last] = /^\d+\.\.=(\d+) of term \d+$/.exec(now("log.snapshot")) ?? [];
   if (list === undefined || last === undefined) return [];
   /** @type {Entry[]} */
   const entries = new Array(Number(last) + 1 + (Number(now("log.omitted")) || 0));
   for (const identity of list ? list.split(", ") : []) {
-    const [, what, term] = /^(.*)@(\d+)$/.exec(identity) ?? ["", identity, ""];
+    const [, what, term] = /^(.*) of term (\d+)$/.exec(identity) ?? ["", identity, ""];
     entries.push({ what, term, identity, isCommitted: entries.length <= Number(now("commit_index")) });
   }
   return [{ node, entries }];

@@ -140,10 +140,9 @@ export function causesOf(known, step, others) {
 export function doneBefore(known, step, how) {
   const { recording, messages } = known;
   const { first, kind, texts, count } = recording;
-  // A reason calls the request `n3/2` of the recording `op3.2`.
-  const [, client, number] = /(?:n|op)(\d+)[/.](\d+) .*(?:twice|times)/.exec(how) ?? [];
+  const [, client, number] = /op(\d+)\.(\d+) .*(?:twice|times)/.exec(how) ?? [];
   if (!client) return [];
-  const names = new RegExp(`\\bn${client}/${number}(?!\\d)`);
+  const names = new RegExp(`\\bop${client}\\.${number}(?!\\d)`);
   const textAt = (/** @type {number} */ row) =>
     kind[row] === ROW.delivered ? texts[messages.text[messages.ofRow[row]]] : "";
   const path = pathTo(known, step);
