@@ -9,6 +9,8 @@ use netsplit::check::Sweep;
 use netsplit::checker::specifications::Store;
 use netsplit::nemesis;
 use netsplit::prelude::*;
+use netsplit::service::{Async, Request};
+use netsplit_models::raft;
 use netsplit_models::store::{self, Dynamo};
 use netsplit_scenario::model::{Model, Setup};
 use std::thread;
@@ -67,6 +69,47 @@ fn hasty_store(seed: u64) -> Simulation<store::Message> {
     sim
 }
 
+#[derive(Clone, Debug, Hash, PartialEq, Eq)]
+struct Draw;
+
+impl Request for Draw {
+    type Response = u64;
+}
+
+/// Tickets count from one.
+struct Tickets;
+
+impl netsplit::checker::Specification for Tickets {
+    type State = u64;
+    type Operation = Draw;
+    type Response = u64;
+
+    fn initial(&self) -> u64 {
+        0
+    }
+
+    fn step(&self, last: &u64, _: &Draw, ticket: Option<&u64>) -> Option<u64> {
+        ticket.is_none_or(|ticket| *ticket == last + 1).then_some(last + 1)
+    }
+}
+
+/// A server of wrong tickets, beside a part that has its own promise "the history is linearizable".
+fn tickets_beside_raft(seed: u64) -> Simulation {
+    let mut sim: Simulation = Simulation::new(seed);
+    raft::part::add(&mut sim, "store", &raft::Parameters::default());
+    let server = sim.add("server", Async::new(|node| node.serve(async |Draw| 7))).id();
+    sim.add_client_running("client", Async::new(async move |node| _ = node.call(server, Draw).await));
+    sim
+}
+
+fn has_few_users(world: &World) -> bool {
+    world.each::<User>().count() <= 1
+}
+
+fn is_below_two(world: &World) -> bool {
+    world.each::<Counter>().all(|counter| counter.0 < 2)
+}
+
 /// Returns the test that a check called `name` prints. It is expected to panic with `expected`.
 fn printed(name: &str, expected: &str, check: Sweep<'static>) -> String {
     let print = || {
@@ -99,6 +142,20 @@ fn a_check_prints_the_tests_that_are_compiled_and_run_below() {
         ),
         printed("reads_are_linearizable", "is violated", netsplit::check(hasty_store).linearizable(Store)),
         printed(
+            "tickets_count",
+            "is violated",
+            netsplit::check(tickets_beside_raft).seeds(0..1).linearizable(Tickets),
+        ),
+        printed(
+            "a_namesake_fails_after_healing",
+            "is violated",
+            netsplit::check(counter)
+                .duration(milliseconds(1))
+                .always("all is well", has_few_users)
+                .always("all is well", is_below_two)
+                .eventually_after_heal("the count is three", counts_to_three),
+        ),
+        printed(
             "what_has_no_name_is_left_to_be_written",
             "not yet implemented: as in the check",
             netsplit::check(|seed| {
@@ -126,6 +183,7 @@ fn an_answer_is_remembered_seed_4() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
         let mut sim = counter(seed);
         *sim.network_mut() = Network::default();
@@ -139,6 +197,7 @@ fn an_answer_is_remembered_seed_4() {
     .duration(seconds(1))
     .within(seconds(60))
     .shrink_runs(0)
+    .search_states(0)
     .always("an answer is not forgotten", remembers)
     .run();
 }
@@ -150,6 +209,7 @@ fn all_is_counted_seed_0() {
     use netsplit::fault::Edit;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
         let mut sim = lossy_counter(seed);
         *sim.network_mut() = Network::default();
@@ -161,6 +221,7 @@ fn all_is_counted_seed_0() {
     .duration(seconds(1))
     .within(seconds(5))
     .shrink_runs(0)
+    .search_states(0)
     .eventually_after_heal("the count is three", counts_to_three)
     .run();
 }
@@ -171,6 +232,7 @@ fn all_is_counted_seed_0() {
 fn reads_are_linearizable_seed_0() {
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with the feature `checker`.
     netsplit::check(|seed| {
         let mut sim = hasty_store(seed);
         *sim.network_mut() = Network::default();
@@ -184,7 +246,56 @@ fn reads_are_linearizable_seed_0() {
     .duration(seconds(10))
     .within(seconds(60))
     .shrink_runs(0)
+    .search_states(0)
     .linearizable(netsplit::checker::specifications::Store)
+    .run();
+}
+
+/// client 4: Draw: 7 at 0.02s, which no linearization allows.
+#[test]
+#[should_panic(expected = "is violated")]
+fn tickets_count_seed_0() {
+    use netsplit::network::Network;
+    use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with the feature `checker`.
+    netsplit::check(|seed| {
+        let mut sim = tickets_beside_raft(seed);
+        *sim.network_mut() = Network::default();
+        sim.set_delay(milliseconds(10));
+        sim
+    })
+    .seeds(0..1)
+    .duration(seconds(10))
+    .within(seconds(60))
+    .shrink_runs(0)
+    .search_states(0)
+    .linearizable(Tickets)
+    .run();
+}
+
+/// it does not hold at 0.211s.
+#[test]
+#[should_panic(expected = "is violated")]
+fn a_namesake_fails_after_healing_seed_0() {
+    use netsplit::fault::Fault;
+    use netsplit::network::Network;
+    use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with its default features.
+    netsplit::check(|seed| {
+        let mut sim = counter(seed);
+        *sim.network_mut() = Network::default();
+        sim.set_delay(milliseconds(10));
+        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(0)));
+        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(1)));
+        sim
+    })
+    .seeds(0..1)
+    .duration(milliseconds(1))
+    .within(seconds(60))
+    .shrink_runs(0)
+    .search_states(0)
+    .always("all is well", is_below_two)
+    .eventually_after_heal("the count is three", counts_to_three)
     .run();
 }
 
@@ -194,6 +305,7 @@ fn reads_are_linearizable_seed_0() {
 fn what_has_no_name_is_left_to_be_written_seed_4() {
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with its default features.
     // `scenario` is the closure that the check is given.
     netsplit::check(|seed| {
         let mut sim = scenario(seed);
@@ -205,6 +317,7 @@ fn what_has_no_name_is_left_to_be_written_seed_4() {
     .duration(seconds(1))
     .within(seconds(60))
     .shrink_runs(0)
+    .search_states(0)
     .always("nobody counts to three", |_| -> bool { todo!("as in the check") })
     .run();
 }

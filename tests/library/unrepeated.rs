@@ -9,9 +9,10 @@ use netsplit::explorer::Verdict;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
+use netsplit::service::{Async, Request};
 use netsplit::time::{Duration, Time};
 use std::cell::RefCell;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 /// Tells the other node of each tick. Panics at the first if it has a message for that.
 #[derive(Clone, Debug, Default, Hash)]
@@ -83,6 +84,50 @@ fn a_violation_that_happens_once_is_found_wherever_it_happens() {
 
     ways.dedup();
     assert_eq!(ways, [Way::Walk, Way::Seed, Way::Search, Way::Walk, Way::Spread]);
+}
+
+#[test]
+fn a_sweep_fails_if_a_static_counter_has_violated_its_property() {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+
+    #[derive(Clone, Debug, Hash)]
+    struct Ask;
+    impl Request for Ask {
+        type Response = ();
+    }
+
+    let pair = |seed| {
+        let mut sim: Simulation = Simulation::new(seed);
+        let server = Async::with_state(0, |node| {
+            node.serve(async move |Ask| node.state(|id| *id = NEXT.fetch_add(1, Relaxed)))
+        });
+        let server = sim.add("server", server).id();
+        let client = Async::new(async move |node| {
+            for _ in 0..40 {
+                node.sleep(milliseconds(200)).await;
+                _ = node.call(server, Ask).await;
+            }
+        });
+        sim.add_client_running("client", client);
+        sim
+    };
+    for bad in (1..=15).map(|step| step * 100) {
+        NEXT.store(0, Relaxed);
+        let is_seen = AtomicBool::new(false);
+        let holds = |id: &Async<u64>| {
+            is_seen.fetch_or(**id == bad, Relaxed);
+            **id != bad
+        };
+        let sweep = netsplit::check(pair)
+            .seeds(0..10)
+            .threads(1)
+            .search_states(100)
+            .faults(nemesis::all())
+            .always_of_each("the id is good", holds);
+
+        let report = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| sweep.report()));
+        assert_ne!(report.is_ok_and(|report| report.violation.is_none()), is_seen.load(Relaxed), "{bad}");
+    }
 }
 
 #[test]

@@ -86,7 +86,11 @@ pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
     // Avoids a warning about an unused variable.
     let sim = if calls.is_empty() { "_" } else { "sim" };
     let seed = case.seed;
+    let owner = model.split("::").next().unwrap_or_default().replace('_', "-");
     let mut lines = vec![
+        format!(
+            "// Needs the crates `netsplit`, `netsplit-command` and `{owner}`, with their default features."
+        ),
         format!("let scenario = r{hashes}\"{text}\"{hashes};"),
         format!("netsplit_command::expect(&{model}, scenario, {seed}, {property:?}, |{sim}| {{"),
     ];

@@ -3,18 +3,31 @@
 //! The test runs the same check with the faults and edits of the case. Functions are printed by name. Closures
 //! have none, so the test leaves a `todo!` for them.
 
-use crate::check::experiment::PANICS;
+use crate::base::caught::caught;
+use crate::base::time::Time;
+use crate::check::experiment::{PANICS, Stop, Trial};
 use crate::check::shrink::{Case, Failure, commands, span, test};
 use crate::check::{Sweep, harness};
+use crate::judging::judge::Judge;
 use crate::judging::property::{Property, When};
 use crate::judging::source::function;
+use crate::simulation::Engine;
+
+/// Some checks of a sweep, by their indices.
+#[derive(Default)]
+struct Selection {
+    properties: Vec<usize>,
+    promises: Vec<usize>,
+}
 
 impl Sweep<'_> {
     /// Returns the test as source code.
     pub(crate) fn as_test(&self, case: &Case, failure: &Failure) -> String {
-        let Failure { property, how, .. } = failure;
+        let Selection { properties, promises } = self.needed(case, failure).unwrap_or_default();
+        let features = if promises.is_empty() { "its default features" } else { "the feature `checker`" };
+        let mut lines = vec![format!("// Needs the crate `netsplit`, with {features}.")];
+
         let calls = commands(case);
-        let mut lines = Vec::new();
         let scenario = function(self.scenario_name).unwrap_or_else(|| {
             lines.push("// `scenario` is the closure that the check is given.".to_string());
             "scenario"
@@ -28,39 +41,90 @@ impl Sweep<'_> {
                 lines.extend(["    sim".to_string(), "})".to_string()]);
             }
         }
+
+        // The first phase lasts as long as the plan of the sweep, which the test does not have.
+        let planned = self.experiment.faults.plan.iter().map(|planned| planned.at - Time::ZERO);
+        let duration = planned.fold(self.duration, Ord::max);
         lines.push(format!(".seeds({}..{})", case.seed, case.seed.saturating_add(1)));
-        lines.push(format!(".duration({})", span(self.duration)));
+        lines.push(format!(".duration({})", span(duration)));
         lines.push(format!(".within({})", span(self.within)));
         lines.push(".shrink_runs(0)".to_string());
-        lines.extend(self.judged_by(property));
+        lines.push(".search_states(0)".to_string());
+        lines.extend(properties.iter().map(|index| call(&self.experiment.properties[*index])));
+        lines.extend(promises.iter().map(|index| format!(".{}", self.experiment.promises[*index].call)));
         lines.push(".run();".to_string());
+
         let name = harness::test().unwrap_or_default();
         let name = format!("{} seed {}", name.rsplit("::").next().unwrap_or_default(), case.seed);
-        test(&name, how, &lines)
+        test(&name, &failure.how, &lines)
     }
 
-    /// Returns the call that adds the violated property or promise, or `None` if the check does not need one.
-    fn judged_by(&self, name: &str) -> Option<String> {
-        let is_it = |property: &&Property<'_>| {
-            name.strip_prefix(&property.name).is_some_and(|rest| ["", PANICS].contains(&rest))
+    /// Returns the checks that a test must add to fail in the same way. Names do not tell, since two checks may have the same.
+    fn needed(&self, case: &Case, failure: &Failure) -> Option<Selection> {
+        let (properties, promises) = (&self.experiment.properties, &self.experiment.promises);
+        let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
+        let run = self.experiment.run(&trial, &mut Engine::detach_all).ok()?;
+
+        // The verdicts are those of properties, then built-in ones, then those of promises.
+        let named = run.checks.iter().enumerate().filter(|(_, check)| check.name == failure.property);
+        let (index, _) =
+            named.min_by_key(|(_, check)| (check.holds(), Failure::of(check).time != failure.time))?;
+        let promise = index.checked_sub(run.checks.len() - promises.len());
+        let panics = |it: &Property<'_>| {
+            format!("{}{PANICS}", it.name) == failure.property
+                && caught(|| it.holds(run.sim.world())).is_err()
         };
-        if let Some(property) = self.experiment.properties.iter().find(is_it) {
-            let condition = function(property.condition);
-            let (name, todo) = (&property.name, "todo!(\"as in the check\")");
-            return Some(match (property.when, condition) {
-                (When::Always, _) if property.remembers() => {
-                    format!(".always_remembering({name:?}, {todo}, {})", condition.unwrap_or(todo))
-                }
-                (When::Always, Some(condition)) if property.is_cache => {
-                    format!(".always_of_each({name:?}, {condition})")
-                }
-                (When::Always, Some(condition)) => format!(".always({name:?}, {condition})"),
-                (When::Always, None) => format!(".always({name:?}, |_| -> bool {{ {todo} }})"),
-                (_, Some(condition)) => format!(".eventually_after_heal({name:?}, {condition})"),
-                (_, None) => format!(".eventually_after_heal({name:?}, |_| -> bool {{ {todo} }})"),
-            });
-        }
-        let promise = self.experiment.promises.iter().find(|promise| promise.name() == name)?;
-        Some(format!(".{}", promise.call))
+        let property =
+            if index < properties.len() { Some(index) } else { properties.iter().position(panics) };
+
+        // Other checks may keep the run going until the violation.
+        let needs_others = self.settles_before(&trial, property, failure.time);
+        let is_eventual = |index: usize| properties[index].when == When::EventuallyAfterHeal;
+        let watches = |index: usize| !promises[index].watch().is_zero();
+
+        // The checks of parts come first, and the test gets them from its scenario.
+        let given = caught(|| (self.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
+        Some(Selection {
+            properties: (given.properties.len()..properties.len())
+                .filter(|index| property == Some(*index) || needs_others && is_eventual(*index))
+                .collect(),
+            promises: (given.promises.len()..promises.len())
+                .filter(|index| promise == Some(*index) || needs_others && watches(*index))
+                .collect(),
+        })
     }
+
+    /// Returns whether a run with no other check than this property would end before it fails at `time`.
+    fn settles_before(&self, trial: &Trial<'_>, property: Option<usize>, time: Time) -> bool {
+        let experiment = &self.experiment;
+        let Ok((mut sim, _, _, healed)) = experiment.start(trial, &mut Engine::detach_all) else {
+            return false;
+        };
+        let alone = property.map_or(&[][..], |index| &experiment.properties[index..=index]);
+
+        let mut judge = Judge::new(alone, healed);
+        let mut is_over =
+            |sim: &Engine, judge: &mut Judge<'_>| judge.ask(sim.world(), sim.now()) || judge.is_settled();
+        let ran = caught(|| experiment.drive(&mut sim, time, healed, &mut judge, &mut is_over));
+        ran.is_ok() && judge.is_settled() && sim.now() < time
+    }
+}
+
+/// Returns the call that adds a property.
+fn call(property: &Property<'_>) -> String {
+    const TODO: &str = "todo!(\"as in the check\")";
+    let (name, condition) = (&property.name, function(property.condition));
+    if property.remembers() {
+        let condition = condition.map_or(format!("|_: &mut (), _| -> bool {{ {TODO} }}"), str::to_string);
+        return format!(".always_remembering({name:?}, {TODO}, {condition})");
+    }
+
+    let method = match property.when {
+        When::Always if property.is_cache && condition.is_some() => "always_of_each",
+        When::Always => "always",
+        When::EventuallyAfterHeal => "eventually_after_heal",
+        When::Reachable => "reachable",
+    };
+    let condition = condition.map_or(format!("|_| -> bool {{ {TODO} }}"), str::to_string);
+    format!(".{method}({name:?}, {condition})")
 }
