@@ -6,8 +6,8 @@ const NONE: u32 = u32::MAX;
 /// an edge of a node leads, given its number from zero, or `None` after the last one.
 pub(crate) fn each_component(
     nodes: usize,
-    successor: &dyn Fn(u32, usize) -> Option<u32>,
-    found: &mut dyn FnMut(&[u32]),
+    successor: &impl Fn(u32, usize) -> Option<u32>,
+    found: &mut impl FnMut(&[u32]),
 ) {
     // A node has the index NONE before it is visited, and the low link NONE after its component is complete.
     let (mut index, mut low) = (vec![NONE; nodes], vec![0; nodes]);
@@ -16,21 +16,22 @@ pub(crate) fn each_component(
         if index[start as usize] == NONE {
             path.push((start, 0));
         }
-        while let Some((node, edge)) = path.pop() {
+        'path: while let Some((node, mut edge)) = path.pop() {
             let place = node as usize;
             if edge == 0 {
                 (index[place], low[place]) = (visited, visited);
                 visited += 1;
                 stack.push(node);
             }
-            if let Some(to) = successor(node, edge) {
-                path.push((node, edge + 1));
+            while let Some(to) = successor(node, edge) {
+                edge += 1;
                 if index[to as usize] == NONE {
-                    path.push((to, 0));
-                } else if low[to as usize] != NONE {
+                    path.extend([(node, edge), (to, 0)]);
+                    continue 'path;
+                }
+                if low[to as usize] != NONE {
                     low[place] = low[place].min(index[to as usize]);
                 }
-                continue;
             }
             if let Some((parent, _)) = path.last() {
                 low[*parent as usize] = low[*parent as usize].min(low[place]);

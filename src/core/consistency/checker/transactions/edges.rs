@@ -59,13 +59,12 @@ impl Edges {
                 edges.add(writer, overwriter, Dependency::Write, Isolation::ReadUncommitted, key);
             }
         }
-        let mut readers = versions.reads.clone();
-        readers.sort_unstable();
+        let readers = sorted(&versions.reads, versions);
         let overwrites = edges.add_writes(numbered, versions);
-        edges.add_anti(versions, overwrites, &readers, Isolation::Snapshot);
+        edges.add_anti(versions, &overwrites, &readers, Isolation::Snapshot);
         if isolation == Isolation::StrictSerializable {
             let overwrites = edges.add_writes_in_real_time(numbered, versions);
-            edges.add_anti(versions, overwrites, &readers, Isolation::StrictSerializable);
+            edges.add_anti(versions, &overwrites, &readers, Isolation::StrictSerializable);
             edges.add_real_time(numbered);
         }
         edges
@@ -113,14 +112,15 @@ impl Edges {
     }
 
     /// Adds edges from the readers of each version to those that overwrite it.
-    fn add_anti(&mut self, versions: &Versions, mut overwrites: Vec<Use>, readers: &[Use], since: Isolation) {
-        overwrites.sort_unstable();
+    fn add_anti(&mut self, versions: &Versions, overwrites: &[Use], readers: &[Use], since: Isolation) {
+        let mut overwrites = sorted(overwrites, versions);
         overwrites.dedup();
         let mut readers = readers;
         for group in overwrites.chunk_by(|one, other| one.0 == other.0) {
             let version = group[0].0;
-            readers = &readers[readers.partition_point(|reader| reader.0 < version)..];
-            let (own, rest) = readers.split_at(readers.partition_point(|reader| reader.0 == version));
+            readers = &readers[readers.iter().take_while(|reader| reader.0 < version).count()..];
+            let (own, rest) =
+                readers.split_at(readers.iter().take_while(|reader| reader.0 == version).count());
             readers = rest;
             let key = versions.all[version as usize].key;
             let mut add = |from, to| self.add(from, to, Dependency::Anti, since, key);
@@ -254,6 +254,25 @@ impl Edges {
         let dependencies: Vec<Dependency> = steps.iter().map(|edge| edge.dependency).collect();
         Anomaly { name: name(&dependencies), reason: reasons.join("; "), transactions }
     }
+}
+
+/// Sorts uses by version, and then by transaction. A counting sort is faster, since most versions have only a few.
+fn sorted(uses: &[Use], versions: &Versions) -> Vec<Use> {
+    let mut next = vec![0; versions.all.len() + 1];
+    for (version, _) in uses {
+        next[*version as usize + 1] += 1;
+    }
+    for version in 1..next.len() {
+        next[version] += next[version - 1];
+    }
+
+    let mut sorted = vec![(0, 0); uses.len()];
+    for &(version, transaction) in uses {
+        sorted[next[version as usize]] = (version, transaction);
+        next[version as usize] += 1;
+    }
+    sorted.chunk_by_mut(|one, other| one.0 == other.0).for_each(<[Use]>::sort_unstable);
+    sorted
 }
 
 /// Returns the name of a cycle in the literature.

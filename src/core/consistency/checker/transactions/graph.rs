@@ -131,7 +131,7 @@ impl<'e> Graph<'e> {
 }
 
 /// Calls `add` with the origin of each arc and the arc. `extra` is the number of second nodes.
-fn each_arc(edges: &Edges, level: Isolation, extra: u32, add: &mut dyn FnMut(u32, Arc)) {
+fn each_arc(edges: &Edges, level: Isolation, extra: u32, add: &mut impl FnMut(u32, Arc)) {
     let is_junction = |node: u32| node >= edges.transactions;
     for (number, edge) in (0..).zip(&edges.all).filter(|(_, edge)| edge.since <= level) {
         let is_anti = edge.dependency == Dependency::Anti;

@@ -14,7 +14,8 @@ const POSITIONS_PER_STEP: u64 = 32;
 /// count, one that only reads follows its writers at once, because it may come from a replica that lags.
 fn likely_order(numbered: &Numbered<'_>, edges: &Edges, level: Isolation) -> Vec<u32> {
     let mut moments = numbered.responses();
-    if level != Isolation::StrictSerializable {
+    // Only the chains of registers have readers.
+    if level != Isolation::StrictSerializable && numbered.has_registers() {
         let mut written = vec![0; numbered.history.len()];
         for edge in edges.all.iter().filter(|edge| edge.dependency == Dependency::Read) {
             let writer = &numbered.history.operations()[edge.from as usize];
