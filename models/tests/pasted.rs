@@ -198,6 +198,8 @@ fn an_answer_is_remembered_seed_4() {
     .within(seconds(60))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .always("an answer is not forgotten", remembers)
     .run();
 }
@@ -222,6 +224,8 @@ fn all_is_counted_seed_0() {
     .within(seconds(5))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .eventually_after_heal("the count is three", counts_to_three)
     .run();
 }
@@ -247,6 +251,8 @@ fn reads_are_linearizable_seed_0() {
     .within(seconds(60))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .linearizable(netsplit::checker::specifications::Store)
     .run();
 }
@@ -269,6 +275,8 @@ fn tickets_count_seed_0() {
     .within(seconds(60))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .linearizable(Tickets)
     .run();
 }
@@ -294,6 +302,8 @@ fn a_namesake_fails_after_healing_seed_0() {
     .within(seconds(60))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .always("all is well", is_below_two)
     .eventually_after_heal("the count is three", counts_to_three)
     .run();
@@ -318,6 +328,8 @@ fn what_has_no_name_is_left_to_be_written_seed_4() {
     .within(seconds(60))
     .shrink_runs(0)
     .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
     .always("nobody counts to three", |_| -> bool { todo!("as in the check") })
     .run();
 }

@@ -10,6 +10,7 @@ fn lock_no_fencing_seed_7() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "lock"
 description = "A lock without fencing tokens"
@@ -50,6 +51,7 @@ fn log_applies_retries_seed_7() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "multi-paxos"
 description = "A replicated log that applies a retried request twice"
@@ -97,6 +99,7 @@ fn store_clock_skew_seed_0() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set numbers=quorum` runs the correct model under the same faults.
 model = "abd"
 description = "A store that numbers its writes by clocks that differ"
@@ -147,6 +150,7 @@ fn commit_aborts_alone_seed_0() {
     use netsplit::fault::Fault;
     use netsplit::links::Links;
     use netsplit::prelude::*;
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "two-phase-commit"
 description = "Two-phase commit: participants abort on their own after they have voted yes"
@@ -187,6 +191,7 @@ fn queue_acknowledges_first_seed_0() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "queue"
 description = "At-least-once delivery, but consumers acknowledge before processing"

@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::{Allowed, Drawn, Nemesis};
+use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
 use crate::simulation::{Engine, Target};
 use crate::world::World;
 use std::sync::Arc;
@@ -43,8 +43,8 @@ pub(super) fn servers(world: &World) -> Vec<NodeId> {
 
 impl FaultSchedule {
     /// Returns the faults and edits that the nemesis and the plan allow.
-    pub(super) fn allowed(&self, world: &World) -> Allowed {
-        Allowed::new(self.nemesis.as_ref(), servers(world)).with_plan(&self.plan)
+    pub(super) fn allowed(&self, world: &World) -> AllowedFaults {
+        AllowedFaults::new(self.nemesis.as_ref(), servers(world)).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.

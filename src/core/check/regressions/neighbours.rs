@@ -12,7 +12,7 @@ use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::{Base, Case, Spell};
 use crate::faults::fault::{Edit, Fault, FaultKind};
-use crate::faults::nemesis::Allowed;
+use crate::faults::nemesis::AllowedFaults;
 use crate::network::Address;
 use crate::network::links::Links;
 use crate::world::World;
@@ -26,7 +26,7 @@ pub(super) struct Bounds {
     longest: Map<Option<FaultKind>, Duration>,
     /// The nodes that are on a side of some partition.
     partitioned: Set<NodeId>,
-    allowed: Allowed,
+    allowed: AllowedFaults,
 }
 
 impl Bounds {

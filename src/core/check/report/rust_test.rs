@@ -7,7 +7,7 @@ use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::check::experiment::{PANICS, Stop, Trial};
 use crate::check::shrink::{Case, Failure, commands, span, test};
-use crate::check::{Sweep, harness};
+use crate::check::{Allowed, Sweep, harness};
 use crate::judging::judge::Judge;
 use crate::judging::property::{Property, When};
 use crate::judging::source::function;
@@ -50,6 +50,13 @@ impl Sweep<'_> {
         lines.push(format!(".within({})", span(self.within)));
         lines.push(".shrink_runs(0)".to_string());
         lines.push(".search_states(0)".to_string());
+
+        // Once the bug is fixed, the few operations of a shrunk case may get no answer, and exercise no check.
+        lines.extend([".allow_inconclusive()", ".allow_unanswered()"].map(str::to_string));
+        if self.allowed.contains(&Allowed::Unreadable) {
+            lines.push(".allow_unreadable()".to_string());
+        }
+
         lines.extend(properties.iter().map(|index| call(&self.experiment.properties[*index])));
         lines.extend(promises.iter().map(|index| format!(".{}", self.experiment.promises[*index].call)));
         lines.push(".run();".to_string());
@@ -82,11 +89,22 @@ impl Sweep<'_> {
         let is_eventual = |index: usize| properties[index].when == When::EventuallyAfterHeal;
         let watches = |index: usize| !promises[index].watch().is_zero();
 
-        // The checks of parts come first, and the test gets them from its scenario.
+        // The checks of parts and the defaults of programs come first, and the test gets them from its scenario.
         let given = caught(|| (self.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
+        let replaces_default = |own: &Property<'_>| {
+            !own.is_default && given.properties.iter().any(|it| it.is_default && it.name == own.name)
+        };
+        let is_kept = |it: &&Property<'_>| {
+            properties.iter().any(|own| own.name == it.name && own.is_default == it.is_default)
+        };
+        let first = given.properties.iter().filter(is_kept).count();
         Some(Selection {
-            properties: (given.properties.len()..properties.len())
-                .filter(|index| property == Some(*index) || needs_others && is_eventual(*index))
+            properties: (first..properties.len())
+                .filter(|index| {
+                    property == Some(*index)
+                        || needs_others && is_eventual(*index)
+                        || replaces_default(&properties[*index])
+                })
                 .collect(),
             promises: (given.promises.len()..promises.len())
                 .filter(|index| promise == Some(*index) || needs_others && watches(*index))

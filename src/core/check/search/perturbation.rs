@@ -14,7 +14,7 @@ use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::shrink::{Case, Listener, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::faults::nemesis::{Allowed, SLOWEST, magnitude};
+use crate::faults::nemesis::{AllowedFaults, SLOWEST, magnitude};
 use crate::judging::judge::Checked;
 use crate::judging::property::{Property, When};
 use crate::network::links::Links;
@@ -53,7 +53,7 @@ pub struct Spread<'e> {
     /// How many of the first messages of a link can be late.
     messages: u64,
     reads_clock: bool,
-    allowed: Allowed,
+    allowed: AllowedFaults,
     /// The names of the checks that no delay may violate.
     safe: Vec<String>,
 }
@@ -78,7 +78,7 @@ impl<'e> Spread<'e> {
     pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
         let Habits { nodes, timeout, messages, reads_clock, .. } = habits;
         let nemesis = experiment.faults.nemesis.as_ref();
-        let allowed = Allowed::new(nemesis, nodes.clone());
+        let allowed = AllowedFaults::new(nemesis, nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         // A link does not change its delay more than a few hundred times.

@@ -13,7 +13,7 @@ use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::faults::servers;
 use crate::check::shrink::{Case, Spell};
-use crate::faults::nemesis::{Allowed, Mishaps, Nemesis, Occasion, Reactive, magnitude};
+use crate::faults::nemesis::{AllowedFaults, Mishaps, Nemesis, Occasion, Reactive, magnitude};
 use crate::judging::judge::{Checked, Judge};
 use crate::judging::property::When;
 use crate::observe::record::{Observer, Record, What, write_kind};
@@ -118,7 +118,7 @@ impl<'e> Walks<'e> {
             let always = experiment.properties.iter().filter(|property| property.when == When::Always);
             caught(|| experiment.timeless(&(experiment.scenario)(0)).len()) == Ok(always.count())
         };
-        let is_slow = Allowed::new(Some(nemesis), habits.nodes.clone()).has_delays();
+        let is_slow = AllowedFaults::new(Some(nemesis), habits.nodes.clone()).has_delays();
         let may_be_late = is_slow && !habits.reads_clock && is_timeless();
         Some(Walks { experiment, nemesis, timeouts, may_be_late, events: AtomicU64::new(0) })
     }
@@ -149,7 +149,7 @@ impl Sampler for Walks<'_> {
         let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
         let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(&sim, healed));
         let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
-        let allowed = Allowed::new(Some(self.nemesis), nodes.clone());
+        let allowed = AllowedFaults::new(Some(self.nemesis), nodes.clone());
         if (self.may_be_late || allowed.has_losses()) && stream.below(4) > 0 {
             sim.mishaps = Some(Box::new(Mishaps::new(allowed, self.may_be_late, timeout, stream)));
         }

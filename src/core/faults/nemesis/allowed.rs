@@ -12,7 +12,7 @@ use crate::network::links::Links;
 /// The faults and edits that a nemesis and a plan allow at any moment. A fault at a target is not among them, since its node
 /// depends on the state.
 #[derive(Clone)]
-pub(crate) struct Allowed {
+pub(crate) struct AllowedFaults {
     /// The nodes that are not clients, in ascending order.
     servers: Vec<NodeId>,
     actions: Vec<Action>,
@@ -21,10 +21,10 @@ pub(crate) struct Allowed {
     planned: Vec<Fault>,
 }
 
-impl Allowed {
+impl AllowedFaults {
     pub(crate) fn new(nemesis: Option<&Nemesis>, servers: Vec<NodeId>) -> Self {
         let actions = nemesis.iter().flat_map(|nemesis| &nemesis.actions);
-        Allowed {
+        AllowedFaults {
             servers,
             actions: actions.filter(|action| action.target.is_none()).cloned().collect(),
             until: nemesis.map_or(0, |nemesis| nanoseconds_of(nemesis.until)),

@@ -3,7 +3,7 @@
 //! A partition or a slow link hits all messages for a while. Hard bugs need one message of an election to be lost and the next one
 //! to arrive, which takes several faults at exact times, but only one mishap.
 
-use super::{Allowed, magnitude};
+use super::{AllowedFaults, magnitude};
 use crate::base::fingerprint::fingerprint;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::Time;
@@ -30,7 +30,7 @@ pub(crate) struct Mishaps {
     random: Random,
     aim: Aim,
     one_in: u64,
-    allowed: Allowed,
+    allowed: AllowedFaults,
     /// So many of two mishaps are delays, if the message may be lost as well. `None` if no message may be late.
     late: Option<u64>,
     /// The timeout of the protocol, in nanoseconds.
@@ -43,7 +43,12 @@ pub(crate) struct Mishaps {
 
 impl Mishaps {
     /// Draws which messages a run loses or delays, and how many.
-    pub(crate) fn new(allowed: Allowed, may_be_late: bool, timeout: u64, stream: &mut Stream<'_>) -> Self {
+    pub(crate) fn new(
+        allowed: AllowedFaults,
+        may_be_late: bool,
+        timeout: u64,
+        stream: &mut Stream<'_>,
+    ) -> Self {
         Mishaps {
             random: Random::new(stream.next()),
             aim: if stream.below(2) == 0 { Aim::Kinds(stream.next()) } else { Aim::Rare },

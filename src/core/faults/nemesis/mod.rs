@@ -15,7 +15,7 @@ mod kind;
 mod mishaps;
 mod reactive;
 
-pub(crate) use allowed::Allowed;
+pub(crate) use allowed::AllowedFaults;
 pub use few::for_programs;
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
