@@ -3,8 +3,7 @@
 use netsplit::check::Way;
 use netsplit::check::experiment::{End, Experiment};
 use netsplit::check::faults::FaultSchedule;
-use netsplit::check::opening::{Found, Rounds};
-use netsplit::check::search::Remark;
+use netsplit::check::opening::Found;
 use netsplit::explorer::Verdict;
 use netsplit::nemesis;
 use netsplit::prelude::*;
@@ -61,10 +60,10 @@ fn experiment<'a>(length: Duration, holds: impl Fn(&World) -> bool + Send + Sync
     }
 }
 
-fn search(experiment: &Experiment<'_>, goes_on: &(dyn Fn() -> bool + Sync)) -> (Option<Found>, Vec<Remark>) {
+fn search(experiment: &Experiment<'_>, goes_on: &(dyn Fn() -> bool + Sync)) -> (Option<Found>, Vec<String>) {
     let remarks = RefCell::new(Vec::new());
-    let mut rounds = Rounds::new(experiment, 100, 0..3, 1, goes_on);
-    let found = rounds.search(goes_on, &|remark| remarks.borrow_mut().push(remark));
+    let say = |remark: &str| remarks.borrow_mut().push(remark.to_string());
+    let found = experiment.beside_seeds(100, &(0..3), 1, goes_on, &say);
     (found, remarks.into_inner())
 }
 
@@ -155,7 +154,7 @@ fn a_violation_that_is_due_to_the_cut_of_a_walk_is_a_remark() {
 
     let (found, remarks) = search(&experiment, &|| true);
     assert!(found.is_none());
-    assert!(remarks.contains(&Remark::Unconfirmed { check: "it is new".to_string() }), "{remarks:?}");
+    assert!(remarks.iter().any(|it| it.contains("cut short violates `it is new`")), "{remarks:?}");
 }
 
 #[test]
@@ -168,7 +167,7 @@ fn a_scenario_that_cannot_be_searched_gets_a_remark() {
     });
 
     let (_, remarks) = search(&experiment, &|| true);
-    assert!(matches!(&remarks[..], [Remark::Unsearchable { why }] if why.contains("paused")), "{remarks:?}");
+    assert!(matches!(&remarks[..], [why] if why.contains("paused")), "{remarks:?}");
 }
 
 #[test]
