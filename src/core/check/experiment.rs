@@ -463,6 +463,7 @@ impl Experiment<'_> {
 
         let is_eventual = !violated.must_hold(When::Always);
         let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
+        let allowed = allowed.with_targets_of(self.faults.nemesis.as_ref(), &case.plan());
         let permits = |fault: &_| allowed.permits(fault);
         let subject = Subject { run: &run, is_eventual, permits: &permits };
         let shrunk = shrink(&subject, case, options, progress, is_stopped)?;

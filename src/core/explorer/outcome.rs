@@ -7,6 +7,7 @@ use std::fmt;
 
 /// Whether the properties hold in every run.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "a search has only one")]
 pub enum Verdict {
     /// All states were searched, and all properties hold.
     Holds,

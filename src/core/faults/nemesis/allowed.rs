@@ -38,6 +38,21 @@ impl AllowedFaults {
         self
     }
 
+    /// Also allows the aimed faults of `nemesis`, at the nodes that their kinds hit in the `plan` of a run. A plan names no targets.
+    pub(crate) fn with_targets_of(mut self, nemesis: Option<&Nemesis>, plan: &FaultPlan) -> Self {
+        let aimed = || nemesis.iter().flat_map(|it| &it.actions).filter(|action| action.target.is_some());
+        for action in aimed() {
+            let is_hit =
+                |fault: &&Fault| aimed().any(|it| it.target == action.target && it.has_kind_of(fault));
+            let hits = plan.iter().map(|planned| &planned.fault).filter(is_hit);
+            let nodes = hits.filter_map(|fault| fault.nodes().first().copied()).collect();
+
+            let victims = Victims { name: String::new(), nodes, all: self.servers.clone() };
+            self.actions.push(Action { victims: Some(victims), ..action.clone() });
+        }
+        self
+    }
+
     pub(crate) fn permits(&self, fault: &Fault) -> bool {
         self.actions.iter().any(|action| action.permits(fault, &self.servers))
             || self.planned.contains(&fault.normalized())
