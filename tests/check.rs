@@ -115,10 +115,10 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
         "`an answer is not forgotten` is violated: it does not hold at ".to_string(),
         format!("seed    {seed}, the lowest that fails (engine {})", netsplit::ENGINE),
         "plan    crash n0 at ".to_string(),
-        "n1 user-0  left: ".to_string(),
-        "n1>n0#".to_string(),
-        "crash n0 (lost 1 write)".to_string(),
-        "restart n0 (lost count: ".to_string(),
+        "user-0  left: ".to_string(),
+        "counter gets Increment from user-0".to_string(),
+        "crash counter (lost 1 write)".to_string(),
+        "restart counter  => lost count: ".to_string(),
         format!(
             "replay  NETSPLIT_SEED={seed} cargo test -p netsplit -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it"
         ),

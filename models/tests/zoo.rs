@@ -117,7 +117,7 @@ fn a_sweep_begins_with_the_cause() {
     let output =
         said(&netsplit(&["sweep", "zoo/lock_no_fencing", "--seeds", "7..8", "--out", &folder("cause")]));
     let (cause, summary) = output.split_once("1 finished, 1 failing").expect(&output);
-    assert!(cause.contains("what led to it:") && !summary.contains("what led to it:"), "{output}");
+    assert!(cause.contains("store gets Write") && !summary.contains("store gets Write"), "{output}");
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn a_crash_between_two_writes_shrinks_to_one_fault_and_one_operation() {
 fn a_restart_shows_the_one_key_that_is_lost() {
     let Violation { how, scene, .. } = violation(&sweep(Bug::TwoWrites, 2, 32, usual_faults()));
     let order = how.split(' ').nth(1).expect("an order");
-    assert_has_row(&scene.story, &[&format!("restart n1 (lost {order} from keys)")]);
+    assert_has_row(&scene.story, &[&format!("restart billing  => lost {order} from keys")]);
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn an_order_that_is_never_charged_is_followed_and_the_idle_end_is_left_out() {
     let faults = usual_faults().and(nemesis::pauses()).and(nemesis::slow_links());
     let Violation { how, scene, .. } = violation(&sweep(Bug::StaleAnswer, 1, 414, faults));
     let order = how.rsplit(' ').nth(3).expect("an order");
-    assert_has_row(&scene.story, &["Publish {", &format!("order: {order} }} lost")]);
+    assert_has_row(&scene.story, &["drops Publish {", &format!("order: {order} }}")]);
     assert_has_row(&scene.story, &["Published {", &format!("publishing: {order} -> None")]);
     assert_has_row(&scene.story, &[&format!("Mark {{ order: {order} }}")]);
     let times = scene.story.lines().filter_map(|row| row.trim().split_once("s ")?.0.parse::<f64>().ok());
@@ -68,8 +68,8 @@ fn an_order_that_is_never_charged_is_followed_and_the_idle_end_is_left_out() {
 #[test]
 fn the_last_event_of_a_silent_node_is_shown_with_the_answer_that_it_waits_for() {
     let Violation { scene, .. } = violation(&sweep(Bug::NoTimeout, 1, 0, nemesis::partitions()));
-    assert_has_row(&scene.story, &["Fetched {", "n2 falls silent"]);
-    assert_has_row(&scene.story, &["Publish", "lost: partition"]);
+    assert_has_row(&scene.story, &["Fetched {", "relay-0 falls silent"]);
+    assert_has_row(&scene.story, &["the partition drops Publish"]);
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn the_two_nodes_that_violate_a_property_are_shown_and_not_the_faults_of_a_third
     };
     let Scene { state, story } =
         scene(&netsplit::check(scenario).seeds(0..1).always("one takes the lock", one_takes));
-    assert_eq!(state, "    n0 first  count: 20\n    n2 second  count: 20 -> 21");
+    assert_eq!(state, "    first  count: 20\n    second  count: 20 -> 21");
     assert_eq!(story.matches("takes the lock").count(), 2, "{story}");
     assert!(!story.contains("crash") && !story.contains("third"), "{story}");
     assert!(state.lines().count() + story.lines().count() <= 22, "{story}");
@@ -127,8 +127,8 @@ fn a_wrong_read_is_shown_with_the_write_that_it_missed() {
     };
     let Scene { story, .. } = scene(&netsplit::check(scenario).seeds(0..1).linearizable(Store));
     let last = story.lines().last().unwrap_or_default();
-    assert!(last.contains("n0>n2") && last.contains("Read(None)"), "{story}");
-    assert!(story.contains("n0>n1#1 Response(n1/1, Written)") && !story.contains("timer"), "{story}");
+    assert!(last.contains("client-1 gets") && last.contains("Read(None)"), "{story}");
+    assert!(story.contains("client-0 gets Response(op1.1, Written)") && !story.contains("timer"), "{story}");
 }
 
 /// What existing code does: it draws from the operating system.
@@ -169,7 +169,7 @@ fn a_handler_that_draws_from_the_system_is_named_before_a_failure_is_reported_or
     assert_eq!(check().report().violation, None, "nothing fails, and nothing is compared");
     for report in [throws(check().twice()), throws(check().always("no luck", is_lucky))] {
         assert!(report.contains("two runs of seed 0 differ"), "{report}");
-        assert!(report.contains("n0 (dice-0) differs first, after handling `timer ()` at 0.1s"), "{report}");
+        assert!(report.contains("dice-0 differs first, after handling `timer ()` at 0.1s"), "{report}");
         assert!(report.contains("one run    drawn: ["), "{report}");
     }
 }

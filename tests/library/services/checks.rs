@@ -24,7 +24,7 @@ fn counted_once(world: &World) -> bool {
 fn a_path_of_the_search_becomes_a_timed_run() {
     let explored = netsplit::explore(retrying).always("counted once", counted_once).run();
     let Verdict::Violated(path) = explored.verdict else { panic!("{explored:?}") };
-    assert_has(&path.steps.concat(), "Timeout (call n1/1)");
+    assert_has(&path.steps.concat(), "Timeout (call op1.1)");
     let sweep = netsplit::check(retrying).always("counted once", counted_once);
     let violation = sweep.faults(nemesis::slow_links()).seeds(0..1).report().violation.expect("it fails");
     assert_eq!(violation.way, netsplit::check::Way::Search);
@@ -77,7 +77,7 @@ fn a_liveness_failure_lists_the_tasks_that_wait() {
     let all_done = |world: &World| world.each::<Async>().all(Async::is_done);
     let sweep = netsplit::check(scenario).twice().eventually_after_heal("all are done", all_done);
     let text = sweep.report().violation.expect("it fails").to_string();
-    assert_has(&text, &format!("tasks that still wait:\n    n0 waiter  recv u8 at {}:{line}", file!()));
+    assert_has(&text, &format!("tasks that still wait:\n    waiter  recv u8 at {}:{line}", file!()));
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -239,8 +239,8 @@ fn shrinking_removes_the_operations_of_a_client_and_lists_no_calls_of_servers() 
     };
     let sweep = netsplit::check(scenario).search_states(0).always("counted once", counted_once);
     let text = panic_of(|| sweep.run());
-    assert_has(&text, "operations of n2: 1 at");
-    assert!(!text.contains("operations of n1"), "{text}");
+    assert_has(&text, "client runs 2 operations");
+    assert!(!text.contains("proxy runs"), "{text}");
 }
 
 #[test]

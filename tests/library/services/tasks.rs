@@ -230,8 +230,8 @@ fn a_client_that_never_returns_says_where_it_waits_and_what_is_unread() {
         node.recv::<u64>().await
     };
     let text = panic_of(|| sim.run_client("client", client));
-    assert_has(&text, &format!("n1 client  recv u64 at {}:{line}\n    n1 client  unread i32", file!()));
-    assert_has(&text, "n0 idle  another future");
+    assert_has(&text, &format!("client  recv u64 at {}:{line}\n    client  unread i32", file!()));
+    assert_has(&text, "idle    another future");
 }
 
 #[test]

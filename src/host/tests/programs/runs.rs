@@ -133,7 +133,7 @@ fn twice_names_the_first_call_that_differs() {
         sim
     });
     let message = panic_of(|| check.seeds(0..1).duration(seconds(2)).twice().run());
-    assert!(message.contains("n0 (node) differs first"), "{message}");
+    assert!(message.contains("node differs first"), "{message}");
     assert_eq!(message.matches("clock_nanosleep(").count(), 2, "{message}");
 }
 
