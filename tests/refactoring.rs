@@ -188,9 +188,9 @@ fn a_kept_failure_survives_a_note_a_renamed_field_and_one_more_heartbeat() {
     };
     let (holds, said) = run_it("after");
     assert!(!holds && said.contains("fails again: `who leads knows what was told`"), "{said}");
-    assert_eq!(
-        number(&said, "drop n1>n0#"),
-        number(&text, "drop `primary`>`backup`#") + 1,
+    let later = number(&text, "drop `primary`>`backup`#") + 1;
+    assert!(
+        said.contains(&format!("message {later} from primary to backup (Copy) is dropped")),
         "the copy comes one later:\n{said}"
     );
 

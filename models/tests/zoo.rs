@@ -84,27 +84,36 @@ fn correct_models_also_hold_in_walks() {
 }
 
 /// Hard bugs with a failing seed, and the events that explain them.
-const DECISIVE: [(&str, &str, &[&str]); 6] = [
+const DECISIVE: [(&str, &str, &[&str]); 7] = [
+    (
+        "raft_forgets_vote",
+        "7",
+        &["lost voted_for: replica-0", "from replica-1  => voted_for: None -> replica-1"],
+    ),
     (
         "viewstamped_truncates_log",
         "3000481",
-        &["Prepare(6, (6, 13), 14, 13)  => log.operations: removed (4, 12)"],
+        &["Prepare(6, (6, 13), 14, 13) from replica-0  => log.operations: removed (4, 12)"],
     ),
     (
         "reconfiguration_skips_installation",
         "1000115",
         &[
-            "n0 timer Change  => configuration.members",
-            "n2 timer Change  => configuration.members: [n0, n2, n3] -> [n2, n3]",
+            "server-0 timer Change  => configuration.members",
+            "server-2 timer Change  => configuration.members: removed server-0",
         ],
     ),
     (
         "paxos_keeps_one_ballot",
         "4000087",
-        &["n5>n1#2 Accept(n3@1.n5)", "n1>n4#3 Promise(2.n4, Some(n3@2.n3))"],
+        &["acceptor-1 gets Accept(v3 in ballot 1.5)", "Promise(2.4, Some(v3 in ballot 2.3)) from acceptor-1"],
     ),
-    ("paxos_votes_without_promise", "929", &["=> vote: n3@2.n3 -> n5@1.n5"]),
-    ("diskless_ignores_crashes", "1001373", &["crash n4", "n4>n5#12 Written(12"]),
+    ("paxos_votes_without_promise", "929", &["=> vote: v3 in ballot 2.3 -> v5 in ballot 1.5"]),
+    (
+        "diskless_ignores_crashes",
+        "1001373",
+        &["crash replica-4", "Written(12, [0, 0, 0, 0, 0]) from replica-4"],
+    ),
     (
         "scuttlebutt_listens_to_all",
         "3000025",

@@ -227,6 +227,18 @@ impl Experiment<'_> {
         judgement
     }
 
+    /// Like [`run`](Self::run), but saves the work of wording reasons with names.
+    pub(super) fn run_with_ids(
+        &self,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Engine, Vec<Checked>), Checked> {
+        let (mut sim, _, _, healed) = self.start(trial, observe)?;
+        let seen = self.observe_promises(&mut sim);
+        let Judgement { checks, .. } = self.judge_with_ids(&mut sim, trial, healed, &seen);
+        Ok((sim, checks))
+    }
+
     fn observe_promises(&self, sim: &mut Engine) -> Vec<usize> {
         self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
     }
@@ -420,13 +432,11 @@ impl Experiment<'_> {
 
     fn repeat_trial(&self, trial: &Trial<'_>, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
         let mut listener = None;
-        let started = self.start(trial, &mut |sim| {
+        let run = self.run_with_ids(trial, &mut |sim| {
             sim.detach_all();
             listener = listens.then(|| sim.observe(Listener::default()));
         });
-        let Ok((mut sim, _, _, healed)) = started else { return Default::default() };
-        let seen = self.observe_promises(&mut sim);
-        let Judgement { checks, .. } = self.judge_with_ids(&mut sim, trial, healed, &seen);
+        let Ok((sim, checks)) = run else { return Default::default() };
         let same = checks.iter().find(|check| check.name == violated.name && !check.holds());
         let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
         (same.map(Failure::of), heard)

@@ -210,8 +210,8 @@ mod tests {
         for ((_, change), outcome) in branches.iter().zip(outcomes) {
             let altered = change.apply(&case);
             let trial = Trial { stop: trial.stop, limit: trial.limit, ..Trial::case(&altered) };
-            let whole = check.experiment.run(&trial, &mut Engine::detach_all).expect("a run");
-            assert_eq!(outcome, Some(whole.checks), "{altered}");
+            let (_, whole) = check.experiment.run_with_ids(&trial, &mut Engine::detach_all).expect("a run");
+            assert_eq!(outcome, Some(whole), "{altered}");
         }
     }
 }
