@@ -131,6 +131,8 @@ const LONGEST_STATE: usize = 4_096;
 
 /// Longer messages and values are shortened.
 const LONGEST: usize = 240;
+/// The same for the fields of a state. The viewer draws the end of a log only if its text is whole.
+const LONGEST_FIELD: usize = 360;
 
 impl Default for Texts {
     fn default() -> Self {
@@ -277,7 +279,7 @@ impl Recording {
             }
             let name = texts.number_near(names.get(place).copied(), name);
             let before = fields.get(&name).copied();
-            let value = texts.number_near(before, &shortened(value, LONGEST));
+            let value = texts.number_near(before, &shortened(value, LONGEST_FIELD));
             if before != Some(value) {
                 changed.push((name, value));
             }
