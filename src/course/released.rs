@@ -1,9 +1,12 @@
-//! Released items that nothing here uses any longer.
+//! Reads the text of a released `Failure`, which cannot get another field.
 
 use crate::test::Failure;
 
 impl Failure {
-    /// A failure cannot get another field, so this reads its text.
+    pub(crate) fn without_time(&self) -> &str {
+        self.how.rsplit_once(", at ").map_or(&self.how, |(how, _)| how)
+    }
+
     #[doc(hidden)]
     #[deprecated(note = "use `Test::ending`")]
     pub fn is_endless(&self) -> bool {

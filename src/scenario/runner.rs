@@ -307,6 +307,7 @@ impl Runner {
         if observe.recording.is_some() {
             finished.metrics.set_leaders(finished.recording.leaders());
             finished.recording.set_metrics(finished.metrics.clone());
+            finished.recording.set_inconclusive(finished.tally.reasons());
         }
         Ok(finished)
     }

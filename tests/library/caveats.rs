@@ -56,7 +56,7 @@ fn a_failure_report_lists_the_caveats() {
         || netsplit::check(|seed| guests(seed, false)).eventually_after_heal("never", |_| false).run();
     let panic = std::panic::catch_unwind(sweep).expect_err("it is violated");
     let message = panic.downcast::<String>().expect("a message");
-    assert!(message.ends_with(LISTS), "{message}");
+    assert!(message.contains(LISTS), "{message}");
 }
 
 #[test]

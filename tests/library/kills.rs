@@ -78,7 +78,7 @@ fn a_killed_process_loses_no_write_and_its_operating_system_answers() {
 }
 
 #[test]
-#[should_panic(expected = "kill n0")]
+#[should_panic(expected = "kill server")]
 fn a_nemesis_kills_processes() {
     let server = |seed| {
         let mut sim: Simulation<Message> = Simulation::new(seed);
@@ -88,6 +88,7 @@ fn a_nemesis_kills_processes() {
     netsplit::check(server)
         .seeds(0..5)
         .faults(kills().until(seconds(10)))
+        .shrink_runs(0)
         .always("the server is up", |world| world.each::<Server>().count() == 1)
         .run();
 }

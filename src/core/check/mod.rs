@@ -245,7 +245,7 @@ impl<'a> Sweep<'a> {
     /// Ends the sweep after this much real time, or at its first failure as always. Without [`seeds`](Self::seeds), it runs until then.
     ///
     /// How far the sweep gets depends on the machine, but a failure replays anywhere. Shrinking may exceed the limit by a tenth, or by
-    /// five seconds.
+    /// two seconds.
     #[must_use]
     pub fn time(mut self, limit: Duration) -> Self {
         self.time_limit = Some(limit);

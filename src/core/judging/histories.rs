@@ -166,7 +166,8 @@ fn breach(verdict: Verdict, now: Time) -> Decision {
             let pending = |bar: &Bar| Some(bar.invoked.time? + Duration::from_nanos(1));
             let time = |bar: &Bar| bar.responded.map_or_else(|| pending(bar), |moment| moment.time);
             let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
-            moments = witness.bars.iter().filter_map(seen).collect();
+            let (wrong, others): (Vec<&Bar>, Vec<&Bar>) = witness.bars.iter().partition(|bar| bar.impossible);
+            moments = others.into_iter().chain(wrong).filter_map(seen).collect();
             let drawing = witness.draw().unwrap_or_default().trim_end().to_string();
             (witness.sentence, at, drawing)
         }

@@ -28,12 +28,17 @@ pub struct Breach {
     /// A drawing of the history, if a promise is violated.
     pub drawing: String,
     /// If a promise is violated: the clients that saw it, and when. An operation without a response has the moment right
-    /// after its invocation.
+    /// after its invocation. The impossible response comes last.
     pub moments: Box<[(NodeId, Time)]>,
 }
 
 /// Why a check is not judged, if no fault lasts to the end.
 pub(crate) const CUT: &str = "the run ends early";
+
+/// Returns the text of a violation whose property gives no reason.
+pub(crate) fn without_reason(at: Time) -> String {
+    format!("it does not hold at {at}")
+}
 
 impl Checked {
     /// Returns a verdict.
@@ -208,7 +213,7 @@ impl<'j> Judge<'j> {
             let breach = match property.when {
                 When::Always => first.map(|at| Breach {
                     how: match reason.is_empty() {
-                        true => format!("it does not hold at {at}"),
+                        true => without_reason(at),
                         false => format!("{reason}, at {at}"),
                     },
                     at,

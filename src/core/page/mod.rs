@@ -26,7 +26,7 @@
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, hints, solution, most, reached, now }],
-//!   checks:  [{ name, when, holds, judged, reached, at, how, drawing, moments: [[node, at], ..] }],
+//!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
 //!     end, full, nodes: [{ name, client }], kinds: [..], texts: [..], minor: [..],
@@ -74,7 +74,7 @@ mod lesson;
 mod measures;
 mod recording;
 
-use crate::judging::judge::{CUT, Checked};
+use crate::judging::judge::{CUT, Checked, without_reason};
 pub use account::{Entry, EntryKind};
 pub use export::Format;
 use json::Json;
@@ -187,17 +187,23 @@ impl Run {
 
     fn write_check(&self, json: &mut Json, check: &Checked) {
         let mut breach = check.breach.clone().unwrap_or_default();
-        if !check.is_judged() {
+        let mut reasons = self.checks.iter().zip(&self.recording.inconclusive);
+        let inconclusive =
+            reasons.find(|(own, _)| std::ptr::eq(*own, check)).and_then(|(_, why)| why.as_ref());
+        if let Some(why) = inconclusive {
+            breach.how.clone_from(why);
+        } else if !check.is_judged() {
             breach.how = self.recording.lasting_faults().unwrap_or(CUT.to_string());
         }
         json.object(&[
             ("name", &|json| json.text(&check.name)),
             ("when", &|json| json.text(check.when)),
             ("holds", &|json| json.plain(check.holds())),
-            ("judged", &|json| json.plain(check.is_judged())),
+            ("judged", &|json| json.plain(check.is_judged() && inconclusive.is_none())),
             ("reached", &|json| json.plain(check.reached)),
             ("at", &|json| json.plain(breach.at.as_nanoseconds())),
             ("how", &|json| json.text(&breach.how)),
+            ("hasReason", &|json| json.plain(breach.how != without_reason(breach.at))),
             ("drawing", &|json| json.text(&breach.drawing)),
             ("moments", &|json| lesson::write_moments(json, &breach.moments)),
         ]);

@@ -34,6 +34,7 @@ pub struct Recording {
     pub(super) with_ids: BTreeMap<u32, String>,
     pub(super) captions: Vec<Caption>,
     pub(super) account: Vec<Entry>,
+    pub(super) inconclusive: Vec<Option<String>>,
     pub(super) hides_ids: bool,
     /// The texts of [minor](is_minor) messages and timers.
     minor: BTreeSet<u32>,
@@ -191,6 +192,12 @@ impl Recording {
     /// Sets the account with which the page of a failure begins.
     pub fn set_account(&mut self, account: Vec<Entry>) {
         self.account = account;
+    }
+
+    /// Sets for each check why the run has not exercised it.
+    #[doc(hidden)]
+    pub fn set_inconclusive(&mut self, reasons: Vec<Option<String>>) {
+        self.inconclusive = reasons;
     }
 
     /// Makes the page state the measures of these metrics, which can have a deadline, a warm-up and a drain.

@@ -86,6 +86,10 @@ impl ReportOptions {
             false => summary::print(results, self.verbose),
         }
 
+        if interrupt::is_cancelled() && !interrupt::happened() {
+            warn("--time has cut off the runs in progress; they are missing from the results and the files");
+        }
+
         // The warnings are about the measures, which the report of a failure leaves out.
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
             let settings = results.rows.iter().map(|row| &row.measured.runs).collect();

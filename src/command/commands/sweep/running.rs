@@ -61,7 +61,6 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
 fn end(results: &mut SweepResults, ending: Ending) {
     results.ending = Some(ending);
     if ending == Ending::Cancelled && !interrupt::happened() {
-        say_aside("note: --time has cut off the runs in progress, and they do not count");
         results.ending = Some(Ending::TimeIsUp);
     }
     if results.ending == Some(Ending::TimeIsUp) {

@@ -22,9 +22,9 @@ impl TimeLimit {
         self.began.elapsed() >= self.limit
     }
 
-    /// Returns whether the time to finish the runs in progress is up, too: a tenth of the limit, and at least five seconds.
+    /// Returns whether the time to finish the runs in progress is up, too: a tenth of the limit, and at least two seconds.
     pub fn is_overdue(&self) -> bool {
-        self.began.elapsed().saturating_sub(self.limit) >= (self.limit / 10).max(Duration::from_secs(5))
+        self.began.elapsed().saturating_sub(self.limit) >= (self.limit / 10).max(Duration::from_secs(2))
     }
 
     /// Returns whether no further seed or search may begin.

@@ -90,7 +90,7 @@ impl FromStr for Case {
         let mut case = Case::default();
         let mut has_seed = false;
         for (place, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
-            has_seed |= line.starts_with("seed ");
+            has_seed |= line.trim_start().starts_with("seed ");
             read_line(&mut case, line.trim()).ok_or_else(|| ParseCaseError {
                 line: place + 1,
                 problem: format!(

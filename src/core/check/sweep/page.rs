@@ -31,17 +31,20 @@ impl Sweep<'_> {
 
     fn record(&self, name: &str, trial: &Trial<'_>) -> Option<page::Run> {
         let mut recording = None;
-        let run = self.experiment.run(trial, &mut |sim| {
+        let run = self.experiment.count(trial, &mut |sim| {
             sim.detach_all();
             recording = Some(sim.observe(Recording::default()));
         });
-        let Run { sim, plan, checks, .. } = run.ok()?;
+        let (Run { sim, plan, checks, .. }, tally) = run.ok()?;
+        let mut recording = sim.observer(recording?).clone();
+        recording.set_inconclusive(tally.reasons());
+
         Some(page::Run {
             name: name.to_string(),
             seed: trial.seed,
             case: trial.as_case().map_or_else(|| Case::new(trial.seed, &plan, &[]), Case::clone).to_string(),
             checks,
-            recording: sim.observer(recording?).clone(),
+            recording,
             ..page::Run::default()
         })
     }

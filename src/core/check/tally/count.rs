@@ -52,6 +52,11 @@ impl Tally {
         Tally::of_run(seed, [(violated, None)].into_iter())
     }
 
+    /// Returns for each check of a run why it is inconclusive.
+    pub fn reasons(&self) -> Vec<Option<String>> {
+        self.checks.iter().map(|check| Some(check.unjudged.as_ref()?.why.clone())).collect()
+    }
+
     /// Adds the faults of a nemesis to the tally of their run.
     pub fn add_drawn(&mut self, drawn: &Drawn, impact: &Impact) {
         for origin in &drawn.origins {

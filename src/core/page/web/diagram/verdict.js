@@ -44,7 +44,7 @@ function reasons(run) {
   const { violation, recording, unit } = run;
   const { first, time, nodes, node } = recording;
   if (!violation) return [];
-  if (!violation.check.how.startsWith("it does not hold")) return [element("p", {}, rounded(violation.check.how))];
+  if (violation.check.hasReason) return [element("p", {}, rounded(violation.check.how))];
   return factsOf(run, violation.step).map(({ step, path, value }) => {
     const row = first[step];
     const words = inWords(run, whatHappened(run, step));

@@ -35,6 +35,7 @@ import { statesOf } from "./states.js";
  * @property {boolean} reached
  * @property {number} at the time of the violation
  * @property {string} how
+ * @property {boolean} hasReason If not, `how` only has the time.
  * @property {string} drawing
  * @property {[number, number][]} [moments] the client and a time of each operation that shows the violation
  */
@@ -152,10 +153,9 @@ function violationOf(run) {
   const step = stepAt(recording, check.at);
   const named = (check.moments ?? []).flatMap(([node, time]) => operationAt(operations, node, time));
   const answered = check.when === "history" ? answeredAt(operations, check.at) : -1;
-  // Several responses can have the time of the violation. Its reason begins with the name of the right client.
-  const isBlamed = (/** @type {number} */ index) =>
-    operations.end[index] === check.at && check.how.split(/[ :]/)[0] === recording.nodes[operations.node[index]].name;
-  const operation = answered < 0 ? Math.max(-1, ...named) : (named.find(isBlamed) ?? answered);
+  // Several responses can have the time of the violation. The impossible one is named last.
+  const isBlamed = (/** @type {number} */ index) => operations.end[index] === check.at;
+  const operation = answered < 0 ? Math.max(-1, ...named) : (named.filter(isBlamed).at(-1) ?? answered);
   const missed = operation < 0 ? -1 : missedBy(recording, operations, operation);
   const involved = missed < 0 ? named.filter((index) => index !== operation) : [];
   const lastStep = (/** @type {number} */ index) =>
