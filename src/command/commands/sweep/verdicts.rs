@@ -62,9 +62,17 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
     if let Some(gap) = verdicts.gaps.iter().find(|gap| matches!(gap, Gap::Inconclusive { .. })) {
         document.prose(format!("  undecided a check is inconclusive{}", gaps::advice(gap)));
     }
-    let gaps =
-        verdicts.gaps.iter().filter(|gap| !matches!(gap, Gap::Unreached { .. } | Gap::Inconclusive { .. }));
-    gaps.for_each(|gap| document.prose(gaps::line(gap)));
+    let mut inert = Vec::new();
+    for gap in &verdicts.gaps {
+        match gap {
+            Gap::Unreached { .. } | Gap::Inconclusive { .. } => {}
+            Gap::InertFaults { kind } => inert.push(*kind),
+            _ => document.prose(gaps::line(gap)),
+        }
+    }
+    if !inert.is_empty() {
+        document.prose(gaps::line(&Gap::InertFaults { kind: &inert.join(", ") }));
+    }
     document
 }
 
