@@ -1,6 +1,8 @@
 //! A sweep in Rust passes only with evidence, names nondeterminism, and replays each finding directly.
 
 use netsplit::check::Sweep;
+use netsplit::check::driver::{Driver, FailFast};
+use netsplit::check::experiment::{End, Experiment};
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::fault::Fault;
 use netsplit::history::History;
@@ -9,9 +11,10 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::service::{Async, Request};
+use netsplit::time::Time;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 #[derive(Clone, Debug, Hash)]
 struct Get;
@@ -119,6 +122,31 @@ fn no_seed_starts_after_a_failure() {
         netsplit::check(scenario).threads(1).always_of_each("no put", |puts: &Async<u64>| **puts == 0);
     assert_eq!(sweep.report().violation.map(|violation| violation.seed), Some(5));
     assert_eq!(highest.load(Relaxed), 5);
+}
+
+#[test]
+fn a_cancelled_sweep_keeps_a_violation_behind_an_unfinished_seed() {
+    let is_cancelled = AtomicBool::new(false);
+    let scenario = |seed| {
+        // One thread waits in seed 0, while the other runs the seeds 1 and 2.
+        is_cancelled.fetch_or(seed == 2, Relaxed);
+        while seed == 0 && !is_cancelled.load(Relaxed) {
+            std::thread::yield_now();
+        }
+        store(seed, seed == 1).into()
+    };
+    let experiment = Experiment {
+        scenario: Box::new(scenario),
+        faults: Default::default(),
+        properties: vec![Property::always_of_each("no put", |puts: &Async<u64>| **puts == 0)],
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(1)),
+    };
+
+    let is_cancelled = || is_cancelled.load(Relaxed);
+    let outcome =
+        Driver { fail_fast: FailFast::None, ..Driver::new(2, &is_cancelled) }.find_in(&experiment, 0..9);
+    assert_eq!((outcome.tally.seeds, outcome.found.map(|found| found.case.seed)), (0, Some(1)));
 }
 
 /// Two runs mostly agree, as with the order of a small `HashMap`.

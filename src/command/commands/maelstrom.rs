@@ -10,7 +10,7 @@ use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
     program, quoted, report, runs_bar, say, say_aside, say_caveats, say_heading, say_under, warn,
 };
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use clap::builder::PossibleValuesParser;
 use netsplit::check::driver::{Driver, Event, Job};
 use netsplit::check::experiment::Trial;
@@ -373,6 +373,8 @@ pub(super) fn write(
     again: String,
 ) -> Result<()> {
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
+    ensure!(!interrupt::is_cancelled(), "interrupted before anything was written; to run it again: {again}");
+
     let (mut failure, mut runs) = (None, Vec::new());
     if let Some(violated) = finished.violated() {
         let mut found = Counterexample::of_seed(runner, seed, &finished, violated);
@@ -381,6 +383,10 @@ pub(super) fn write(
         });
         say("");
         tell(runner, &mut found.finding, false);
+        ensure!(
+            !interrupt::is_cancelled(),
+            "interrupted before the page was written; to run it again: {again}"
+        );
         keep(runner, &found.finding.trial(), &mut directory)?;
         runs.extend(found.page_run(runner)?);
     } else {

@@ -78,7 +78,8 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     }
     let work = || {
         running::run(&shared, &Driver { turns: Driver::NO_TURNS, ..report.driver() }, &searched)?;
-        report.prepare(&shared)
+        report.prepare(&shared);
+        Ok(())
     };
     interrupt::supervise(None, work, || report.conclude(&mut shared.lock()))
 }

@@ -141,6 +141,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             )?;
             let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
             runs.push(whole(&runner, &finished, seed, command, &warn)?);
+            ensure!(!interrupt::is_cancelled(), "interrupted before the page and the figures were written");
             directory.add_runs(&runner, runs)?;
             directory.finish()
         });

@@ -44,6 +44,10 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     let runner = &saved.runner;
     let mut found = Counterexample::of_saved(&saved, check);
     failure::shrink(runner, &mut found, search);
+    if found.finding.nondeterminism.is_some() {
+        tell(runner, &mut found.finding, false);
+        return Ok(Exit::Violated);
+    }
     let Some(shrunk) = found.finding.shrunk.clone() else {
         if interrupt::happened() {
             return Ok(Exit::Interrupted);

@@ -16,7 +16,7 @@ use crate::system::terminal::{progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase};
 use netsplit::check::opening::Found;
-use netsplit::check::tally::{Extent, Status, Tally, Verdict};
+use netsplit::check::tally::{Allowed, Extent, Status, Tally, Verdict};
 use netsplit::fingerprint::fingerprint;
 use netsplit::promise::Promise;
 use netsplit::property::When;
@@ -123,8 +123,9 @@ fn runs(tallies: &[Tally]) -> String {
 fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) -> String) -> Result<Exit> {
     let mut found = Counterexample::new(runner, found.way, found.case, found.violated);
     let again = found.rerun(runner, false)?;
-    if !interrupt::is_cancelled() {
-        found.confirm(runner, &again);
+    match interrupt::is_cancelled() {
+        true => _ = found.rescue(runner),
+        false => found.confirm(runner, &again),
     }
 
     let search = options.shrink.search(&options.jobs);
@@ -147,7 +148,13 @@ fn conclude(runners: &[Runner], tallies: &[Tally]) -> Status {
             .iter()
             .for_each(|gap| say_fitted(&format!("  undecided {name}: {}", gaps::describe(gap))));
         if verdicts.gaps.is_empty() && verdicts.checks.iter().all(|(_, verdict)| *verdict != Verdict::Holds) {
-            say_fitted(&format!("  note      {name}: no check that must always hold was exercised"));
+            let content = &runner.scenario.content;
+            let is_asked = content.checks.iter().flatten().next().is_some()
+                && !content.allow.contains(&Allowed::Inconclusive);
+            let (word, own) =
+                if is_asked { ("undecided", Status::Undecided) } else { ("note", Status::Passed) };
+            say_fitted(&format!("  {word:<9} {name}: no check that must always hold was exercised"));
+            status = status.max(own);
         }
         status = status.max(verdicts.status);
     }

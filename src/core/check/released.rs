@@ -244,8 +244,14 @@ impl fmt::Display for Violation {
                 regressions::KEEP
             )?;
         }
+        // `report` replays no case, but its search finds the same one.
+        let line = match case {
+            None => replay::line(&Trial::of(*seed), 1),
+            Some(_) if is_test() => replay::command(),
+            Some(_) => "run this program again".to_string(),
+        };
         // The line ends here, because proptest appends its own text.
-        writeln!(f, "  replay  {}", replay::line(&case.as_ref().map_or(Trial::of(*seed), Trial::case), 1))
+        writeln!(f, "  replay  {line}")
     }
 }
 

@@ -83,8 +83,8 @@ impl SavedViolation {
 }
 
 impl FailureFile {
-    /// Describes a run that was observed with its digest.
-    fn new(runner: &Runner, seed: u64, finished: &Finished) -> FailureFile {
+    /// Describes a run, without its violations.
+    fn new(runner: &Runner, seed: u64, plan: FaultPlan, digest: &str) -> FailureFile {
         let scenario = &runner.scenario;
         FailureFile {
             format: FORMAT.to_string(),
@@ -96,14 +96,9 @@ impl FailureFile {
             programs: runner.model.executables(scenario),
             secrets: Vec::new(),
             seed,
-            plan: finished.plan.clone(),
-            digest: finished.digest.clone(),
-            violations: finished
-                .checks
-                .iter()
-                .filter(|check| !check.holds())
-                .map(SavedViolation::of)
-                .collect(),
+            plan,
+            digest: digest.to_string(),
+            violations: Vec::new(),
             shrunk: None,
         }
     }
@@ -115,23 +110,19 @@ impl FailureFile {
         finished: &Finished,
         violated: &Checked,
     ) -> FailureFile {
-        let mut file = FailureFile::new(runner, seed, finished);
-        if finished.violated().is_some_and(|first| first != violated) {
-            file.violations = vec![SavedViolation::of(violated)];
+        let is_first = finished.violated().is_none_or(|first| first == violated);
+        let violations =
+            finished.checks.iter().filter(|check| !check.holds() && (is_first || *check == violated));
+        FailureFile {
+            violations: violations.map(SavedViolation::of).collect(),
+            ..FailureFile::new(runner, seed, finished.plan.clone(), &finished.digest)
         }
-        file
     }
 
     /// Describes the run of a case, which is not that of its seed.
-    pub(super) fn of_case(
-        runner: &Runner,
-        case: &Case,
-        finished: &Finished,
-        violated: &Checked,
-    ) -> FailureFile {
-        let mut file =
-            FailureFile { violations: Vec::new(), ..FailureFile::new(runner, case.seed, finished) };
-        file.set_shrunk(case, &finished.digest, violated);
+    pub(super) fn of_case(runner: &Runner, case: &Case, digest: &str, violated: &Checked) -> FailureFile {
+        let mut file = FailureFile::new(runner, case.seed, case.plan(), digest);
+        file.set_shrunk(case, digest, violated);
         file
     }
 

@@ -14,6 +14,9 @@ use netsplit::check::shrink::{Case, Shrinking};
 use netsplit::judge::Checked;
 use netsplit::page::Run;
 
+/// Stands for the digest of a case if there was no time to run it.
+const NO_DIGEST: &str = "unknown";
+
 /// A finding with its failure file.
 #[derive(Clone)]
 pub struct Counterexample {
@@ -54,10 +57,20 @@ impl Counterexample {
         match (again.violation_of(self.finding.check()), self.finding.seed()) {
             (Some(violated), Some(seed)) => *self = Counterexample::of_seed(runner, seed, again, violated),
             (Some(violated), None) => {
-                self.file = Some(FailureFile::of_case(runner, &self.finding.case, again, violated))
+                self.file = Some(FailureFile::of_case(runner, &self.finding.case, &again.digest, violated))
             }
             (None, _) => self.finding.set_unrepeatable(&runner.experiment, 1, 0),
         }
+    }
+
+    /// Gives the finding of a search a file without any run, if it still needs one. Returns whether it did.
+    pub fn rescue(&mut self, runner: &Runner) -> bool {
+        let Finding { case, violated, nondeterminism, .. } = &self.finding;
+        let is_needed = self.file.is_none() && self.finding.seed().is_none() && nondeterminism.is_none();
+        if is_needed {
+            self.file = Some(FailureFile::of_case(runner, case, NO_DIGEST, violated));
+        }
+        is_needed
     }
 
     /// Shrinks the finding, and adds the result to the file.
@@ -86,7 +99,7 @@ impl Counterexample {
                 let failure = shrunk.failure.clone();
                 let violated =
                     Checked::violated(finding.check(), finding.violated.when, failure.how, failure.time);
-                file.set_shrunk(&shrunk.case, "unknown", &violated);
+                file.set_shrunk(&shrunk.case, NO_DIGEST, &violated);
             }
             None => finding.set_unrepeatable(&runner.experiment, 1, 0),
         }

@@ -1,7 +1,7 @@
 //! The runs that follow a sweep: they confirm, save, shrink and trace its failures, and fill its page.
 
 use super::row::Failure;
-use super::state::Shared;
+use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
 use crate::system::interrupt;
@@ -80,6 +80,17 @@ impl Examination<'_> {
         let file = save(self.runner, found, results.directory.as_mut());
         results.rows[self.row].update(Failure { found: found.clone(), file: file.clone() });
         file
+    }
+}
+
+/// Saves the findings of the search that a cancellation has kept from being examined. No seed can replay them.
+pub(super) fn rescue(results: &mut SweepResults) {
+    for row in &mut results.rows {
+        for Failure { found, file } in &mut row.failures {
+            if found.rescue(row.runner) {
+                *file = save(row.runner, found, results.directory.as_mut());
+            }
+        }
     }
 }
 

@@ -91,9 +91,10 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         running::run(&shared, &driver, &plan.seeds)?;
         match part {
             // Its failures can be replayed before the other parts are finished.
-            Some(_) => failures::examine(&shared, Search { runs: 0, threads: 1 }, false),
+            Some(_) => self::report(failures::examine(&shared, Search { runs: 0, threads: 1 }, false)),
             None => report.prepare(&shared),
         }
+        Ok(())
     };
     interrupt::supervise(time, work, || match part {
         Some(part) => conclude_part(&mut shared.lock(), *part),

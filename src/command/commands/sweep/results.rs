@@ -65,21 +65,24 @@ impl ReportOptions {
         Driver { search_states: self.search_states, fail_fast: FailFast::None, ..driver }
     }
 
-    /// Makes the further runs that the output needs.
-    pub(crate) fn prepare(&self, shared: &Shared) -> Result<()> {
+    /// Makes the further runs that the output needs. An error in them costs no other result.
+    pub(crate) fn prepare(&self, shared: &Shared) {
         let has_page = self.out.is_some();
-        failures::examine(shared, self.shrink.search(&self.jobs), has_page)?;
+        report(failures::examine(shared, self.shrink.search(&self.jobs), has_page));
 
         let tells_all = self.verbose || self.junit.is_some();
         if tells_all || !self.json && shared.lock().rows[0].values.is_empty() {
             failures::describe(shared, tells_all);
         }
-        failures::inspect(shared, self.logs)?;
-        if has_page { failures::record_passing(shared) } else { Ok(()) }
+        report(failures::inspect(shared, self.logs));
+        if has_page {
+            report(failures::record_passing(shared));
+        }
     }
 
     /// Prints and writes the results, without any run.
     pub(crate) fn conclude(&self, results: &mut SweepResults) -> Exit {
+        failures::rescue(results);
         let summary = summary::json(results);
         match self.json {
             true => say(&summary.to_string()),

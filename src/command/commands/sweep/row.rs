@@ -107,6 +107,15 @@ impl Row {
                     self.add_failure(run.case(seed), violated.clone());
                 }
             }
+            Event::FailedAhead { seed, run } => {
+                if let Some(violated) = run.violated().filter(|it| self.failure_of(&it.name).is_none()) {
+                    self.add(Event::Found(Found {
+                        case: run.case(seed),
+                        violated: violated.clone(),
+                        way: Way::Seed,
+                    }));
+                }
+            }
             Event::Found(Found { case, violated, way }) => {
                 self.tally.add_searched(&violated);
                 self.update(Failure {
@@ -128,7 +137,8 @@ impl Row {
         self.measured.merge(measured);
         for check in &tally.checks {
             let Some(seed) = check.lowest_failing else { continue };
-            let how = "a saved part has this violation".to_string();
+            let how =
+                "a part has this violation, which another version of netsplit may have saved".to_string();
             let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
@@ -170,7 +180,9 @@ impl Row {
     /// Returns the failures that a report tells at length: the first that has more than its reason, or `all` of those.
     pub(super) fn told(&self, all: bool) -> impl Iterator<Item = &Failure> {
         let has_more = |Failure { found, .. }: &&Failure| {
-            found.finding.shrunk.is_some() || found.finding.nondeterminism.is_some()
+            found.finding.shrunk.is_some()
+                || found.finding.not_shrunk.is_some()
+                || found.finding.nondeterminism.is_some()
         };
         self.ranked().filter(has_more).take(if all { usize::MAX } else { 1 })
     }

@@ -53,14 +53,14 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         interrupt::ticking(tick, || Driver { progress, ..driver.clone() }.run(&jobs, &run, &mut add));
     bar.finish_and_clear();
 
-    end(&mut shared.lock(), ending?);
+    end(&mut shared.lock(), ending?, watcher.is_stuck());
     Ok(())
 }
 
 /// Records the end of the driver. A time limit decides how many seeds the sweep has.
-fn end(results: &mut SweepResults, ending: Ending) {
+fn end(results: &mut SweepResults, ending: Ending, is_stuck: bool) {
     results.ending = Some(ending);
-    if ending == Ending::Cancelled && !interrupt::happened() {
+    if ending == Ending::Cancelled && !interrupt::happened() && !is_stuck {
         results.ending = Some(Ending::TimeIsUp);
     }
     if results.ending == Some(Ending::TimeIsUp) {
@@ -81,16 +81,39 @@ struct Watcher {
     /// The second of the last checkpoint, and its number of runs.
     saved_at: u64,
     saved_runs: u64,
+    /// The runs at the last tick, the ticks since one has finished, and the max of those before.
+    runs: u64,
+    wait: u64,
+    longest_wait: u64,
 }
 
 impl Watcher {
-    fn new(saved_runs: u64) -> Watcher {
-        Watcher { log: ProgressLog::start(), has_announced: false, saved_at: 0, saved_runs }
+    fn new(runs: u64) -> Watcher {
+        Watcher {
+            log: ProgressLog::start(),
+            has_announced: false,
+            saved_at: 0,
+            saved_runs: runs,
+            runs,
+            wait: 0,
+            longest_wait: 0,
+        }
+    }
+
+    /// Returns whether the next seed takes much longer than any before. A time limit also cuts off ordinary seeds, if they are slow.
+    fn is_stuck(&self) -> bool {
+        self.wait > 3 * (self.longest_wait + 1)
     }
 
     /// `doing` ends a line of progress.
     fn tick(&mut self, results: &mut SweepResults, doing: &str) {
         let runs = results.runs();
+        if runs > self.runs || results.is_searching {
+            self.longest_wait = self.longest_wait.max(self.wait);
+            (self.runs, self.wait) = (runs, 0);
+        } else {
+            self.wait += 1;
+        }
         self.log.tick(|seconds| format!("{runs} runs in {seconds}s, {} failing{doing}", results.failing()));
 
         let first = results.rows.iter().find_map(|row| Some((row, &row.failures.first()?.found.finding)));

@@ -272,9 +272,10 @@ fn count(row: &Row, name: &str) -> Option<String> {
     row.measured.counts.get(name).map(u64::to_string)
 }
 
-/// Returns whether the summary has the measures. A failure of the only row takes their place.
+/// Returns whether the summary has the measures. A shrunk failure of the only row takes their place.
 pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
-    is_verbose || sweep.rows.iter().all(|row| !row.values.is_empty() || row.told(false).next().is_none())
+    let is_shrunk = |failure: &Failure| failure.found.finding.shrunk.is_some();
+    is_verbose || sweep.rows.iter().all(|row| !row.values.is_empty() || !row.told(false).any(is_shrunk))
 }
 
 /// Prints the summary.

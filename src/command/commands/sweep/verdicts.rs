@@ -84,7 +84,10 @@ pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
             let of_seeds = check
                 .lowest_failing
                 .map(|seed| format!("in {} of {seeds} seeds; the lowest is {seed}", check.violated));
-            let searched = row.searched().filter(|_| check.is_violated_in_search);
+            let searched = row
+                .failures
+                .iter()
+                .rfind(|it| check.is_violated_in_search && it.found.finding.check() == check.name);
             let searched = searched.map(|failure| format!("found {}", failure.found.finding.origin()));
             Some(Vec::from_iter(of_seeds.into_iter().chain(searched)).join("; also "))
         }

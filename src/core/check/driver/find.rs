@@ -61,6 +61,9 @@ impl Outcome {
                 self.tally.merge(&run.tally);
                 self.found = self.found.take().or(run.found);
             }
+            Event::FailedAhead { run, .. } => {
+                run.found.into_iter().for_each(|found| self.add(Event::Found(found)))
+            }
             Event::Found(found) => {
                 self.tally.add_searched(&found.violated);
                 self.found.get_or_insert(found);

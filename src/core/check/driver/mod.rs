@@ -69,6 +69,11 @@ pub enum Event<R> {
         seed: u64,
         run: R,
     },
+    /// A seed has failed, but an earlier one was cancelled. It must not count, so that the sweep can be resumed.
+    FailedAhead {
+        seed: u64,
+        run: R,
+    },
     /// The search of a job ends with its first finding.
     Found(Found),
     Remark(Remark),
@@ -125,7 +130,12 @@ impl<'d> Driver<'d> {
         report: &mut Report<'_, R>,
     ) -> Result<Ending, E> {
         let mut turns = Turns::new(self, jobs);
-        let mut searches: Vec<Option<Rounds<'_>>> = jobs.iter().map(|job| self.rounds(job)).collect();
+        if self.time.is_some() {
+            // The runs that plan the search may take all the time.
+            turns.take([self.threads.div_ceil(jobs.len().max(1)) as u64].into_iter(), run, report)?;
+        }
+
+        let mut searches: Vec<Option<Rounds<'_>>> = jobs.iter().map(|job| self.rounds(job, &turns)).collect();
         for (index, rounds) in searches.iter().enumerate() {
             if let Some(remark) = rounds.as_ref().and_then(Rounds::left_out) {
                 report(index, Event::LeftOut(remark));
@@ -154,17 +164,23 @@ impl<'d> Driver<'d> {
         }
     }
 
-    fn rounds<'e>(&self, job: &Job<'e>) -> Option<Rounds<'e>> {
-        if self.search_states == 0 {
+    fn rounds<'e>(&self, job: &Job<'e>, turns: &Turns<'_>) -> Option<Rounds<'e>> {
+        let goes_on = || self.searches_on(turns);
+        if self.search_states == 0 || !goes_on() || turns.ending() == Some(Ending::FailedFast) {
             return None;
         }
-        let goes_on = || !(self.is_cancelled)();
+
         let mut rounds =
             Rounds::new(job.experiment, self.search_states, job.seeds.clone(), self.threads, &goes_on);
         if self.skips_exhaustive {
             rounds.skip_exhaustive();
         }
-        Some(rounds)
+        goes_on().then_some(rounds)
+    }
+
+    fn searches_on(&self, turns: &Turns<'_>) -> bool {
+        (self.progress)(Phase::Search);
+        !(self.is_cancelled)() && !turns.is_late()
     }
 
     /// Searches for all rounds of a job whose seeds are finished, up to the first finding.
@@ -174,10 +190,7 @@ impl<'d> Driver<'d> {
         turns: &Turns<'_>,
         index: usize,
     ) -> (Option<Found>, Vec<Remark>) {
-        let goes_on = || {
-            (self.progress)(Phase::Search);
-            !(self.is_cancelled)() && !turns.is_late()
-        };
+        let goes_on = || self.searches_on(turns);
         let is_due =
             |seeds: &Range<u64>| seeds.end <= turns.next_seed(index) && !turns.has_ended(index) && goes_on();
 

@@ -10,6 +10,8 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Mutex, PoisonError};
 
+/// The max number of runs of each thread that wait for a slow one. They have all their metrics.
+const MAX_WAITING: usize = 256;
 /// Stands for no turn.
 const NEVER: u64 = u64::MAX;
 
@@ -75,7 +77,7 @@ impl<'t> Turns<'t> {
         self.ending_before(self.next)
     }
 
-    /// Takes turns until the first round ends. `ends` has the numbers of seeds after which jobs search.
+    /// Takes turns until the first round ends, at the latest. `ends` has the numbers of seeds after which jobs search.
     pub(super) fn take<R: AsRef<Tally> + Send, E: Send>(
         &mut self,
         ends: impl Iterator<Item = u64>,
@@ -88,17 +90,18 @@ impl<'t> Turns<'t> {
 
         // Runs that finish before an earlier one wait in the map. A cancelled run leaves a hole, which ends the reports.
         let queue = Mutex::new((Ok(first), BTreeMap::new(), report));
-        let has_error = AtomicBool::new(false);
-        let goes_on = |task: u64| !has_error.load(SeqCst) && self.ending_before(first + task).is_none();
+        let is_over = AtomicBool::new(false);
+        let goes_on = |task: u64| !is_over.load(SeqCst) && self.ending_before(first + task).is_none();
         in_parallel(end - first, self.driver.threads, &goes_on, &|task| {
             let result = self.run(first + task, run);
             if (self.driver.is_cancelled)() {
                 return;
             }
-            has_error.fetch_or(matches!(result, Some(Err(_))), SeqCst);
+            is_over.fetch_or(matches!(result, Some(Err(_))), SeqCst);
 
             let (next, waiting, report) = &mut *queue.lock().unwrap_or_else(PoisonError::into_inner);
             waiting.insert(first + task, result);
+            is_over.fetch_or(waiting.len() / MAX_WAITING >= self.driver.threads.max(1), SeqCst);
             while let Ok(turn) = *next
                 && let Some(result) = waiting.remove(&turn)
             {
@@ -111,7 +114,15 @@ impl<'t> Turns<'t> {
             }
         });
 
-        self.next = queue.into_inner().unwrap_or_else(PoisonError::into_inner).0?;
+        let (next, waiting, report) = queue.into_inner().unwrap_or_else(PoisonError::into_inner);
+        self.next = next?;
+        for (turn, result) in waiting {
+            if let Some((Ok(run), seed)) = result.zip(self.needed_seed(turn))
+                && run.as_ref().failing > 0
+            {
+                report(self.index(turn), Event::FailedAhead { seed, run });
+            }
+        }
         Ok(())
     }
 

@@ -8,6 +8,7 @@ use crate::check::finding::Finding;
 use crate::check::regressions::{KEEP, Place};
 use crate::check::report::{Document, terminal};
 use crate::check::shrink::{self, Case, Failure, Shrinking};
+use crate::check::tally::Extent;
 use crate::check::{Sweep, harness};
 use crate::observe::story::Story;
 use crate::simulation::Engine;
@@ -85,15 +86,15 @@ impl Sweep<'_> {
     #[track_caller]
     pub(super) fn replay_case(&self, case: Case, place: &Place) {
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
-        let run = self.experiment.run(&trial, &mut Engine::detach_all);
-        let run = run.unwrap_or_else(|check| panic!("{}: {}", replay::CASE, Failure::of(&check).how));
+        let run = self.experiment.count(&trial, &mut Engine::detach_all);
+        let (run, tally) =
+            run.unwrap_or_else(|check| panic!("{}: {}", replay::CASE, Failure::of(&check).how));
 
-        match run.violated() {
-            Some(violated) => {
-                self.fail(Finding::new(&self.experiment, None, case, violated.clone()), place, None)
-            }
-            None => eprintln!("netsplit: the case of {} violates no check", replay::CASE),
+        if let Some(violated) = run.violated() {
+            self.fail(Finding::new(&self.experiment, None, case, violated.clone()), place, None);
         }
+        self.assert_evidence(&tally, Extent::Sample);
+        eprintln!("netsplit: the case of {} violates no check", replay::CASE);
     }
 
     /// Prints all events of a seed.

@@ -61,12 +61,17 @@ impl Sweep<'_> {
         if let Some(finding) = finding {
             self.fail(finding, &place, driver.time);
         }
-        let gaps = self.verdicts(&tally, extent).gaps;
-        if !gaps.is_empty() {
-            terminal::fail(&self.describe_gaps(&gaps));
-        }
+        self.assert_evidence(&tally, extent);
         if extent == Extent::Whole {
             terminal::say(&self.summary(&tally, &remarks));
+        }
+    }
+
+    #[track_caller]
+    fn assert_evidence(&self, tally: &Tally, extent: Extent) {
+        let gaps = self.verdicts(tally, extent).gaps;
+        if !gaps.is_empty() {
+            terminal::fail(&self.describe_gaps(&gaps));
         }
     }
 

@@ -141,7 +141,7 @@ pub(crate) fn line(trial: &Trial<'_>, sweep: u64) -> String {
 }
 
 /// Returns the command that runs the current test, from any directory of its workspace.
-fn command() -> String {
+pub(crate) fn command() -> String {
     let test = harness::test().unwrap_or_else(|| "NAME_OF_THIS_TEST".to_string());
     let package = env::var("CARGO_PKG_NAME").map(|name| format!(" -p {name}")).unwrap_or_default();
     let has = |flag: &str| env::args_os().any(|argument| argument == flag);

@@ -31,9 +31,11 @@ impl Requests {
 
     /// Returns the roles and kinds that got no answer in any of so many `seeds`.
     pub(super) fn unanswered(&self, seeds: u64) -> impl Iterator<Item = (&str, &str)> {
-        // A request that only some seeds have may be a reaction to the fault that also loses it.
+        // A request that few seeds have may be a reaction to the fault that also loses it.
         let is_silent = self.iter().all(|(.., (_, answered))| answered == 0);
-        let unanswered = self.iter().filter(move |(.., counts)| is_silent || *counts == (seeds, 0));
+        let unanswered = self
+            .iter()
+            .filter(move |(.., (asked, answered))| is_silent || *answered == 0 && *asked > seeds / 2);
         unanswered.map(|(role, kind, _)| (role, kind))
     }
 
