@@ -230,7 +230,7 @@ fn all_is_counted_seed_0() {
     .run();
 }
 
-/// client 3 read nothing at 9.02s, but n4/3 had been written and acknowledged by 0.021s.
+/// client-0 read nothing at 9.02s, but op4.3 had been written and acknowledged by 0.021s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn reads_are_linearizable_seed_0() {
@@ -257,7 +257,7 @@ fn reads_are_linearizable_seed_0() {
     .run();
 }
 
-/// client 4: Draw: 7 at 0.02s, which no linearization allows.
+/// client: Draw: 7 at 0.02s, which no linearization allows.
 #[test]
 #[should_panic(expected = "is violated")]
 fn tickets_count_seed_0() {

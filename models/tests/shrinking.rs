@@ -46,7 +46,7 @@ fn a_failure_is_left_with_one_fault_and_the_same_for_any_number_of_threads() {
         assert_eq!(sweep().threads(threads).shrink(violation.seed), Some(small.clone()), "{threads} threads");
     }
     assert!(small.scene.to_string().lines().count() <= 24, "{}", small.scene);
-    assert!(small.scene.story.contains("crash n"), "{}", small.scene.story);
+    assert!(small.scene.story.contains("crash replica-"), "{}", small.scene.story);
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn run_it(variables: &[(&str, &str)]) -> (bool, String) {
 fn a_failure_that_is_kept_fails_first_from_then_on() {
     let _ = fs::remove_dir_all(folder());
     let (holds, said) = run_it(&[("NETSPLIT_TEST_SEEDS", "1"), ("NETSPLIT_KEEP", "1")]);
-    assert!(!holds && said.contains("kept as") && said.contains("what led to it"), "{said}");
+    assert!(!holds && said.contains("kept as") && said.contains(" gets "), "{said}");
     let entries = fs::read_dir(folder()).expect("a folder").map(|entry| entry.expect("a file").path());
     let files: Vec<PathBuf> = entries.collect();
     let [file] = &files[..] else { panic!("{files:?}") };

@@ -125,7 +125,7 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
 fn a_sweep_begins_with_the_cause() {
     let output =
         said(&netsplit(&["sweep", "zoo/lock_no_fencing", "--seeds", "7..8", "--out", &folder("cause")]));
-    let (cause, summary) = output.split_once("1 finished, 1 failing").expect(&output);
+    let (cause, summary) = output.split_once("in 1 of 1 seeds").expect(&output);
     assert!(cause.contains("store gets Write") && !summary.contains("store gets Write"), "{output}");
 }
 
@@ -224,9 +224,9 @@ fn a_shrunk_failure_is_replayed_and_shrinks_no_further() {
     let file = failure("log_applies_retries", 7, &folder, &[]);
     let file = file.to_string_lossy();
     let small = netsplit(&["replay", &file]);
-    assert!(small.status.success() && said(&small).contains("drop n"), "{}", said(&small));
+    assert!(small.status.success() && said(&small).contains("the saved case"), "{}", said(&small));
     let whole = netsplit(&["replay", &file, "--whole"]);
-    assert!(whole.status.success() && !said(&whole).contains("drop n"), "{}", said(&whole));
+    assert!(whole.status.success() && !said(&whole).contains("the saved case"), "{}", said(&whole));
     let again = netsplit(&["shrink", &file, "--jobs", "1", "--out", &folder]);
     assert!(again.status.success() && said(&again).contains("to 0 faults, 1 message"), "{}", said(&again));
     let more = netsplit(&["shrink", &file, "--jobs", "3", "--out", &folder]);
@@ -260,7 +260,7 @@ fn a_replay_says_what_has_become_of_a_failure() {
     };
     let correct = replay(&|json| text(json, "mistake = \"applies_retries\"", "mistake = \"none\""));
     assert_eq!(correct.status.code(), Some(1));
-    assert!(said(&correct).contains("gone     violated  always"), "{}", said(&correct));
+    assert!(said(&correct).contains("fixed    always"), "{}", said(&correct));
     assert!(said(&correct).contains("not reproduced"), "{}", said(&correct));
     let stale = replay(&|json| lines(json, &|line| line.replace("(Done)", "(Finished)")));
     assert_eq!(stale.status.code(), Some(1));

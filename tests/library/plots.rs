@@ -145,7 +145,7 @@ fn every_figure_has_its_title_axes_and_faults() {
         ],
         &["Title", "Time (s)", "Availability (%)", "crash replica-0"],
         &["Title", "Time (s)", "Throughput (ops/s)", "crash replica-0"],
-        &["Title", "Time (s)", ">Line<", "crash replica-0"],
+        &["Title", "Time (s)", ">Queue length<", "crash replica-0"],
     ];
     for (figure, texts) in figures.iter().zip(expected) {
         assert_well_formed(&figure.svg());

@@ -233,7 +233,6 @@ fn a_violated_check_is_said_with_a_story_and_exit_status_one() {
         "{said}"
     );
     assert!(said.contains("Prepare"), "{said}");
-    assert!(said.contains("/netsplit run models/scenarios/paxos_duel.toml --seed 1 --set '"), "{said}");
     assert!(said.contains("/netsplit replay "), "{said}");
 }
 
@@ -437,8 +436,8 @@ fn a_stale_read_violates_a_store_that_promises_to_be_linearizable() {
         let out = folder.join("out").to_string_lossy().into_owned();
         text_of_both(&netsplit(&[&["run", &file, "--out", &out], settings].concat()))
     };
-    let forgets = run(&[]);
-    assert!(forgets.contains("violated  history: the history is linearizable (client "), "{forgets}");
+    let forgets = run(&["--verbose"]);
+    assert!(forgets.contains("violated  history: the history is linearizable (client-"), "{forgets}");
     assert!(forgets.contains("had been written and acknowledged by"), "{forgets}");
     let holds = run(&["--set", "storage.ignore_syncs=false"]);
     assert!(holds.contains("holds     history: the history is linearizable"), "{holds}");

@@ -297,7 +297,7 @@ fn a_node_that_does_not_answer_in_time_is_drawn_but_not_shrunk() {
     };
     assert_eq!(shown(&[]), "    0 of 3   Task 1: leases and fencing\n    0 of 3   points\n");
     let picture = shown(&["--hint", "3"]);
-    assert!(picture.contains("is not shrunk") && picture.contains("what led to it"), "{picture}");
+    assert!(picture.contains("is not shrunk") && picture.contains("gets acquire"), "{picture}");
 }
 
 #[test]
@@ -584,9 +584,9 @@ fn a_flood_is_the_only_violation_and_is_not_shrunk() {
     let program = examples().join("maelstrom/broadcast.py").display().to_string();
     let test = ["maelstrom", "test", "-w", "broadcast", "--time-limit", "2", "--max-message-rate", "100"];
     let said = printed(&netsplit(&folder("flood"), &[&test[..], &["--bin", &program, "again"]].concat()));
-    assert!(said.contains("violated  no node floods the network: n"), "{said}");
+    assert!(said.contains("`no node floods the network` is violated: n"), "{said}");
     assert!(
-        said.matches("violated").count() == 1 && said.contains("not shrunk: each run with a flood"),
+        said.matches("violated  ").count() == 1 && said.contains("not shrunk: each run with a flood"),
         "{said}"
     );
 }
@@ -606,9 +606,9 @@ fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
     let [first, second, size, last] = ["1", "2", "4", "5"].map(shown);
     assert!(first.contains("is violated") && !first.contains("Reply to"), "{first}");
     assert!(second.contains("Reply to") && second.contains("--hint 3"), "{second}");
-    assert!(size.contains("enough to fail: 0 faults, 0 messages, 1 operation,"), "{size}");
-    assert!(!size.contains("state of the nodes"), "{size}");
-    assert!(last.contains("state of the nodes") && last.contains("replay "), "{last}");
+    assert!(size.contains("enough to fail: no faults, 1 operation,"), "{size}");
+    assert!(!size.contains("shrunk to"), "{size}");
+    assert!(last.contains("shrunk to") && last.contains("replay "), "{last}");
     let replay = last.lines().find_map(|line| line.strip_prefix("replay ")?.split_once(" replay "));
     let (_, file) = replay.expect("a command that replays the failure");
     let replayed = netsplit(&folder, &["replay", file]);

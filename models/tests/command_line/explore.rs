@@ -116,7 +116,7 @@ fn what_is_found_is_run_in_time_and_saved_and_replayed_and_shrunk() {
         assert!(printed.contains("As a test:") && printed.contains("replay  "), "{printed}");
         let whole = netsplit(&["replay", file, "--whole"]);
         assert_eq!(status(&whole), 2);
-        assert!(text(&whole.stderr).contains("found by exhaustive search"), "{}", text(&whole.stderr));
+        assert!(text(&whole.stderr).contains("found by a search"), "{}", text(&whole.stderr));
     }
     std::fs::remove_dir_all(folder).expect("its own folder");
 }

@@ -255,6 +255,6 @@ fn the_story_of_two_holders_shows_how_the_first_one_got_the_lock() {
     fs::write(folder.join("s.toml"), scenario.concat()).expect("a file");
     let said = said(&netsplit_in(&folder, &["run", "s.toml"]));
     let (drawing, rest) = said.split_once("other events are left out").expect(&said);
-    assert!(drawing.contains("Granted((n4, 1))"), "{said}");
-    assert!(rest.contains("\nThe whole run:\n"), "the summary follows the cause: {said}");
+    assert!(drawing.contains("Granted((worker-1, 1))"), "{said}");
+    assert!(rest.contains("shrunk to"), "the case follows the cause: {said}");
 }

@@ -116,7 +116,7 @@ fn a_check_that_asks_for_no_time_ends_with_its_budget_too() {
     let events = |kind: &str, round: u32| -> String {
         let event =
             |process| format!("{{:process {process}, :type :{kind}, :f :txn, :value [[:w :x {process}]]}}\n");
-        (5_000 * round..5_000 * (round + 1)).map(event).collect()
+        (15_000 * round..15_000 * (round + 1)).map(event).collect()
     };
     let text: String = (0..2).flat_map(|round| [events("invoke", round), events("ok", round)]).collect();
     let flags = ["--spec", "transactions", "--budget", "1ms"];

@@ -34,7 +34,10 @@ fn scenarios_run_by_name_and_by_path_with_their_tables() {
         );
     }
     let (status, printed) = netsplit(&folder, "run zoo/lock_no_fencing --seed 7 --no-shrink");
-    assert!(status == Some(1) && printed.contains("run zoo/lock_no_fencing --seed 7"), "{printed}");
+    assert!(
+        status == Some(1) && printed.contains("replay netsplit-failures/lock_no_fencing-seed-7"),
+        "{printed}"
+    );
     let (_, listed) = netsplit(&folder, "list --all");
     assert!(listed.contains("\n  store_partition  ("), "{listed}");
 }

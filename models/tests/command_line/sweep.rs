@@ -187,9 +187,9 @@ fn a_varied_parameter_has_a_row_for_each_value() {
     assert_eq!(keys, expected);
     assert!(rows.iter().all(|row| row.len() == rows[0].len()), "{csv}");
     assert!(all.contains("backoff_high=5ms acceptors=3\n  violated"), "{all}");
-    assert!(all.contains("--set backoff_high=5ms --set acceptors=3"), "{all}");
     let summary = fs::read_to_string(folder.join("out/summary.json")).expect("the summary");
     let json: Json = serde_json::from_str(&summary).expect("JSON");
+    assert!(summary.contains("--set backoff_high=5ms --set acceptors=3"), "{summary}");
     assert_eq!(json["rows"].as_array().map(Vec::len), Some(4));
 }
 

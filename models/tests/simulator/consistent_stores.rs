@@ -74,7 +74,7 @@ fn the_available_store_is_not_linearizable_under_a_partition_and_says_why() {
     let violation = report.violation.expect("a stale read under some seed");
     assert_eq!(violation.property, "the history is linearizable");
     let sentence = violation.how.lines().next().expect("a sentence");
-    for part in ["client ", " read ", " at ", ", but ", " had been written and acknowledged by "] {
+    for part in ["client-", " read ", " at ", ", but ", " had been written and acknowledged by "] {
         assert!(sentence.contains(part), "{sentence}");
     }
     // The witness is small: two writes and the read.

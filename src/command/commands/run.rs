@@ -174,6 +174,7 @@ fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is
 
     say_fitted(&format!("\n  violated  {}: {}", finding.violated.when, finding.check()));
     say_caveats([&finished.tally.caveats]);
+    crate::results::assertions::print(&finished.tally.assertions, 1, "");
     let others = finished.checks.iter().filter(|check| !check.holds() && **check != finding.violated);
     let others = Vec::from_iter(others.map(|check| format!("`{}`", check.name))).join(", ");
     let also = if others.is_empty() { "" } else { ", which also violates " };

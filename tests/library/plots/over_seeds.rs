@@ -331,7 +331,7 @@ fn gauges_have_a_line_for_each_setting() {
     let expected = "1,line,0,1,6 1,line,1,6.5,6 1,line,2,6.5,6 1,line,3,2,6 \
                     2,line,0,5,6 2,line,1,22.5,6 2,line,2,22.5,6 2,line,3,10,6";
     assert_eq!(values(&figure.csv).join(" "), expected);
-    for text in [">Line<", "Time (s)", "3: no values"] {
+    for text in [">Queue length<", "Time (s)", "3: no values"] {
         assert!(figure.svg().contains(text), "{text}");
     }
     let keys = [key("clients", &["1", "2", "3"])];

@@ -129,13 +129,6 @@ pub(super) fn logs_effects(world: &World) -> Result<(), String> {
     if world.each::<Producer>().any(deduplicates) { Ok(()) } else { audits(world) }
 }
 
-/// One consumer takes one message at a time, from a broker whose log has their order.
-pub(super) fn keeps_order(world: &World) -> Result<(), String> {
-    let is_serial = world.nodes_of::<Consumer>().count() == 1
-        && world.each::<Broker>().all(|it| it.options().prefetch == 1);
-    is_serial.then_some(()).ok_or_else(|| "it needs one consumer, and a prefetch of 1".to_string())
-}
-
 /// The order in which a durable broker has accepted messages.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Order {

@@ -1,6 +1,6 @@
 //! The queue model: its parameters, its nodes, its properties and its injected bugs.
 
-use super::checks::{audits, keeps_order, logs_effects};
+use super::checks::{audits, logs_effects};
 use super::{
     Broker, BrokerOptions, Confirm, Consumer, ConsumerOptions, Due, Durability, Guarantee, Message, Order,
     Processed, Producer, ProducerOptions, confirmed_messages_are_processed, count_lost, count_repeated,
@@ -221,7 +221,7 @@ impl Model for Queue {
                 Order::default(),
                 processed_in_order,
             )
-            .exercised_if(|world| logs_effects(world).and(keeps_order(world))),
+            .exercised_if(logs_effects),
             Property::remembering(
                 When::EventuallyAfterHeal,
                 "every confirmed message is processed, unless it may be lost",

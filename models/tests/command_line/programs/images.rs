@@ -79,7 +79,7 @@ fn services_are_told_that_they_do_not_share_a_directory() {
     for is_read_only in [false, true] {
         compose(&place, &[("a", ":", bind(is_read_only)), ("b", ":", bind(true))]);
         let (status, said) = place.netsplit("run c.json --images images --set no_faults=true");
-        assert!(said.contains("No program has reported an assertion"), "{said}");
+        assert!(said.contains("no program has reported an assertion"), "{said}");
         assert_eq!(
             (status, said.contains("each node of a, b has its own copy of ./below")),
             (0, !is_read_only),

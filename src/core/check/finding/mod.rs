@@ -15,14 +15,17 @@ use crate::base::node::Names;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
-use crate::check::shrink::{Case, Failure, Shrinking, Shrunk};
+use crate::check::shrink::{Base, Case, Failure, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
 use crate::page::Entry;
 use crate::protocol::process::Style;
 use crate::simulation::{Caveats, Engine};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
 const REPEATS: u32 = 10;
+/// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
+const MAX_STATE_BYTES: usize = 50_000_000;
 
 /// A violation, and what is known about it.
 #[derive(Clone)]
@@ -54,6 +57,8 @@ pub enum Trace {
     Cause(Box<Cause>),
     /// What programs have done and printed.
     Account(Vec<Entry>),
+    /// A drawing of the last events of a run that is too long for more.
+    LastEvents(String),
 }
 
 impl Finding {
@@ -131,9 +136,31 @@ impl Finding {
         }
         let account = experiment.account(&self.trial(), self.check());
         self.trace = match account.is_empty() {
-            true => self.cause(experiment).map(|cause| Trace::Cause(Box::new(cause))),
+            true => self
+                .end_of_long_run(experiment)
+                .or_else(|| Some(Trace::Cause(Box::new(self.cause(experiment)?)))),
             false => Some(Trace::Account(account)),
         };
+    }
+
+    /// Returns the last events of a whole run, if following its states would take too long.
+    fn end_of_long_run(&self, experiment: &Experiment<'_>) -> Option<Trace> {
+        if self.shrunk.is_some() || self.case.base != Base::Drawn || self.has_programs {
+            return None;
+        }
+        let events = AtomicUsize::new(0);
+        let count = || {
+            events.fetch_add(1, Ordering::Relaxed);
+            false
+        };
+        let run = experiment
+            .run(&Trial { interrupted: Some(&count), ..self.up_to_violation() }, &mut |_| {})
+            .ok()?;
+
+        let world = run.sim.world();
+        let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
+        (largest.saturating_mul(events.into_inner()) > MAX_STATE_BYTES)
+            .then_some(Trace::LastEvents(run.story))
     }
 
     /// Returns the messages and states that led to the violation in the smallest run.

@@ -28,8 +28,13 @@ impl Finding {
                 lines.for_each(|line| document.verbatim(line));
             }
         }
-        if let Some(Trace::Cause(cause)) = &self.trace {
-            document.append(cause.document(is_verbose));
+        match &self.trace {
+            Some(Trace::Cause(cause)) => document.append(cause.document(is_verbose)),
+            Some(Trace::LastEvents(drawing)) => {
+                document.prose("  the last events; a shrunk run also shows the states and the causes:");
+                document.verbatim(drawing);
+            }
+            Some(Trace::Account(_)) | None => {}
         }
 
         if let Some(nondeterminism) = &self.nondeterminism {
