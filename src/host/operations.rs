@@ -47,7 +47,7 @@ impl Operations {
         };
         let Some(operation) = self.printed.remove(&process) else {
             if outcome == Outcome::Ok {
-                let what = format_args!("the history has an \"ok\" of `{}` without an \"invoke\"", event.f());
+                let what = format!("the history has an \"ok\" of `{}` without an \"invoke\"", event.f());
                 ctx.caveat(Caveat::Unreadable, what);
             }
             return;
