@@ -43,7 +43,7 @@ until = "8s"
     });
 }
 
-/// n4/1 is applied again, at 0.671s.
+/// op4.1 is applied again, at 0.671s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn log_applies_retries_seed_7() {
@@ -91,7 +91,7 @@ until = "8s"
     });
 }
 
-/// client-0 read key 0 as n3/42 at 1.006s, but n3/44 had overwritten that by 0.404s.
+/// client-0 read key 0 as op3.42 at 1.006s, but op3.44 had overwritten that by 0.404s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
@@ -143,7 +143,7 @@ until = "8s"
     });
 }
 
-/// n4/6: Commit at n0, Abort at n3, at 0.960764731s.
+/// op4.6: Commit at coordinator, Abort at participant-2, at 0.960764731s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {
@@ -184,7 +184,7 @@ until = "8s"
     });
 }
 
-/// never held after the last fault, from 0.2s to 16s: n3/2 was confirmed and is not processed.
+/// never held after the last fault, from 0.2s to 16s: op3.2 was confirmed and is not processed.
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {
