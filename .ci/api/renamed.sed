@@ -7,3 +7,6 @@ s/netsplit::plot::sweep::Sweep\b/netsplit::plot::sweep::SweepData/g
 s/^\(pub fn netsplit::check::spread::Spread\)<'_>/\1<'e>/
 # They moved to the private module `request`, and `client` re-exports them.
 s/netsplit::protocol::client::\(RequestId\|Reply\|NoReply\)\b/netsplit::protocol::request::\1/g
+# They moved between two `impl` blocks, of which only one names its lifetime.
+s/\(check::Sweep\)<'_>::time(/\1<'a>::time(/
+s/\(check::Sweep\)<'a>::\(report\|run\)(/\1<'_>::\2(/

@@ -152,7 +152,6 @@ impl RecordedHistory {
     }
 
     /// Returns the client of a process after this many unknown outcomes.
-    #[cfg(feature = "files")]
     pub(in crate::consistency) fn client(&self, process: u64, unknown: u32) -> ClientId {
         let first = self.clients.get(&process).copied().unwrap_or(process.into());
         ClientId { number: first.number + unknown, ..first }
