@@ -228,7 +228,11 @@ fn a_shrunk_failure_is_replayed_and_shrinks_no_further() {
     let whole = netsplit(&["replay", &file, "--whole"]);
     assert!(whole.status.success() && !said(&whole).contains("the saved case"), "{}", said(&whole));
     let again = netsplit(&["shrink", &file, "--jobs", "1", "--out", &folder]);
-    assert!(again.status.success() && said(&again).contains("to 0 faults, 1 message"), "{}", said(&again));
+    assert!(
+        again.status.success() && said(&again).contains("shrunk to 1 altered message"),
+        "{}",
+        said(&again)
+    );
     let more = netsplit(&["shrink", &file, "--jobs", "3", "--out", &folder]);
     let case = |output: &Output| said(output).split("\n  replay").next().map(str::to_string);
     assert_eq!(case(&again), case(&more));
