@@ -1,4 +1,4 @@
-//! What a sweep or a run was meant to test and has not tested, in the terms of scenario files.
+//! Describes the missing evidence of a sweep or a run, in the terms of scenario files.
 
 use crate::system::terminal::say_fitted;
 use netsplit::check::tally::{Gap, Status};

@@ -96,7 +96,7 @@ pub struct Run {
     pub story: String,
 }
 
-/// What the verdicts of a run rest on.
+/// The evidence for the verdicts of a run.
 #[derive(Default)]
 pub(crate) struct Evidence {
     /// For each verdict, why the run has not exercised its check.

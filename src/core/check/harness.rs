@@ -1,4 +1,4 @@
-//! What the test harness and Cargo reveal about the current test.
+//! The name and the output directory of the current test.
 
 use std::path::{Path, PathBuf};
 use std::{env, thread};

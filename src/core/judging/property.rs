@@ -119,7 +119,16 @@ impl<'a> Property<'a> {
     pub fn new<A: Answer>(when: When, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
         let condition = std::any::type_name_of_val(&holds);
         let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
-        let start = Memory::default();
+        Property::of_condition(when, name, condition, Memory::default(), holds)
+    }
+
+    fn of_condition(
+        when: When,
+        name: &str,
+        condition: &'static str,
+        start: Memory,
+        holds: Condition<'a>,
+    ) -> Self {
         Property {
             name: name.to_string(),
             when,
@@ -159,18 +168,7 @@ impl<'a> Property<'a> {
         let condition = std::any::type_name_of_val(&holds);
         let holds =
             Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
-        let start = Memory(Some(Arc::new(start)));
-        Property {
-            name: name.to_string(),
-            when,
-            condition,
-            start,
-            is_cache: false,
-            is_default: false,
-            holds,
-            needs_types: true,
-            precondition: None,
-        }
+        Property::of_condition(when, name, condition, Memory(Some(Arc::new(start))), holds)
     }
 
     /// Like [`remembering`](Self::remembering), where a violation has the node that is at fault beside its reason.

@@ -16,7 +16,7 @@ pub(crate) struct Measured {
     /// The same for the types of operation that figures show, unless they show all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) selected: Option<Runs>,
-    /// What the model counts at the end of each run, added up.
+    /// The model's counts at the end of each run, summed.
     pub(crate) counts: BTreeMap<String, u64>,
     pub(crate) sent: u64,
     pub(crate) dropped: u64,

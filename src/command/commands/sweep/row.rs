@@ -124,7 +124,7 @@ impl Row {
                 });
             }
             Event::LeftOut(_) => {}
-            // Nobody expects an exhaustive search of programs.
+            // Exhaustive search never applies to programs, so that needs no remark.
             Event::Remark(_) if self.runner.model.runs_programs() => {}
             Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
             Event::Remark(remark) => say_aside(&format!("netsplit: {remark}")),

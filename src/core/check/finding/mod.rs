@@ -41,7 +41,7 @@ pub struct Finding {
     /// Why it is not shrunk, although that was asked for.
     pub not_shrunk: Option<&'static str>,
     pub nondeterminism: Option<Nondeterminism>,
-    /// What led to the violation in the [smallest run](Self::trial).
+    /// The events that led to the violation in the [smallest run](Self::trial).
     pub trace: Option<Trace>,
     /// The digest and the caveats of the run that was [repeated](Self::repeat) last.
     pub(crate) digest: Option<String>,
@@ -55,7 +55,7 @@ pub struct Finding {
 pub enum Trace {
     /// Messages and states.
     Cause(Box<Cause>),
-    /// What programs have done and printed.
+    /// The actions and the output of programs.
     Account(Vec<Entry>),
     /// A drawing of the last events of a run that is too long for more.
     LastEvents(String),

@@ -27,7 +27,7 @@ const FIRST_SEEDS_WITHOUT_NEMESIS: u64 = 1_000;
 /// The number of seeds whose events are counted, in long sweeps.
 const SAMPLES: u64 = 4;
 
-/// A violation that no seed has shown.
+/// A violation under a seed, or one that a search strategy has found.
 pub struct Found {
     /// The run.
     pub case: Case,
