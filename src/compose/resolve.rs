@@ -3,8 +3,9 @@
 use anyhow::{Context, Result, bail};
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
 use serde_json::Value;
+use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 /// The commands that can print a compose file as JSON. None of them needs a daemon for that.
 const TOOLS: [&[&str]; 3] = [&["docker", "compose"], &["docker-compose"], &["podman", "compose"]];
@@ -45,11 +46,21 @@ pub(crate) fn resolve(
                     other.display()
                 ));
             }
-            call_compose(files, variables, &[], warnings)?
+            call_compose(files, variables, &[], "", warnings)?
         }
     };
     unescape(&mut project);
     Ok(project)
+}
+
+/// Returns the value that Compose gives a variable, or an empty string if it is not set.
+pub(crate) fn value_of(name: &str, files: &[PathBuf], variables: &[(String, String)]) -> Result<String> {
+    let files = [files, &["-".into()]].concat();
+    let extension = format!("x-netsplit: \"${{{name}:-}}\"");
+    let mut project = call_compose(&files, variables, &[], &extension, &mut Vec::new())?;
+
+    unescape(&mut project);
+    project["x-netsplit"].as_str().map(str::to_string).context("this Compose prints no extensions")
 }
 
 pub(crate) fn is_json(file: &Path, text: &str) -> bool {
@@ -61,6 +72,7 @@ pub(crate) fn call_compose(
     files: &[PathBuf],
     variables: &[(String, String)],
     flags: &[&str],
+    stdin: &str,
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let shown = files[0].display();
@@ -69,11 +81,13 @@ pub(crate) fn call_compose(
             let mut command = Command::new(tool[0]);
             // With `PWD`, Compose would print paths through the links that the shell has followed.
             command.env_remove("PWD").args(&tool[1..]).envs(variables.iter().cloned());
-            files
-                .iter()
-                .fold(&mut command, |command, file| command.arg("-f").arg(file))
-                .args(arguments)
-                .output()
+            files.iter().fold(&mut command, |command, file| command.arg("-f").arg(file)).args(arguments);
+
+            let mut child =
+                command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+            // If Compose does not read it, its status says why.
+            _ = child.stdin.take().map(|mut pipe| pipe.write_all(stdin.as_bytes()));
+            child.wait_with_output()
         };
         let Ok(Output { status, stdout, stderr }) = run(&[&["config", "--format", "json"], flags].concat())
         else {

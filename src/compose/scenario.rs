@@ -57,7 +57,9 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let stem = found.file_stem().unwrap_or_default().display().to_string();
     let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
     let mut scenario = Scenario::of_text(found, name, text)?;
-    scenario.read_secrets(&environment.in_configs(&project, &files, directory, warnings));
+    let in_configs = environment.in_configs(&project, &files, &variables, directory, warnings);
+    scenario.read_secrets(&Vec::from_iter(in_configs.keys().cloned()));
+    scenario.secrets.extend(in_configs);
     scenario.inputs.extend(files);
     scenario.is_from_compose = true;
     warnings.extend(unshared_binds(&scenario).into_iter().chain(blind_spots(&scenario)));

@@ -1,7 +1,7 @@
 //! Finds the variables behind the `secrets` and `configs` of a project.
 
-use crate::resolve::{call_compose, is_json};
-use netsplit_scenario::file::secrets::Secret;
+use crate::resolve::{call_compose, is_json, value_of};
+use netsplit_scenario::file::secrets::{Secret, Values};
 use netsplit_scenario::file::{dotenv, read_text};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -47,34 +47,48 @@ impl Environment {
         &self,
         project: &Value,
         files: &[PathBuf],
+        parameters: &[(String, String)],
         directory: &Path,
         warnings: &mut Vec<String>,
-    ) -> Vec<Secret> {
+    ) -> Values {
         if contents(project).next().is_none() {
-            return Vec::new();
+            return Values::new();
         }
         let is_resolved = matches!(files, [file] if is_json(file, &read_text(file, "").unwrap_or_default()));
-        let raw = (!is_resolved).then(|| call_compose(files, &[], &["--no-interpolate"], &mut Vec::new()));
+        let raw =
+            (!is_resolved).then(|| call_compose(files, &[], &["--no-interpolate"], "", &mut Vec::new()));
         let Some(Ok(raw)) = raw else {
             warnings.push(
                 "configs: failure files contain each `content`, since its variables are unknown; \
                            if one is private, use `file`"
                     .into(),
             );
-            return Vec::new();
+            return Values::new();
         };
 
-        let mut sources = Vec::new();
+        let mut values = Values::new();
         for name in contents(&raw).flat_map(names).collect::<BTreeSet<_>>() {
-            match self.source(name).filter(|source| source.read(directory).is_ok()) {
-                Some(source) => sources.push(source),
-                None => warnings.push(format!(
-                    "configs: failure files contain the value of {name}; if it is private, set it in the environment"
-                )),
+            if parameters.iter().any(|(parameter, _)| parameter == name) {
+                warnings.push(is_contained(name));
+                continue;
+            }
+
+            let known = self.source(name).and_then(|source| Some((source.value(directory).ok()?, source)));
+            // Only Compose can compute the others, so a replay needs them in its environment.
+            let computed =
+                || value_of(name, files, parameters).map(|value| (value, Secret::Variable(name.into())));
+            match known.map_or_else(computed, Ok) {
+                Ok((value, _)) if value.trim().is_empty() => {}
+                Ok((value, source)) => _ = values.insert(source, value.trim().to_string()),
+                Err(_) => warnings.push(is_contained(name)),
             }
         }
-        sources
+        values
     }
+}
+
+fn is_contained(name: &str) -> String {
+    format!("configs: failure files contain the value of {name}; if it is private, set it in the environment")
 }
 
 fn contents(project: &Value) -> impl Iterator<Item = &str> {

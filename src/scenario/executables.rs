@@ -80,6 +80,13 @@ impl Executables {
         }
     }
 
+    /// Changes the names of the executables and images.
+    pub(crate) fn rename(&mut self, mut change: impl FnMut(&str) -> String) {
+        for hashes in [&mut self.executables, &mut self.images] {
+            *hashes = hashes.iter().map(|(name, hash)| (change(name), hash.clone())).collect();
+        }
+    }
+
     /// Says that these saved programs ran on another architecture, if they did.
     pub(crate) fn other_architecture(&self) -> Option<String> {
         let was = &self.architecture;

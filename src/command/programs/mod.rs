@@ -17,7 +17,9 @@ use netsplit_course::executable::{check_platform, reads};
 use netsplit_course::maelstrom::Maelstrom;
 use netsplit_host::harness::{Harness, TestCommands};
 use netsplit_host::{Host, KERNEL, Packet, Restart, checks};
+use netsplit_scenario::did_you_mean::{closest, unknown};
 use netsplit_scenario::executables::Executables;
+use netsplit_scenario::file::Content;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
 use netsplit_scenario::models::{AnyModel, MakeSimulation, Models};
@@ -123,8 +125,12 @@ fn check(scenario: &Scenario) -> Result<()> {
         ));
     }
     if let Some(key) = scenario.content.parameters.keys().next() {
-        let problem =
-            format!("unknown key \"{key}\": programs have no parameters; their keys are in [nodes.NAME]");
+        let problem = match closest(key, &Content::names()).filter(|meant| meant != key) {
+            Some(meant) => unknown("key", key, &[meant]),
+            None => {
+                format!("unknown key \"{key}\": programs have no parameters; their keys are in [nodes.NAME]")
+            }
+        };
         scenario.refuse(&["parameters", key], &problem)?;
     }
     scenario.refuse(

@@ -26,6 +26,7 @@ use std::path::Path;
 
 const VERSION: u64 = 2;
 const FORMAT: &str = "netsplit failure";
+const REASON_WITH_SECRETS: &str = "the reason is not saved, because the scenario has secrets";
 
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -141,7 +142,9 @@ impl FailureFile {
         let mut redaction = Redaction::new(secrets);
         self.text = redaction.scenario(&self.text)?;
         self.change_lines(|line| redaction.line(line));
-        self.all_violations().for_each(|violation| violation.reason = redaction.reason(&violation.reason));
+        self.programs.iter_mut().for_each(|programs| programs.rename(|name| redaction.name(name)));
+        // A reason quotes output, which can have a secret in any encoding.
+        self.all_violations().for_each(|violation| violation.reason = REASON_WITH_SECRETS.to_string());
         Ok(FailureFile { secrets: redaction.used, ..self })
     }
 
@@ -150,6 +153,7 @@ impl FailureFile {
         let restoration = Restoration::read(&self.secrets, self.directory())?;
         self.text = restoration.scenario(&self.text)?;
         self.change_lines(|line| restoration.line(line));
+        self.programs.iter_mut().for_each(|programs| programs.rename(|name| restoration.line(name)));
         Ok(())
     }
 

@@ -108,7 +108,7 @@ impl Counterexample {
 
     /// Returns the file, without the values of secrets.
     pub fn file(&self, runner: &Runner) -> Result<Option<FailureFile>> {
-        self.file.clone().map(|file| file.without(&runner.scenario.secrets)).transpose()
+        self.file.clone().map(|file| file.without(&runner.scenario.secrets_so_far())).transpose()
     }
 
     /// Returns the smallest run for a page, unless that is the whole run of a seed. This can take long and can fail, so save the

@@ -1,6 +1,6 @@
 //! Takes the values of secrets out of a failure file, and puts them back for a replay.
 //!
-//! It searches for the values, so it does not matter how one got there: as a mounted file, a copy, a variable or output.
+//! It searches for the values, so it does not matter how one got there: as a mounted file, a copy, a variable or a name.
 
 use crate::file::nodes::toml_string;
 use crate::file::secrets::{SHORTEST, Secret, Values};
@@ -11,12 +11,12 @@ use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The keys with free text. In the name of an image or a node, a placeholder would give away a password such as `postgres`.
+/// The keys with free text. The other strings are [names](Redaction::name).
 const KEYS: [&str; 8] =
     ["command", "entrypoint", "environment", "text", "prints", "never_prints", "recovers", "description"];
 
-/// The length from which a part of a secret is taken out of a program's output, in characters.
-const FRAGMENT: usize = 8;
+/// The max length of a value that can be an ordinary word.
+const LONGEST_WORD: usize = 13;
 
 fn placeholder(index: usize) -> String {
     format!("<netsplit secret {index}>")
@@ -39,22 +39,34 @@ impl<'a> Redaction<'a> {
 
     /// Returns the text of a scenario with placeholders.
     pub(super) fn scenario(&mut self, text: &str) -> Result<String> {
-        // Below `secrets`, Compose has put variables of any length into the content of `configs`.
-        let text = rewrite(text, |string, keys| {
-            self.replace(string, if keys.contains(&"secrets") { 1 } else { SHORTEST })
+        let text = rewrite(text, |string, keys| match keys.iter().any(|key| KEYS.contains(key)) {
+            // Compose has put variables of any length into the content of `configs`.
+            true if keys.contains(&"secrets") => self.replace(string, |_| true),
+            true => self.line(string),
+            false => self.name(string),
         })?;
+        let text = rename_keys(text, &mut |key| self.name(key))?;
+
         let values = self.values.iter().filter(|(_, value)| value.len() >= SHORTEST);
         Ok(values.fold(text, |text, (_, value)| mask_in_comments(text, value)))
     }
 
     /// Returns a line that a replay needs, with placeholders.
     pub(super) fn line(&mut self, line: &str) -> String {
-        self.replace(line, SHORTEST)
+        self.replace(line, |value| value.len() >= SHORTEST || value == line.trim())
     }
 
-    fn replace(&mut self, text: &str, shortest: usize) -> String {
+    /// Returns a name or a path with placeholders. Words stay: in the name of an image, a placeholder would give away the
+    /// password `postgres`.
+    pub(super) fn name(&mut self, name: &str) -> String {
+        let is_word =
+            |value: &str| value.len() <= LONGEST_WORD && value.bytes().all(|c| c.is_ascii_lowercase());
+        self.replace(name, |value| value.len() >= SHORTEST && !is_word(value))
+    }
+
+    fn replace(&mut self, text: &str, applies: impl Fn(&str) -> bool) -> String {
         let mut values = self.values.clone();
-        values.retain(|(_, value)| text.contains(value) && value.len() >= shortest || *value == text.trim());
+        values.retain(|(_, value)| text.contains(value) && applies(value));
 
         let (mut result, mut rest) = (String::new(), text);
         while let Some(next) = rest.chars().next() {
@@ -71,21 +83,6 @@ impl<'a> Redaction<'a> {
             rest = &rest[value.len()..];
         }
         result
-    }
-
-    /// Masks the secrets in the reason of a violation, which may quote one escaped or cut off.
-    pub(super) fn reason(&self, reason: &str) -> String {
-        let bounds: Vec<usize> = reason.char_indices().map(|(at, _)| at).chain([reason.len()]).collect();
-        let mut is_masked = vec![false; reason.len()];
-        let values = self.values.iter().map(|(_, value)| value).filter(|value| value.len() >= SHORTEST);
-        for value in values.flat_map(|value| [value.to_string(), value.escape_debug().to_string()]) {
-            let length = value.chars().count().min(FRAGMENT);
-            let parts = bounds.windows(length + 1).map(|window| window[0]..window[length]);
-            parts
-                .filter(|part| value.contains(&reason[part.clone()]))
-                .for_each(|part| is_masked[part].fill(true));
-        }
-        reason.char_indices().map(|(at, c)| if is_masked[at] { '*' } else { c }).collect()
     }
 }
 
@@ -113,7 +110,8 @@ impl Restoration {
     }
 
     pub(super) fn scenario(&self, text: &str) -> Result<String> {
-        rewrite(text, |string, _| self.line(string))
+        let text = rewrite(text, |string, _| self.line(string))?;
+        rename_keys(text, &mut |key| self.line(key))
     }
 
     pub(super) fn line(&self, line: &str) -> String {
@@ -122,7 +120,7 @@ impl Restoration {
     }
 }
 
-/// Changes the strings below the [`KEYS`] of a scenario, and numeric variables. `change` gets each one with the keys that lead to it.
+/// Changes the strings and numeric variables of a scenario. `change` gets each one with the keys that lead to it.
 fn rewrite(text: &str, mut change: impl FnMut(&str, &[&str]) -> String) -> Result<String> {
     let document = DeTable::parse(text)?;
     let root = Spanned::new(document.span(), DeValue::Table(document.into_inner()));
@@ -136,7 +134,7 @@ fn rewrite(text: &str, mut change: impl FnMut(&str, &[&str]) -> String) -> Resul
                     .extend(table.iter().map(|(key, value)| ([&keys[..], &[key.get_ref()]].concat(), value)));
             }
             DeValue::Array(values) => pending.extend(values.iter().map(|value| (keys.clone(), value))),
-            DeValue::String(old) if keys.iter().any(|key| KEYS.contains(key)) => {
+            DeValue::String(old) => {
                 let new = change(old, &keys);
                 edits.extend((new != *old).then(|| (value.span(), new)));
             }
@@ -155,4 +153,32 @@ fn rewrite(text: &str, mut change: impl FnMut(&str, &[&str]) -> String) -> Resul
         text.replace_range(span, &toml_string(&new));
     }
     Ok(text)
+}
+
+/// Changes the keys of a scenario.
+fn rename_keys(mut text: String, change: &mut dyn FnMut(&str) -> String) -> Result<String> {
+    let pairs = keys(&text)?.into_iter().map(|(key, _)| (change(&key), key));
+    for (new, old) in pairs.filter(|(new, old)| new != old) {
+        // The parser locates only one of the headers that a key is in.
+        while let Some((_, span)) = keys(&text)?.into_iter().find(|(key, _)| *key == old) {
+            text.replace_range(span, &serde_json::to_string(&new)?);
+        }
+    }
+    Ok(text)
+}
+
+fn keys(text: &str) -> Result<Vec<(String, Range<usize>)>> {
+    let root = DeValue::Table(DeTable::parse(text)?.into_inner());
+    let (mut keys, mut pending) = (Vec::new(), vec![&root]);
+    while let Some(value) = pending.pop() {
+        match value {
+            DeValue::Table(table) => {
+                keys.extend(table.keys().map(|key| (key.get_ref().to_string(), key.span())));
+                pending.extend(table.values().map(Spanned::get_ref));
+            }
+            DeValue::Array(values) => pending.extend(values.iter().map(Spanned::get_ref)),
+            _ => {}
+        }
+    }
+    Ok(keys)
 }

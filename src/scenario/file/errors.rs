@@ -1,6 +1,6 @@
 //! Errors of the TOML parser, in the words of scenarios.
 
-use crate::did_you_mean::unknown;
+use crate::did_you_mean::{closest, unknown};
 
 /// Rewrites an error of the TOML parser, which names Rust types, for the author of a scenario.
 pub fn in_plain_words(message: &str) -> String {
@@ -33,6 +33,16 @@ pub fn in_plain_words(message: &str) -> String {
     meant.map_or(plain.clone(), |number| format!("{plain}, such as {number}"))
 }
 
+/// Explains an unknown key that belongs to the `top_level`. A key that is appended to a file lands in its last section.
+pub fn misplaced(message: &str, top_level: &[&str]) -> Option<String> {
+    let names: Vec<&str> = message.strip_prefix("unknown field")?.split('`').skip(1).step_by(2).collect();
+    let (name, known) = names.split_first()?;
+    let is_misplaced = top_level.contains(name) && closest(name, known).is_none();
+    is_misplaced.then(|| {
+        format!("{}; the scenario's own \"{name}\" goes above the first section", unknown("key", name, known))
+    })
+}
+
 /// Returns the number that `5%`, `.05` or `0,05` means.
 fn meant_number(text: &str) -> Option<f64> {
     let (number, scale) = text.strip_suffix('%').map_or((text, 1e6), |percent| (percent, 1e4));
@@ -58,6 +68,13 @@ pub fn lookalike(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_top_level_key_in_a_section_is_sent_to_the_top() {
+        let hint = |name| misplaced(&format!("unknown field `{name}`, expected `node`"), &["allow", "nodes"]);
+        assert!(hint("allow").unwrap().ends_with(r#""allow" goes above the first section"#));
+        assert_eq!([hint("nodes"), hint("other")], [None, None]);
+    }
 
     #[test]
     fn errors_of_the_parser_suggest_names_too() {

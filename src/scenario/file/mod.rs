@@ -31,7 +31,7 @@ use crate::parameters::Field;
 use crate::trust::Boundary;
 use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, StorageEntry};
-use errors::{in_plain_words, lookalike};
+use errors::{in_plain_words, lookalike, misplaced};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
 use netsplit::topology::Topology;
@@ -141,6 +141,14 @@ impl Scenario {
     pub fn read_secrets(&mut self, more: &[secrets::Secret]) {
         let of_nodes = self.content.nodes.values().flat_map(|node| node.secrets.values());
         self.secrets = secrets::values(of_nodes.chain(more), &self.directory);
+    }
+
+    /// Returns the values of the secrets, with those that nodes have got from pipes.
+    pub(crate) fn secrets_so_far(&self) -> secrets::Values {
+        let of_nodes = self.content.nodes.values().flat_map(|node| node.secrets.values());
+        let mut values = secrets::values(of_nodes, &self.directory);
+        values.extend(self.secrets.clone());
+        values
     }
 
     /// Parses a scenario. Errors name `file`, and `matrix` reads the file of `topology.round_trip_times`.
@@ -425,6 +433,7 @@ fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
     toml::from_str(&text.text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
         let problem = lookalike(text.text.get(at..).unwrap_or_default())
+            .or_else(|| misplaced(error.message(), &Content::names()))
             .unwrap_or_else(|| in_plain_words(error.message()));
         anyhow!("{}: {problem}", text.place(file, at))
     })

@@ -4,7 +4,9 @@ use super::dotenv;
 use crate::trust::Resource;
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// A value with fewer bytes occurs in other texts by chance.
 pub(crate) const SHORTEST: usize = 4;
@@ -30,7 +32,7 @@ impl Secret {
     pub fn read(&self, directory: &Path) -> Result<Vec<u8>> {
         match self {
             Secret::File(file) => {
-                std::fs::read(directory.join(file)).with_context(|| format!("cannot read {file}"))
+                read_file(directory.join(file)).with_context(|| format!("cannot read {file}"))
             }
             // Environment: a scenario can name any variable as the source of a secret.
             Secret::Variable(name) => {
@@ -58,7 +60,7 @@ impl Secret {
     }
 
     /// Returns the content as it may occur in other texts.
-    pub(crate) fn value(&self, directory: &Path) -> Result<String> {
+    pub fn value(&self, directory: &Path) -> Result<String> {
         Ok(String::from_utf8_lossy(&self.read(directory)?).trim().to_string())
     }
 
@@ -77,6 +79,18 @@ impl Secret {
         }
     }
 
+    /// Returns whether it is a pipe that no node has needed yet.
+    fn may_block(&self, directory: &Path) -> bool {
+        match self {
+            Secret::File(file) | Secret::Dotenv { file, .. } => {
+                let path = directory.join(file);
+                !path.is_file() && !pipes().contains_key(&path)
+            }
+            Secret::Line { of, .. } => of.may_block(directory),
+            Secret::Variable(_) | Secret::Text(_) => false,
+        }
+    }
+
     /// Names the source if it is outside the scenario.
     pub fn outside(&self) -> Option<String> {
         match self {
@@ -88,6 +102,24 @@ impl Secret {
     }
 }
 
+/// Returns the content of the pipes that have been read. Each can be read only once.
+fn pipes() -> MutexGuard<'static, BTreeMap<PathBuf, Vec<u8>>> {
+    static PIPES: Mutex<BTreeMap<PathBuf, Vec<u8>>> = Mutex::new(BTreeMap::new());
+    PIPES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn read_file(path: PathBuf) -> io::Result<Vec<u8>> {
+    if let Some(content) = pipes().get(&path) {
+        return Ok(content.clone());
+    }
+
+    let content = std::fs::read(&path)?;
+    if !path.is_file() {
+        pipes().insert(path, content.clone());
+    }
+    Ok(content)
+}
+
 /// The texts that stay out of failure files, by their sources. None is empty.
 pub type Values = BTreeMap<Secret, String>;
 
@@ -95,9 +127,7 @@ pub type Values = BTreeMap<Secret, String>;
 pub(super) fn values<'s>(sources: impl Iterator<Item = &'s Secret>, directory: &Path) -> Values {
     let mut values = Values::new();
     for source in sources {
-        // A pipe can be read only once.
-        let is_pipe = matches!(source.source(directory), Some(Resource::File(path)) if !path.is_file());
-        if is_pipe || matches!(source, Secret::Text(_)) {
+        if source.may_block(directory) || matches!(source, Secret::Text(_)) {
             continue;
         }
         let Ok(value) = source.value(directory) else { continue };

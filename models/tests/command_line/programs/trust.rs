@@ -134,6 +134,7 @@ fn no_route_embeds_a_secret_and_the_failure_still_replays() {
     place.write("all.env", &format!("A=1\nKEY='{MARKER}'"));
     place.write("login", &format!("admin\r\n{MARKER}\r\n"));
     place.write("pin", "907153862");
+    place.write(&format!("{MARKER}.conf"), "");
     let of_file = "secrets.'/s'.file = 'below/key'";
     let print = |command: &str| format!("{command} >&2; exit 1");
 
@@ -146,6 +147,9 @@ fn no_route_embeds_a_secret_and_the_failure_still_replays() {
         shell(&print("echo $PIN"), "secrets.'/s'.file = 'pin'\nenvironment.PIN = 907153862"),
         shell(&print("cat below/*"), "secrets.'/s'.file = 'login'\nfiles = ['below/copy.conf']"),
         shell(&print("cut -c 3-12 /s"), of_file),
+        shell(&print("sed 's/./& /g' /s"), of_file),
+        shell(&print("cat /run/*/s"), &format!("secrets.'/run/{MARKER}/s'.file = 'below/key'")),
+        shell(&print("cat *.conf"), &format!("{of_file}\nfiles = ['{MARKER}.conf']")),
         shell("cat /s", &format!("{of_file}\nnever_prints = '{MARKER}'")),
         scenario(
             &[&print("read a < /c/key; echo $a")],
@@ -159,7 +163,7 @@ fn no_route_embeds_a_secret_and_the_failure_still_replays() {
         {
             expect(place.netsplit(&format!("{command} {file} --images images")), 0, part);
             let saved = text(&place, &file);
-            assert!(!saved.contains("fish") && !saved.contains("907153862"), "{saved}");
+            assert!(["fish", "f i s h", "907153862"].iter().all(|part| !saved.contains(part)), "{saved}");
         }
     }
 }
@@ -185,4 +189,26 @@ secrets:
     let file = place.failure("below/compose.yaml --images images --set no_faults=true");
     assert!(!text(&place, &file).contains("fish"), "{}", text(&place, &file));
     expect(place.netsplit(&format!("replay {file} --images images --logs")), 0, "4711 catfish dogfish");
+
+    place.write("below/.env", "KIND=cat\nTEST_TOKEN=${KIND}fish\nTEST_WORD=dogfish");
+    let file = place.failure("below/compose.yaml --images images --set no_faults=true");
+    assert!(!text(&place, &file).contains("fish"), "{}", text(&place, &file));
+    expect(
+        place.netsplit(&format!("replay {file} --images images")),
+        2,
+        "the variable TEST_TOKEN is not set",
+    );
+}
+
+#[test]
+fn a_secret_from_a_pipe_stays_out() {
+    let Some(place) = images::place("redaction-pipe") else { return };
+    let keys = format!("secrets.'/s'.file = 'pipe'\nenvironment.KEY = '{MARKER}'");
+    place.write("s.toml", &shell("test $KEY != $(cat /s)", &keys));
+
+    let pipe = place.0.join("pipe");
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    std::thread::spawn(|| std::fs::write(pipe, MARKER));
+    let saved = text(&place, &place.failure("s.toml"));
+    assert!(saved.contains("<netsplit secret 0>") && !saved.contains("fish"), "{saved}");
 }
