@@ -1,7 +1,10 @@
 //! A failure that was saved is run first, and passes when the bug is gone.
 
+use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::client::{Client, ClientOptions, Protocol, Reply, RequestId};
+use netsplit::history::History;
 use netsplit::prelude::*;
+use netsplit::promise::Promise;
 use std::fs;
 use std::path::Path;
 
@@ -73,9 +76,16 @@ fn a_saved_failure_passes_when_the_bug_is_gone_though_it_leaves_out_a_client() {
     let still_broken = std::panic::catch_unwind(|| check(2).run()).expect_err("the count is above two");
     let report = still_broken.downcast_ref::<String>().expect("a message");
     let passes = std::panic::catch_unwind(|| check(10).run());
+    let undecided = std::panic::catch_unwind(|| {
+        let unknown = || Verdict::Unknown(Progress { explained: 0, responses: 1, spent: Spent::Steps });
+        check(10).promises([Promise::of("p", move |_: &History<(), u64>, _| unknown())]).run()
+    });
     fs::remove_file(&file).expect("it was written");
     // Other tests may have left files there.
     let _ = fs::remove_dir(&folder);
     assert!(report.contains("a_client_is_left_out.case fails again"), "{report}");
     assert!(passes.is_ok(), "the bug is gone");
+
+    let undecided = undecided.expect_err("the checker gives up").downcast::<String>().expect("a message");
+    assert!(undecided.contains("left_out.case:1: undecided: `p` has no verdict"), "{undecided}");
 }

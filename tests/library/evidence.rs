@@ -2,7 +2,7 @@
 
 use netsplit::check::Sweep;
 use netsplit::check::driver::{Driver, FailFast};
-use netsplit::check::experiment::{End, Experiment};
+use netsplit::check::experiment::{End, Experiment, Trial};
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::fault::Fault;
 use netsplit::history::History;
@@ -78,6 +78,24 @@ fn the_faults_of_a_printed_test_may_cost_all_answers() {
     };
     netsplit::check(paused).seeds(5..6).run();
     assert!(failure(netsplit::check(paused).seeds(0..3)).contains("no answer"));
+}
+
+#[test]
+fn a_property_needs_a_server_that_is_up_for_some_time() {
+    let exercised = |crash| {
+        let scenario = move |seed| {
+            let mut sim = store(seed, true);
+            sim.schedule(crash, Fault::Crash(NodeId::new(0)));
+            sim
+        };
+        let scenario = Box::new(move |seed| scenario(seed).into());
+        let properties = vec![Property::always("nothing is wrong", |_| true)];
+        let end = End::At(Time::ZERO + seconds(1));
+        let experiment =
+            Experiment { scenario, faults: Default::default(), properties, promises: Vec::new(), end };
+        experiment.count(&Trial::of(0), &mut |_| {}).unwrap().1.checks[0].exercised
+    };
+    assert_eq!([exercised(seconds(0)), exercised(milliseconds(1))], [0, 1]);
 }
 
 #[test]

@@ -290,7 +290,7 @@ impl Experiment<'_> {
         let (is_starting, healed) = (world.ready_at().is_none(), sim.quiet_from(healed));
         let healed = if is_starting { now } else { healed };
         let is_cut = cut || ran.is_err() || is_starting || sim.keeps_failing();
-        let lookups = judge.lookups();
+        let (lookups, is_deserted) = (judge.lookups(), judge.is_deserted());
         let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
         if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
         {
@@ -305,7 +305,7 @@ impl Experiment<'_> {
             checks.push(Checked::violated(&name, When::Always.word(), panic, now));
         }
 
-        let mut evidence = Evidence::of_properties(&checks, &lookups, sim);
+        let mut evidence = Evidence::of_properties(&checks, &lookups, is_deserted, sim);
         for (promise, seen) in self.promises.iter().zip(seen) {
             let (check, inconclusive) = judge_promise(promise, sim.observer_at(*seen), sim, healed);
             checks.push(check);
@@ -518,11 +518,14 @@ fn unrepaired(sim: &Engine) -> Inconclusive {
 
 impl Evidence {
     /// The `lookups` belong to the first checks. The others are built in.
-    fn of_properties(checks: &[Checked], lookups: &[Lookups], sim: &Engine) -> Evidence {
+    fn of_properties(checks: &[Checked], lookups: &[Lookups], is_deserted: bool, sim: &Engine) -> Evidence {
         let inconclusive = |(index, check): (usize, &Checked)| match lookups.get(index) {
             Some(Lookups { found: false, absent }) if !absent.is_empty() => {
                 let types = Vec::from_iter(absent.iter().copied()).join("`, `");
                 Some(Lack::Nodes.because(format!("it is about `{types}`, which no node runs")))
+            }
+            Some(_) if is_deserted && check.must_hold(When::Always) => {
+                Some(Lack::Precondition.because("all nodes but clients are down for the whole run"))
             }
             _ => (!check.is_judged()).then(|| unrepaired(sim)),
         };

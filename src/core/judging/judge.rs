@@ -89,6 +89,8 @@ pub(crate) struct Judge<'j> {
     events: usize,
     /// Whether the properties are evaluated next time, however many nodes there are.
     is_due: bool,
+    /// Whether all nodes but clients have been down since time zero.
+    is_deserted: bool,
 }
 
 /// Most properties look at all nodes. With so many nodes they are evaluated only after every second event, with twice as
@@ -124,6 +126,7 @@ impl<'j> Judge<'j> {
             settled: false,
             events: 0,
             is_due: false,
+            is_deserted: false,
         }
     }
 
@@ -151,6 +154,10 @@ impl<'j> Judge<'j> {
         if !is_due && !self.events.is_multiple_of(world.count() / MANY_NODES + 1) {
             return false;
         }
+        if now == Time::ZERO || self.is_deserted {
+            self.is_deserted = are_servers_down(world);
+        }
+
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
         for Judged { property, memory, first, reason, lookups } in &mut self.judged {
@@ -191,6 +198,11 @@ impl<'j> Judge<'j> {
         self.judged.iter().any(|Judged { property, first, .. }| {
             property.when == When::Always && first.is_some() && property.name == name
         })
+    }
+
+    /// Returns whether all nodes but clients have been down since time zero.
+    pub(crate) fn is_deserted(&self) -> bool {
+        self.is_deserted
     }
 
     /// Returns the lookups of each property.
@@ -236,4 +248,10 @@ impl<'j> Judge<'j> {
         };
         self.judged.into_iter().map(judged).collect()
     }
+}
+
+#[cold]
+fn are_servers_down(world: &World) -> bool {
+    let mut servers = world.ids().filter(|node| !world.is_client(*node)).peekable();
+    servers.peek().is_some() && servers.all(|node| !world.is_up(node))
 }

@@ -235,8 +235,7 @@ impl World {
 
     /// Returns whether a real program runs. Async nodes cannot be copied either, but only while they have tasks.
     pub(crate) fn has_programs(&self) -> bool {
-        let mut processes = self.nodes.iter().flat_map(|node| &node.process).map(CowProcess::get);
-        processes.any(|process| !process.is_copyable() && process.waiting_tasks().is_empty())
+        self.styles().any(|style| style.is_program())
     }
 
     pub(crate) fn count(&self) -> usize {

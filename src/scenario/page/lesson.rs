@@ -204,7 +204,7 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0)));
         }
         let TaskEntry { text, controls, hints, solution, max_changes, .. } = entry;
-        let (mut text, hints, solution) = (text.clone(), hints.clone(), solution.clone());
+        let (mut text, hints, solution) = (text.trim().replace('\n', " "), hints.clone(), solution.clone());
         if let Some(controls) = controls {
             let controls: Vec<&str> = controls.iter().map(|control| &**control.get_ref()).collect();
             text += &format!("\nYou may change: {}", controls.join(", "));

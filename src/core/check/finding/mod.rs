@@ -15,12 +15,13 @@ use crate::base::node::Names;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
+use crate::check::search::Watchdog;
 use crate::check::shrink::{Base, Case, Failure, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
+use crate::observe::story::Story;
 use crate::page::Entry;
-use crate::protocol::process::Style;
 use crate::simulation::{Caveats, Engine};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use crate::world::World;
 
 /// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
 const REPEATS: u32 = 10;
@@ -57,8 +58,8 @@ pub enum Trace {
     Cause(Box<Cause>),
     /// The actions and the output of programs.
     Account(Vec<Entry>),
-    /// A drawing of the last events of a run that is too long for more.
-    LastEvents(String),
+    /// Only the messages at the end of a run that is too long for more.
+    LastEvents(Box<Cause>),
 }
 
 impl Finding {
@@ -78,7 +79,7 @@ impl Finding {
             digest: None,
             caveats: Caveats::default(),
             names: world.map(Names::of).unwrap_or_default(),
-            has_programs: world.is_some_and(|world| world.styles().any(Style::is_program)),
+            has_programs: world.is_some_and(World::has_programs),
         }
     }
 
@@ -148,19 +149,21 @@ impl Finding {
         if self.shrunk.is_some() || self.case.base != Base::Drawn || self.has_programs {
             return None;
         }
-        let events = AtomicUsize::new(0);
-        let count = || {
-            events.fetch_add(1, Ordering::Relaxed);
-            false
-        };
-        let run = experiment
-            .run(&Trial { interrupted: Some(&count), ..self.up_to_violation() }, &mut |_| {})
-            .ok()?;
+        let (watchdog, mut story) = (Watchdog::new(&|| true), None);
+        let run = watchdog.run(experiment, &self.up_to_violation(), &mut |sim| {
+            sim.detach_all();
+            story = Some(sim.observe(Story::default()));
+        })?;
 
         let world = run.sim.world();
         let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
-        (largest.saturating_mul(events.into_inner()) > MAX_STATE_BYTES)
-            .then_some(Trace::LastEvents(run.story))
+        if largest.saturating_mul(watchdog.events() as usize) <= MAX_STATE_BYTES {
+            return None;
+        }
+
+        let story = run.sim.observer(story?);
+        let diagram = self.names.scope(|| story.last_events());
+        Some(Trace::LastEvents(Box::new(Cause { diagram, ..Cause::default() })))
     }
 
     /// Returns the messages and states that led to the violation in the smallest run.

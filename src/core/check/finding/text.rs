@@ -30,9 +30,9 @@ impl Finding {
         }
         match &self.trace {
             Some(Trace::Cause(cause)) => document.append(cause.document(is_verbose)),
-            Some(Trace::LastEvents(drawing)) => {
+            Some(Trace::LastEvents(cause)) => {
                 document.prose("  the last events; a shrunk run also shows the states and the causes:");
-                document.verbatim(drawing);
+                document.append(cause.events());
             }
             Some(Trace::Account(_)) | None => {}
         }

@@ -10,10 +10,12 @@ use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::experiment::Experiment;
+use crate::check::experiment::Trial;
 use crate::check::finding::Finding;
 use crate::check::harness::test;
 use crate::check::report::{Document, terminal};
 use crate::check::shrink::{Case, Failure, Shrunk};
+use crate::check::tally::Extent;
 use crate::simulation::Engine;
 use std::cell::Cell;
 use std::panic::Location;
@@ -190,6 +192,12 @@ impl Sweep<'_> {
             _ => self.regression_events,
         };
         let again = self.experiment.rerun(&kept, events).map_err(|misfit| locate(text, misfit))?;
+        if again.is_none()
+            && let Ok((_, tally)) = self.experiment.count(&Trial::case(&kept.case), &mut Engine::detach_all)
+            && let Some(gap) = self.verdicts(&tally, Extent::Sample).gaps.first()
+        {
+            return Err((1, format!("undecided: {gap}")));
+        }
         if is_old(text) && env::var_os(KEEP).is_some() {
             let same = again.as_ref().filter(|again| one_line(&again.check.name) == kept.property);
             let case = same.map_or(&kept.case, |again| &again.case);

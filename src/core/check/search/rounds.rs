@@ -70,7 +70,7 @@ impl<'e> Rounds<'e> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Self {
-        let nemesis = experiment.faults.nemesis.as_ref().filter(|_| states > 0 && !seeds.is_empty());
+        let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !seeds.is_empty());
         let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2, goes_on));
         let (events, in_sample) =
             if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { (0, None) };
@@ -85,7 +85,6 @@ impl<'e> Rounds<'e> {
             threads,
             left: seeds,
             size: match events {
-                _ if states == 0 => u64::MAX,
                 0 => FIRST_SEEDS_WITHOUT_NEMESIS,
                 events => (FIRST_EVENTS / events).max(FIRST_SEEDS),
             },
@@ -93,7 +92,7 @@ impl<'e> Rounds<'e> {
             walks,
             spread: habits.and_then(|habits| Spread::new(experiment, habits)),
             #[cfg(feature = "explorer")]
-            exhaustive: (states > 0).then(|| super::exhaustive::Exhaustive::new(experiment, states)),
+            exhaustive: Some(super::exhaustive::Exhaustive::new(experiment, states)),
             earned: 0,
         }
     }

@@ -47,7 +47,7 @@ impl<'g> Watchdog<'g> {
         self.has_fired()
     }
 
-    pub(super) fn events(&self) -> u64 {
+    pub(crate) fn events(&self) -> u64 {
         self.events.load(Relaxed)
     }
 
@@ -56,7 +56,7 @@ impl<'g> Watchdog<'g> {
     }
 
     /// Runs a trial. Returns `None` if it is interrupted or cannot be set up.
-    pub(super) fn run(
+    pub(crate) fn run(
         &self,
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,

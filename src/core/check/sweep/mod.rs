@@ -93,7 +93,7 @@ impl Sweep<'_> {
         }
     }
 
-    pub(super) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
+    pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
         let mut allowed = self.allowed.clone();
         if tally.seeds < SEEDS_FOR_ALL_KINDS {
             allowed.push(Allowed::InertFaults);

@@ -4,7 +4,7 @@ use super::drawing::lanes;
 use super::{Story, StoryEvent, StoryLine};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
-use crate::base::time::Duration;
+use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::diagram::{Diagram, Row, Shape};
@@ -21,6 +21,11 @@ const MAX_SPACING: usize = 16;
 const LATE: u32 = 4;
 
 impl Story {
+    /// Draws all lines that are kept, without their effects.
+    pub(crate) fn last_events(&self) -> Diagram {
+        self.excerpt(&(0..self.len()).collect(), &|_| Vec::new())
+    }
+
     /// Draws these lines. `effects` describes what the event of a line changed, the most important change first.
     pub(super) fn excerpt(&self, drawn: &Set<usize>, effects: &dyn Fn(usize) -> Vec<String>) -> Diagram {
         let lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));
@@ -47,10 +52,17 @@ impl Story {
     fn row(&self, places: &[usize], lanes: &Map<NodeId, usize>, late: Duration) -> Row {
         let &StoryLine { time, ref event, .. } = &self.lines[places[0]];
         let StoryEvent::Arrow { address, copy, message, lost } = event else {
-            let mut text = cut(&event.with_address(), MAX_TEXT);
-            if matches!(event, StoryEvent::Fault { fault: Fault::Partition(links), .. } if links.one_way) {
-                text += " (in this direction only)";
-            }
+            let plain = cut(&event.with_address(), MAX_TEXT);
+            let text = match event {
+                // A shrunk case leaves nodes out in this way.
+                StoryEvent::Fault { fault: Fault::Crash(node), .. } if time == Time::ZERO => {
+                    format!("{node} is down from the start")
+                }
+                StoryEvent::Fault { fault: Fault::Partition(links), .. } if links.one_way => {
+                    format!("{plain} (in this direction only)")
+                }
+                _ => plain,
+            };
             return Row { time, shape: event.shape(lanes), text };
         };
 

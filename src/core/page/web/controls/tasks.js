@@ -72,7 +72,8 @@ export class Tasks {
     parent.hidden = !task;
     if (!task) return;
     const { count } = changes;
-    const [goal, controls] = task.text.split(/\n(?=You may change)/);
+    const [goal, ...rest] = task.text.split("\n");
+    const controls = rest.join(" ");
     const isReached = task.reached && count > 0;
     // A solution only adds to the faults of the scenario, so to leave one out evades the task.
     const isEvaded = task.solution.length > 0 && changes.lacksFault;
