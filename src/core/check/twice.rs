@@ -12,8 +12,11 @@ use crate::simulation::Engine;
 use std::fmt;
 
 /// The usual sources of nondeterminism, and their remedies.
-pub(super) const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
+const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
      of a HashMap or of an unbiased select!; use ctx.now(), ctx.choose() and BTreeMap";
+/// The same for programs, whose clocks, random numbers and threads follow the seed.
+const SOURCES_IN_PROGRAMS: &str = "a program must not read a mounted file that changes, use the CPU's random numbers, or \
+     compute for seconds without a system call; see `netsplit guide limits`";
 
 /// The first difference of two runs of the same seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -139,16 +142,22 @@ impl Experiment<'_> {
     }
 }
 
+/// Describes the first difference, if it is known, and the usual sources, in indented lines.
+pub(super) fn describe(difference: Option<&Difference>, has_programs: bool) -> String {
+    let sources = if has_programs { SOURCES_IN_PROGRAMS } else { SOURCES };
+    let Some(Difference { node, handler, runs: [one, other] }) = difference else {
+        return format!("  {sources}");
+    };
+
+    let when = match handler {
+        Some((event, time)) => format!("first, after handling `{event}` at {time}"),
+        None => "from the start".to_string(),
+    };
+    format!("  {node} differs {when}:\n    one run    {one}\n    the other  {other}\n  {sources}")
+}
+
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Difference { node, handler, runs: [one, other] } = self;
-        match handler {
-            Some((event, time)) => {
-                writeln!(f, "  {node} differs first, after handling `{event}` at {time}:")?
-            }
-            None => writeln!(f, "  {node} differs from the start:")?,
-        }
-        writeln!(f, "    one run    {one}\n    the other  {other}")?;
-        write!(f, "  {SOURCES}")
+        f.write_str(&describe(Some(self), false))
     }
 }

@@ -4,7 +4,7 @@ use super::{Finding, Nondeterminism, Trace};
 use crate::check::Way;
 use crate::check::report::Document;
 use crate::check::shrink::{Shrunk, Size};
-use crate::check::twice::SOURCES;
+use crate::check::twice;
 use crate::page::Entry;
 
 impl Finding {
@@ -78,7 +78,7 @@ impl Finding {
         Nondeterminism { repeats, violating, difference }: &Nondeterminism,
     ) -> String {
         let (seed, origin) = (self.case.seed, self.origin());
-        let detail = difference.as_ref().map_or_else(|| format!("  {SOURCES}"), ToString::to_string);
+        let detail = twice::describe(difference.as_ref(), self.has_programs);
         format!(
             "nondeterminism: the scenario is not a function of its seed: two runs of seed {seed} differ\n  \
              the violation was found {origin}, and occurs in {violating} of {repeats} repetitions\n{detail}"

@@ -10,10 +10,11 @@ use crate::check::finding::{Finding, Signature};
 use crate::check::report::terminal;
 use crate::check::search::rounds::Found;
 use crate::check::tally::Tally;
-use crate::check::twice::SOURCES;
+use crate::check::twice;
 use crate::faults::nemesis::Nemesis;
 use crate::judging::judge::Checked;
 use crate::observe::impact::Impact;
+use crate::protocol::process::Style;
 use crate::simulation::Engine;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -61,7 +62,8 @@ impl Sweep<'_> {
             driver.run(&[Job::new(&self.experiment, self.seeds.clone())], &run, &mut report)
         {
             let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
-            let detail = difference.map_or(format!("  {SOURCES}"), |difference| difference.to_string());
+            let has_programs = (self.experiment.scenario)(seed).world().styles().any(Style::is_program);
+            let detail = twice::describe(difference.as_ref(), has_programs);
             panic!(
                 "check: the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}"
             );

@@ -135,6 +135,7 @@ fn twice_names_the_first_call_that_differs() {
     let message = panic_of(|| check.seeds(0..1).duration(seconds(2)).twice().run());
     assert!(message.contains("node differs first"), "{message}");
     assert_eq!(message.matches("clock_nanosleep(").count(), 2, "{message}");
+    assert!(message.contains("a mounted file") && !message.contains("HashMap"), "{message}");
 }
 
 #[test]
