@@ -147,21 +147,22 @@ impl Packet {
 /// In the records of a run, a segment with data prints as the requests or responses that begin in it.
 impl Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (kind, data): (&dyn Debug, _) = match &self.content {
-            Content::Segment(segment) => (&segment.purpose(), &segment.data),
-            Content::Datagram(data) => (&format_args!("Datagram"), data),
+        let (purpose, data) = match &self.content {
+            Content::Segment(segment) => (Some(segment.purpose()), &segment.data),
+            Content::Datagram(data) => (None, data),
             Content::Line(line) => return message::print(line, f),
         };
-        let purpose = self.segment().map(Segment::purpose);
-        if f.sign_minus()
-            && matches!(
-                purpose,
-                Some(Purpose::Connect | Purpose::Accept | Purpose::Close | Purpose::Received)
-            )
-        {
-            return Ok(());
+        match purpose {
+            Some(Purpose::Connect | Purpose::Accept | Purpose::Close | Purpose::Received)
+                if f.sign_minus() =>
+            {
+                return Ok(());
+            }
+            Some(purpose) => write!(f, "{purpose:?}")?,
+            None => f.write_str("Datagram")?,
         }
-        write!(f, "{kind:?} {}>{}", self.from.port(), self.to.port())?;
+
+        write!(f, " {}>{}", self.from.port(), self.to.port())?;
         match self.segment() {
             Some(segment) if segment.is_refusal() => f.write_str(" (connection refused)"),
             _ if data.is_empty() => Ok(()),

@@ -118,7 +118,7 @@ pub const NO_PANIC: &str = "nothing panics";
 pub const BECOMES_READY: &str = "all nodes become ready";
 /// The max duration of a start-up without faults.
 const START_UP: Duration = Duration::from_secs(300);
-/// Appended to the name of a property that panics.
+/// Appended to the name of a property that panics. The result names a check in failure files and kept failures, so it cannot change.
 pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
 pub(super) const CASE_FITS: &str = "the case fits the scenario";

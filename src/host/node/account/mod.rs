@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 const LINES: usize = 20;
 /// Requests and lines of output each get this many rows, even if the faults fill the account.
 const MIN_ROWS: usize = 2;
-/// The most rows of each sort.
+/// The max number of rows of each sort.
 const MAX_OPERATIONS: usize = 10;
 const MAX_REQUESTS: usize = 4;
 const MAX_FAILURES: usize = 2;

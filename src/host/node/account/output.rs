@@ -58,7 +58,7 @@ impl Account<'_> {
             chosen.push(groups.remove(best));
         }
 
-        chosen.retain(|group| Some(group.first.at) != shown);
+        chosen.retain(|group| Some((group.first.node, group.first.at)) != self.subject.zip(shown));
         chosen.sort_by_key(|group| group.place);
         let entry = |Group { first, is_printed, count, .. }| {
             let times = if count > 1 { format!(" (first of {count})") } else { String::new() };
