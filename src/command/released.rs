@@ -1,6 +1,7 @@
 //! Reads the tallies in the parts of earlier releases.
 
 use netsplit::promise::Promise;
+use netsplit_scenario::file::Scenario;
 use serde_json::{Value as Json, json};
 
 /// Adds the number of seeds that have exercised each check, and returns whether it was missing.
@@ -23,4 +24,18 @@ pub(crate) fn add_evidence(tally: &mut Json, first_seed: u64) -> bool {
         is_old = true;
     }
     is_old
+}
+
+/// Adds the answers of client programs. Earlier releases only counted the operations of all roles together, so one success counts for
+/// every role, and runs without operations give no evidence either way.
+pub(crate) fn add_answers(tally: &mut Json, scenario: &Scenario) {
+    let has = |outcome: &str| tally["operations"][outcome].as_u64().is_some_and(|count| count > 0);
+    if !["ok", "failed", "unknown", "open"].into_iter().any(has) {
+        return;
+    }
+
+    let seeds = tally["seeds"].as_u64().unwrap_or(0);
+    let answers = json!({"": {"asked": seeds, "answered": if has("ok") { seeds } else { 0 }}});
+    let clients = scenario.nodes().into_iter().filter(|(_, node)| node.client);
+    tally["requests"] = clients.map(|(role, _)| (role, answers.clone())).collect();
 }

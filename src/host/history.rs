@@ -12,18 +12,21 @@ use netsplit::history::{ClientId, Datum, History, Kind, Moment, Recorded, Record
 use netsplit::process::Outcome;
 use netsplit::promise::Promise;
 use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
 
 /// An event of a client: the name of the operation, and its arguments or its result.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct ClientEvent {
     f: String,
     /// In JSON.
     value: String,
+    /// The printed line, if it is malformed.
+    pub(crate) malformed: Option<Box<str>>,
 }
 
 impl ClientEvent {
     pub(crate) fn new(f: &str, value: &serde_json::Value) -> ClientEvent {
-        ClientEvent { f: f.to_string(), value: value.to_string() }
+        ClientEvent { f: f.to_string(), value: value.to_string(), malformed: None }
     }
 
     /// Returns the name of the operation.
@@ -33,6 +36,13 @@ impl ClientEvent {
 
     pub(crate) fn value(&self) -> serde_json::Value {
         serde_json::from_str(&self.value).unwrap_or_default()
+    }
+}
+
+/// Digests have only the name and the value.
+impl Hash for ClientEvent {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.f, &self.value).hash(state);
     }
 }
 
@@ -48,11 +58,34 @@ impl Debug for ClientEvent {
 
 /// Returns the event of a line, with its process on the node, and its outcome unless it begins an operation.
 ///
-/// A line that looks like an event but is none becomes the beginning of an operation that no data type has, so that the check names it.
+/// A line that looks like an event but is none becomes the beginning of a malformed operation, so that the check names it.
 pub(crate) fn event(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
     let is_meant = line.starts_with('{') && line.contains("\"type\"");
-    let wrong = || (u64::MAX, None, ClientEvent { f: line.to_string(), value: "null".to_string() });
-    is_meant.then(|| parse(line).unwrap_or_else(wrong))
+    let wrong =
+        || ClientEvent { f: line.to_string(), value: "null".to_string(), malformed: Some(line.into()) };
+    is_meant.then(|| parse(line).unwrap_or_else(|| (u64::MAX, None, wrong())))
+}
+
+/// Returns the flaw of a line that is no [`event`], but has the words of one.
+pub(crate) fn near_miss(line: &str) -> Option<&'static str> {
+    let (prefix, object) = line.split_once('{')?;
+    let words = || object.split(|c: char| c.is_whitespace() || "{}:,=>\"'".contains(c));
+    let has = |wanted: &str| words().any(|word| word == wanted);
+
+    // Logs in JSON have all of these words but "f".
+    let has_type = ["invoke", "ok", "fail", "info"].into_iter().any(has);
+    let keys = ["process", "type", "value"].into_iter().filter(|key| has(key)).count();
+    if !has("f") || keys + usize::from(has_type) < 2 {
+        return None;
+    }
+
+    Some(if !prefix.is_empty() {
+        "does not start its line"
+    } else if has("type") {
+        "is not JSON, whose keys have double quotes"
+    } else {
+        "has no key \"type\""
+    })
 }
 
 pub(crate) fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
@@ -66,7 +99,12 @@ pub(crate) fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
     };
     let process = event.get("process").and_then(Datum::int).and_then(|process| u64::try_from(process).ok());
     let value = event.get("value").unwrap_or(&Datum::Nil).json();
-    Some((process.unwrap_or(0), outcome, ClientEvent { f: event.get("f")?.name()?.to_string(), value }))
+    let f = event.get("f")?.name()?.to_string();
+
+    // Python's bare `None` parses as a symbol of EDN, which the checker would take for a string that nobody has written.
+    let has_none = |text: &str| text.contains("\"None\"");
+    let malformed = (has_none(&value) && !has_none(line)).then(|| line.into());
+    Some((process.unwrap_or(0), outcome, ClientEvent { f, value, malformed }))
 }
 
 /// Promises that the history which client programs print is consistent.
@@ -76,12 +114,18 @@ pub(crate) fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
 pub fn consistent(specification: &str) -> Promise<'static> {
     let name = format!("the history of the clients is that of a {specification}");
     let specification = specification.to_string();
-    Promise::of(&name, move |history: &History<ClientEvent, ClientEvent>, _| {
-        judge(history, &specification, None, false).unwrap_or_else(|error| {
-            Verdict::violated(match error {
-                CannotCheck::File(error) => format!("event {} cannot be checked: {}", error.line, error.what),
-                CannotCheck::Asked(what) => format!("it cannot be checked: {what}"),
-            })
+    Promise::of_printed(&name, move |history: &History<ClientEvent, ClientEvent>| {
+        let mut events =
+            history.operations().iter().flat_map(|it| [&it.operation].into_iter().chain(&it.response));
+        if let Some(line) = events.find_map(|event| event.malformed.as_ref()) {
+            let expected =
+                r#"expected valid JSON with an "f", and a "type" of "invoke", "ok", "fail" or "info""#;
+            return Err(format!("the event `{}` is unreadable: {expected}", shortened(line)));
+        }
+
+        judge(history, &specification, None, false).map_err(|error| match error {
+            CannotCheck::File(error) => format!("event {} is unreadable: {}", error.line, error.what),
+            CannotCheck::Asked(what) => what,
         })
     })
     // A program can print a history without being marked as a client.
@@ -116,7 +160,7 @@ pub(crate) fn judge(
         }
     }
     if events.is_empty() {
-        return Err(CannotCheck::Asked("no client has printed an event".to_string()));
+        return Ok(Verdict::Holds);
     }
     events.sort_by_key(|event| event.line);
     let clients = history.operations().iter().map(|it| (process_of(it.client), it.client));
@@ -140,4 +184,22 @@ pub(crate) fn judge(
 /// Returns the process that stands for a client in a recorded history.
 fn process_of(client: ClientId) -> u64 {
     client.node << 32 | u64::from(client.number)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn logs_are_no_near_misses() {
+        for line in [
+            r#"{"level": "info", "process": 7, "value": 3}"#,
+            "{'process': 7, 'type': 'info', 'msg': 'ok'}",
+            "state: {'e': 1, 'f': 'ok'}",
+            r#"{"level": "info", "value": "rm -f a/f"}"#,
+        ] {
+            assert_eq!(near_miss(line), None, "{line}");
+        }
+        assert!(near_miss("{:process 0, :type :ok, :f :read}").is_some());
+    }
 }

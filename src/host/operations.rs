@@ -1,9 +1,11 @@
 //! The operations of a node: those of the history that it prints, or else those derived from its traffic.
 
 use crate::history::ClientEvent;
+use crate::message::shortened;
 use crate::wire::{Derived, Id, Label};
 use netsplit::client::RequestId;
 use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
+use netsplit::simulation::programs::{Contact, Reach};
 use netsplit::time::Time;
 use std::collections::BTreeMap;
 
@@ -19,6 +21,9 @@ pub(crate) struct Operations {
     pub(crate) derives: bool,
     /// The node has printed an event, so its traffic no longer counts.
     prints: bool,
+    /// One of those events was well-formed, so they are not just a log in JSON.
+    has_history: bool,
+    reach: Reach,
     count: u64,
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
     printed: BTreeMap<u64, u64>,
@@ -40,6 +45,15 @@ impl Operations {
         ctx: &mut Context<impl Process>,
     ) {
         self.prints = true;
+        if event.malformed.is_none() {
+            self.has_history = true;
+            let contact = match outcome {
+                Some(Outcome::Ok) => Contact::new(Reach::Answered, ""),
+                _ => Contact::new(Reach::Failed, "its history has no event of the type \"ok\""),
+            };
+            self.advance(&contact, ctx);
+        }
+
         let Some(outcome) = outcome else {
             self.count += 1;
             self.printed.insert(process, self.count);
@@ -59,6 +73,29 @@ impl Operations {
             ctx.mark(RequestId { client: ctx.id(), operation }, Mark::Refused);
         }
         ctx.respond(operation, outcome, event);
+    }
+
+    /// Reports that the node has no traffic, if that is so. Its last line on stderr tends to say why.
+    pub(crate) fn report_isolation(&self, stderr: Option<&str>, ctx: &mut Context<impl Process>) {
+        if self.reach == Reach::Isolated {
+            let printed =
+                stderr.map(|line| format!(", and prints `{}`", shortened(line))).unwrap_or_default();
+            ctx.report_fact(Contact::new(Reach::Isolated, format!("it contacts no other node{printed}")));
+        }
+    }
+
+    /// Reports how far the traffic of the node has got.
+    pub(crate) fn report_traffic(&mut self, contact: &Contact, ctx: &mut Context<impl Process>) {
+        if !self.has_history {
+            self.advance(contact, ctx);
+        }
+    }
+
+    fn advance(&mut self, contact: &Contact, ctx: &mut Context<impl Process>) {
+        if contact.reach > self.reach {
+            self.reach = contact.reach;
+            ctx.report_fact(contact.clone());
+        }
     }
 
     /// Records an event of the traffic. Its value is no [`ClientEvent`], which keeps it out of histories, and it is minor, because the

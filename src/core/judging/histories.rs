@@ -86,7 +86,7 @@ impl<'a> Promise<'a> {
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         let judges = source::function(std::any::type_name_of_val(&judge));
-        Self::of_named(name, judges, move |history, healed, _| judge(history, healed))
+        Self::of_named(name, judges, move |history, healed, _| Ok(judge(history, healed)))
     }
 
     /// Like [`of`](Self::of), but `judge` also receives the end of the run, which tells open operations from overdue ones.
@@ -95,14 +95,27 @@ impl<'a> Promise<'a> {
         name: &str,
         judge: impl Fn(&History<O, R>, Time, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        Self::of_named(name, None, judge)
+        Self::of_named(name, None, move |history, healed, now| Ok(judge(history, healed, now)))
+    }
+
+    /// Like [`of`](Self::of), for a history that programs print. `judge` fails with the reason if it cannot read the history.
+    #[doc(hidden)]
+    pub fn of_printed<O: Value, R: Value>(
+        name: &str,
+        judge: impl Fn(&History<O, R>) -> Result<Verdict, String> + Send + Sync + 'a,
+    ) -> Self {
+        Promise {
+            needs: "printed event of the type \"ok\"".to_string(),
+            has_enough: has_response::<O, R>,
+            ..Self::of_named(name, None, move |history, _, _| judge(history))
+        }
     }
 
     /// `judges` is the name of the user's function, for a printed test.
     fn of_named<O: Value, R: Value>(
         name: &str,
         judges: Option<&str>,
-        judge: impl Fn(&History<O, R>, Time, Time) -> Verdict + Send + Sync + 'a,
+        judge: impl Fn(&History<O, R>, Time, Time) -> Result<Verdict, String> + Send + Sync + 'a,
     ) -> Self {
         let judges = judges.unwrap_or("todo!(\"as in the check\")");
         Promise {
@@ -119,7 +132,8 @@ impl<'a> Promise<'a> {
             copy: copy_of::<History<O, R>>,
             verdict: Box::new(move |seen, ended| {
                 let history = seen.downcast_ref().expect("a history of these types was observed");
-                breach(judge(history, ended.healed, ended.now), ended.now)
+                let verdict = judge(history, ended.healed, ended.now);
+                breach(verdict.map_err(|why| Lack::Readable.because(why))?, ended.now)
             }),
             needs: format!("operation of type `{}`", type_name::<O>()),
             has_enough: |seen| {
@@ -134,26 +148,26 @@ impl<'a> Promise<'a> {
         call: String,
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        // Operations without a response are consistent with anything.
         let needs = format!(
             "operation of type `{}` with a response of type `{}`",
             type_name::<O>(),
             type_name::<R>()
         );
-        let has_enough = |seen: &dyn Any| {
-            let operations =
-                seen.downcast_ref::<History<O, R>>().map(History::operations).unwrap_or_default();
-            operations.iter().any(|operation| operation.response.is_some())
-        };
         Promise {
             call,
             holds_before: true,
             watch: Duration::ZERO,
             needs,
-            has_enough,
+            has_enough: has_response::<O, R>,
             ..Self::of(name, judge)
         }
     }
+}
+
+/// Operations without a response are consistent with anything.
+fn has_response<O: Value, R: Value>(seen: &dyn Any) -> bool {
+    let operations = seen.downcast_ref::<History<O, R>>().map(History::operations).unwrap_or_default();
+    operations.iter().any(|operation| operation.response.is_some())
 }
 
 fn breach(verdict: Verdict, now: Time) -> Decision {

@@ -24,9 +24,17 @@ pub enum Lack {
     Precondition,
     /// Budget: the consistency checker has reached its limits.
     Budget,
+    /// A history that the checker can read.
+    Readable,
 }
 
 impl Lack {
+    /// Returns whether the run may have failed unseen, so that no other seed makes up for it. Checkers tend to give up on the very
+    /// histories that have a violation.
+    pub fn may_hide_violation(self) -> bool {
+        matches!(self, Lack::Budget | Lack::Readable)
+    }
+
     pub(crate) fn because(self, why: impl Into<String>) -> Inconclusive {
         Inconclusive { kind: self, why: why.into() }
     }

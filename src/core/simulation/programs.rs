@@ -36,6 +36,39 @@ pub struct Violated<'a> {
     pub subject: Option<NodeId>,
 }
 
+/// The [fact](crate::process::Context::report_fact) that a program has got further in talking to other nodes. Its last one counts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct Contact {
+    pub reach: Reach,
+    /// Why it has got no further, such as "server:80: connection refused".
+    pub why: String,
+}
+
+/// The steps from no traffic to an answer. A program is judged by the max, so a port probe does not hide a request that fails.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Reach {
+    #[default]
+    Isolated,
+    Connecting,
+    NotConnected,
+    /// It has traffic that needs no answer: a port probe, a datagram, or a connection from another node.
+    Connected,
+    Waiting,
+    Failed,
+    /// It has an answer, or has turned out to speak a one-way protocol.
+    Answered,
+}
+
+impl Contact {
+    pub fn new(reach: Reach, why: impl Into<String>) -> Contact {
+        Contact { reach, why: why.into() }
+    }
+}
+
 impl Programs {
     pub(crate) fn of(world: &World) -> Option<&'static Programs> {
         world.styles().find_map(|style| match style {

@@ -62,8 +62,6 @@ fn recorded(
     has_keys: bool,
 ) -> Verdict {
     judge(seen.history, specification, consistency, has_keys).unwrap_or_else(|error| match error {
-        // There was no request.
-        CannotCheck::Asked(_) if seen.all.is_empty() => Verdict::Holds,
         CannotCheck::Asked(what) => Verdict::violated(what),
         CannotCheck::File(error) => Verdict::violated(error.what),
     })

@@ -1,7 +1,7 @@
 //! The checks of programs that Rust tests and scenario files share.
 
 use super::Host;
-use crate::harness::{Harness, Member, Selection};
+use crate::harness::{Harness, Selection};
 use crate::restart::Restart;
 use netsplit::check::assertions::{Assertions, CHECK, Seeds};
 use netsplit::node::NodeId;
@@ -120,5 +120,5 @@ fn harness(world: &World) -> Option<&Harness> {
 }
 
 fn has_test_commands(world: &World) -> bool {
-    world.each::<Host>().any(|host| host.member.as_ref().is_some_and(Member::has_templates))
+    world.each::<Host>().any(Host::has_test_commands)
 }

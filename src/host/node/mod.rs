@@ -119,6 +119,7 @@ impl Host {
         // Fails under exhaustive search before anything is started.
         let _ = ctx.monotonic();
         self.member.iter_mut().for_each(|member| member.start(ctx.id()));
+        self.report_isolation(None, ctx);
         if self.readiness.awaited().is_some() {
             return ctx.set_timer(Runs, POLL);
         }
@@ -154,6 +155,17 @@ impl Host {
         let earlier = std::mem::take(&mut self.seen.lines);
         self.start(ctx);
         self.seen.lines.splice(..0, earlier);
+    }
+
+    fn report_isolation(&self, stderr: Option<&str>, ctx: &mut Context<Self>) {
+        // Test commands make their node a client, also if they test that node itself.
+        if !self.has_test_commands() {
+            self.operations.report_isolation(stderr, ctx);
+        }
+    }
+
+    fn has_test_commands(&self) -> bool {
+        self.member.as_ref().is_some_and(Member::has_templates)
     }
 
     /// Ends the run with a failure of the simulator, which is an error and never a verdict on the program.

@@ -78,10 +78,7 @@ impl Host {
                 self.send_line(line.text, ctx);
                 continue;
             }
-            match history::event(&line.text).filter(|_| !line.is_error) {
-                Some(event) => self.operations.record_printed(event, ctx),
-                None => Printed::record(&line.text, ctx),
-            }
+            self.record_line(&line.text, line.is_error, ctx);
             self.seen.lines.push(Line {
                 time: now,
                 true_time: ctx.true_time(),
@@ -135,6 +132,19 @@ impl Host {
         }
     }
 
+    fn record_line(&mut self, line: &str, is_error: bool, ctx: &mut Context<Self>) {
+        if let Some(event) = history::event(line).filter(|_| !is_error) {
+            return self.operations.record_printed(event, ctx);
+        }
+
+        Printed::record(line, ctx);
+        if is_error {
+            self.report_isolation(Some(line), ctx);
+        } else if let Some(flaw) = history::near_miss(line) {
+            ctx.caveat(Caveat::Unreadable, format_args!("an event of the history {flaw}"));
+        }
+    }
+
     /// An event of a history counts only with its newline, so one that is left without may hide a violation.
     fn report_unfinished_event(&self, ctx: &mut Context<Self>) {
         let [stdout, _] = &self.seen.unfinished;
@@ -162,6 +172,7 @@ impl Host {
 
     fn record_derived(&mut self, ctx: &mut Context<Self>) {
         self.wire.take_derived().into_iter().for_each(|event| self.operations.record_derived(event, ctx));
+        self.operations.report_traffic(self.wire.contact(), ctx);
     }
 
     /// Sends a packet to the node at its address, if there is one, or to all others.

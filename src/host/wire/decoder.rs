@@ -105,6 +105,11 @@ impl Decoder {
         }
     }
 
+    /// Returns whether the protocol is unknown, and may thus have no responses.
+    pub(super) fn is_undecoded(&self) -> bool {
+        matches!(self, Decoder::Unknown(..) | Decoder::Other)
+    }
+
     /// Returns `false` while the first request is incomplete.
     pub(super) fn is_between_requests(&self) -> bool {
         match self {

@@ -3,6 +3,7 @@
 //! A [`Stream`] puts the segments of one direction in order, a [`Decoder`] finds the messages in both directions, and a [`Dialogue`]
 //! pairs requests with responses. The decoders keep only the beginning of each message.
 
+mod attempt;
 mod decoder;
 mod dialogue;
 mod http;
@@ -18,8 +19,10 @@ pub(crate) use dialogue::{Derived, Id};
 pub(crate) use label::{Label, Topic};
 pub(crate) use text::describe;
 
+use attempt::Attempt;
 use decoder::Decoder;
 use dialogue::{Dialogue, Side};
+use netsplit::simulation::programs::{Contact, Reach};
 use netsplit_linux::{Closed, Packet, Payload, Segment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -37,6 +40,7 @@ pub(crate) struct Wire {
     /// The number of connections so far.
     opened: u64,
     derived: Vec<Derived>,
+    contact: Contact,
 }
 
 #[derive(Clone, Debug)]
@@ -48,6 +52,8 @@ struct Connection {
     incoming: Option<Stream>,
     decoder: Decoder,
     dialogue: Dialogue,
+    /// `None` on the side of the server.
+    attempt: Option<Attempt>,
     /// The labels of unacknowledged segments by their first byte, for retransmissions.
     labels: BTreeMap<u64, Label>,
     was_reset: bool,
@@ -59,31 +65,50 @@ struct Connection {
 impl Wire {
     /// Follows a packet that arrives.
     pub(crate) fn receive(&mut self, Packet { from, to, payload }: &Packet) {
+        self.follow_datagram(payload);
         if let (Payload::Tcp(segment), Some(connection)) = (payload, self.connections.get_mut(&(*to, *from)))
         {
             connection.receive(segment);
-            self.derived.append(&mut connection.dialogue.derived);
+            connection.drain_into(&mut self.derived, &mut self.contact);
             self.active.insert((*to, *from));
         }
     }
 
     /// Follows a packet that leaves. Returns its label, unless the packet speaks for itself. `name` returns the name of the receiver.
     pub(crate) fn send(&mut self, packet: &Packet, name: impl FnOnce() -> String) -> Option<Label> {
+        self.follow_datagram(&packet.payload);
         let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else { return None };
         if segment.syn && self.connections.get(&key).is_none_or(|old| !old.outgoing.began_with(segment)) {
             self.close(Closed { local: key.0, remote: key.1, by_program: false });
             self.opened += 1;
             let mut connection = Connection::new(self.opened, segment, key);
             if connection.side == Side::Client {
-                connection.dialogue.connect(format!("connect {}:{}", name(), key.1.port()));
+                let peer = format!("{}:{}", name(), key.1.port());
+                connection.dialogue.connect(format!("connect {peer}"));
+                connection.attempt = Some(Attempt::new(peer));
+            } else {
+                self.note_traffic();
             }
             self.connections.insert(key, connection);
         }
         let connection = self.connections.get_mut(&key)?;
         let label = connection.send(segment);
-        self.derived.append(&mut connection.dialogue.derived);
+        connection.drain_into(&mut self.derived, &mut self.contact);
         self.active.insert(key);
         label
+    }
+
+    fn follow_datagram(&mut self, payload: &Payload) {
+        if matches!(payload, Payload::Udp(_)) {
+            self.note_traffic();
+        }
+    }
+
+    /// Notes traffic that needs no answer.
+    fn note_traffic(&mut self) {
+        if self.contact.reach < Reach::Connected {
+            self.contact = Contact::new(Reach::Connected, "");
+        }
     }
 
     /// Ends the operations of a connection that is closed.
@@ -103,8 +128,11 @@ impl Wire {
         if by_program && connection.has_sent && matches!(connection.decoder, Decoder::Other | Decoder::Tls) {
             self.derived.retain(|derived| !connection.dialogue.is_invocation_of_waiting(derived));
         }
+        if let Some(attempt) = connection.attempt.as_mut().filter(|_| by_program) {
+            attempt.close(connection.has_sent && connection.decoder.is_undecoded());
+        }
         connection.dialogue.end(reason, by_program && connection.incoming.is_some());
-        self.derived.append(&mut connection.dialogue.derived);
+        connection.drain_into(&mut self.derived, &mut self.contact);
         if !by_program {
             self.connections.remove(&(local, remote));
         }
@@ -117,9 +145,17 @@ impl Wire {
             if connection.incoming.is_some() && connection.decoder.is_between_requests() {
                 connection.dialogue.settle();
             }
+            if let (Some(attempt), Some(_)) = (&mut connection.attempt, &connection.incoming) {
+                attempt.rest(connection.has_sent && connection.decoder.is_undecoded());
+            }
             (connection.has_sent, connection.has_received) = (false, false);
-            self.derived.append(&mut connection.dialogue.derived);
+            connection.drain_into(&mut self.derived, &mut self.contact);
         }
+    }
+
+    /// Returns the furthest that the node has got with any other.
+    pub(crate) fn contact(&self) -> &Contact {
+        &self.contact
     }
 
     /// Returns what has happened to operations since the last call.
@@ -138,11 +174,23 @@ impl Connection {
             incoming: syn.ack.map(Stream::new),
             decoder: Decoder::new(if side == Side::Client { remote.port() } else { local.port() }),
             dialogue: Dialogue::new(number, side),
+            attempt: None,
             labels: BTreeMap::new(),
             was_reset: false,
             has_sent: false,
             has_received: false,
         }
+    }
+
+    /// Hands the new events of its operations to the node, and its contact if that is the furthest.
+    fn drain_into(&mut self, derived: &mut Vec<Derived>, furthest: &mut Contact) {
+        if let Some(attempt) = &mut self.attempt {
+            self.dialogue.derived.iter().for_each(|event| attempt.follow(event));
+            if attempt.contact.reach > furthest.reach {
+                furthest.clone_from(&attempt.contact);
+            }
+        }
+        derived.append(&mut self.dialogue.derived);
     }
 
     fn receive(&mut self, segment: &Segment) {
@@ -153,12 +201,16 @@ impl Connection {
         }
         if segment.syn && segment.ack == Some(self.outgoing.next()) {
             self.incoming.get_or_insert(Stream::new(segment.end()));
+            self.attempt.iter_mut().for_each(|attempt| attempt.reach(Reach::Connected, ""));
         }
         let Some(incoming) = self.incoming.as_mut().filter(|_| !segment.syn) else { return };
         let acknowledged = segment.ack.filter(|ack| *ack <= self.outgoing.next()).unwrap_or(0);
         self.labels = self.labels.split_off(&acknowledged);
         let (bytes, ends) = incoming.take(segment);
         self.has_received |= !bytes.is_empty();
+        if !bytes.is_empty() && !self.dialogue.is_waiting() {
+            self.attempt.iter_mut().for_each(Attempt::receive_push);
+        }
         self.decoder.read(self.side.other(), &bytes, &mut self.dialogue);
         if ends && self.side == Side::Client {
             self.decoder.close(Side::Server, &mut self.dialogue);

@@ -33,12 +33,55 @@ fn a_lasting_fault_keeps_the_only_check_from_being_judged() {
     );
 }
 
+/// Returns a scenario whose client tries `HOST/PORT`, beside a server that does not listen.
+fn connecting_to(address: &str) -> String {
+    let script = format!("while sleep 0.5; do echo hello > /dev/tcp/{address}; done");
+    scenario(&["bash", "-c", &script], "client = true\n[nodes.server]\ncommand = ['sleep', '99']")
+}
+
 #[test]
-fn a_client_has_the_wrong_port() {
+fn a_client_has_the_wrong_port_or_host() {
     let Some(place) = Place::new("wrong-port") else { return };
-    let client = ["bash", "-c", "while sleep 0.5; do echo hello > /dev/tcp/server/81; done"];
-    let scenario = scenario(&client, "client = true\n[nodes.server]\ncommand = ['sleep', '99']");
-    assert_undecided(&place, &scenario, "no request of `node` succeeds", "unanswered");
+    let refused = "no request of `node` succeeds under any seed: server:81: connection refused";
+    assert_undecided(&place, &connecting_to("server/81"), refused, "unanswered");
+    assert_undecided(&place, &connecting_to("sever/81"), "it contacts no other node", "unanswered");
+}
+
+#[test]
+fn the_parts_of_an_earlier_release_have_no_successful_operation() {
+    let Some(place) = Place::new("earlier-parts") else { return };
+    place.write("s.toml", &connecting_to("server/81"));
+    for part in 1..=2 {
+        place.netsplit(&format!("sweep s.toml --seeds 0..2 --part {part}/2 --out parts"));
+    }
+    let (status, said) = place.netsplit("merge parts --out new");
+    assert!(
+        status == 3 && said.contains("connection refused") && !said.contains("earlier version"),
+        "{said}"
+    );
+
+    for part in 1..=2 {
+        let file = format!("parts/part-{part}-of-2.jsonl");
+        let text = std::fs::read_to_string(place.0.join(&file)).unwrap();
+        place.write(&file, &text.replace("\"exercised\"", "\"a\"").replace("\"requests\"", "\"b\""));
+    }
+    let (status, said) = place.netsplit("merge parts --out old");
+    assert!(status == 3 && said.contains("no request of `node` succeeds"), "{said}");
+    assert!(said.contains("each client got an answer"), "{said}");
+}
+
+#[test]
+fn a_history_is_empty_or_has_a_malformed_event() {
+    let Some(place) = Place::new("malformed-history") else { return };
+    let printing = |text: &str| scenario(&["echo", text], "history = 'register'");
+    assert_undecided(&place, &printing(""), "no finished operation", "inconclusive");
+
+    let read = "{\"type\": \"invoke\", \"f\": \"read\"}\n{\"type\": \"ok\", \"f\": \"read\"}";
+    for (line, reason) in
+        [("{\"type\": \"inv", "expected valid JSON"), ("{'type': 'ok', 'f': 'read'}", "double quotes")]
+    {
+        assert_undecided(&place, &printing(&format!("{read}\n{line}")), reason, "unreadable");
+    }
 }
 
 #[test]

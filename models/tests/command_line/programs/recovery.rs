@@ -114,7 +114,10 @@ fn the_default_nemesis_never_kills_a_client_but_an_aimed_one_does() {
     let sweep = |client, server, nemesis| {
         let nodes =
             [shell("client", script, &format!("client = true\n{client}")), shell("server", script, server)];
-        place.write("s.toml", &scenario(&[&nodes.concat(), "[nemesis]\n", nemesis]));
+        place.write(
+            "s.toml",
+            &scenario(&["allow = [\"unanswered\"]\n", &nodes.concat(), "[nemesis]\n", nemesis]),
+        );
         place.netsplit("sweep s.toml --seeds 0..17 --no-shrink")
     };
     let once = "never_prints = \"again\"";

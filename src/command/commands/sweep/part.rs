@@ -158,8 +158,11 @@ impl Progress {
                 lines.next().with_context(|| format!("{}: the file is truncated", path.display()))??;
             let mut tally = parse(path, &line)?;
             if released::add_evidence(&mut tally, self.plan().seeds.start) {
+                released::add_answers(&mut tally, &row.runner.scenario);
+
                 static TOLD: std::sync::Once = std::sync::Once::new();
-                let why = "an earlier version, which did not count whether checks had anything to check";
+                let why = "an earlier version, which did not count whether checks had anything to check, each \
+                           client got an answer, or all records were readable; sweep again to check that";
                 TOLD.call_once(|| say_aside(&format!("note: {} was saved by {why}", path.display())));
             }
 

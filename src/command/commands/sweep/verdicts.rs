@@ -5,7 +5,7 @@ use super::state::SweepResults;
 use crate::results::{assertions, gaps};
 use crate::system::terminal::{say, say_document, say_fitted};
 use netsplit::check::report::Document;
-use netsplit::check::tally::{CheckTally, Extent, Gap, Lack, Status, Unjudged, Verdict};
+use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Unjudged, Verdict};
 use netsplit::plot::Measure;
 
 /// The indentation of the details of a verdict.
@@ -91,7 +91,7 @@ pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
             let searched = searched.map(|failure| format!("found {}", failure.found.finding.origin()));
             Some(Vec::from_iter(of_seeds.into_iter().chain(searched)).join("; also "))
         }
-        Verdict::Inconclusive(Unjudged { lack: Lack::Budget, lowest, why, .. }) => {
+        Verdict::Inconclusive(Unjudged { lack, lowest, why, .. }) if lack.may_hide_violation() => {
             Some(format!("in seed {lowest}: {why}"))
         }
         Verdict::Inconclusive(Unjudged { why, .. }) => Some(format!("in every seed: {why}")),

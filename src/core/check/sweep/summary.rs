@@ -55,7 +55,7 @@ impl Sweep<'_> {
         let allow =
             gap.allowed_by().map(|allowed| format!("call allow_{}()", allowed.name())).unwrap_or_default();
         match gap {
-            Gap::Inconclusive { check, unjudged } if unjudged.lack != Lack::Budget => {
+            Gap::Inconclusive { check, unjudged } if !unjudged.lack.may_hide_violation() => {
                 format!("no seed of {seeds:?} checks `{check}`{}", self.missing(check, unjudged, &allow))
             }
             Gap::Unreached { check } => format!("no seed of {seeds:?} reaches `{check}`"),

@@ -78,7 +78,7 @@ pub struct CheckTally {
 #[non_exhaustive]
 pub struct Unjudged {
     pub seeds: u64,
-    /// The lowest seed in which a checker gave up, or else the lowest of all.
+    /// The lowest seed that may hide a violation, or else the lowest of all.
     pub lowest: u64,
     #[cfg_attr(feature = "data", serde(default))]
     pub lack: Lack,
@@ -167,7 +167,7 @@ impl CheckTally {
         self.is_violated_in_search |= other.is_violated_in_search;
 
         let both = || self.unjudged.iter().chain(&other.unjudged);
-        let example = both().min_by_key(|unjudged| (unjudged.lack != Lack::Budget, unjudged.lowest));
+        let example = both().min_by_key(|unjudged| (!unjudged.lack.may_hide_violation(), unjudged.lowest));
         let seeds = both().map(|unjudged| unjudged.seeds).sum();
         self.unjudged = example.map(|example| Unjudged { seeds, ..example.clone() });
     }

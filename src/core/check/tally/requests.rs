@@ -2,20 +2,33 @@
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
+use crate::base::time::Time;
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::protocol::effect::Outcome;
-use crate::protocol::process::Style;
+use crate::protocol::process::{AnyValue, Style};
+use crate::simulation::programs::{Contact, Reach};
 use crate::world::World;
 use std::collections::BTreeMap;
 
 /// Further kinds of requests count as one. Requests that are numbers would each be a kind.
 const MAX_KINDS: usize = 64;
 
-/// For each role of clients and each kind of its requests, the seeds with one and the seeds with an answer. The requests of
-/// programs have one kind, whose name is empty.
+/// The answers for each role of clients and each kind of its requests. The requests of programs have one kind, whose name is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub struct Requests(BTreeMap<String, BTreeMap<String, (u64, u64)>>);
+pub struct Requests(BTreeMap<String, BTreeMap<String, Answers>>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+struct Answers {
+    /// The number of seeds that need an answer.
+    asked: u64,
+    /// The number of seeds that have one.
+    answered: u64,
+    /// The furthest that a program has got without an answer.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    furthest: Option<Contact>,
+}
 
 impl Requests {
     pub fn is_empty(&self) -> bool {
@@ -23,56 +36,88 @@ impl Requests {
     }
 
     pub(super) fn merge(&mut self, other: &Requests) {
-        for (role, kind, (asked, answered)) in other.iter() {
-            let seeds = self.seeds(role, kind);
-            *seeds = (seeds.0 + asked, seeds.1 + answered);
+        for (role, kind, other) in other.iter() {
+            let answers = self.answers(role, kind);
+            answers.asked += other.asked;
+            answers.answered += other.answered;
+            answers.furthest = answers.furthest.take().max(other.furthest.clone());
         }
     }
 
-    /// Returns the roles and kinds that got no answer in any of so many `seeds`.
-    pub(super) fn unanswered(&self, seeds: u64) -> impl Iterator<Item = (&str, &str)> {
+    /// Returns the roles and kinds that got no answer in any of so many `seeds`, each with the reason if it is known.
+    pub(super) fn unanswered(&self, seeds: u64) -> impl Iterator<Item = (&str, &str, Option<&str>)> {
         // A request that few seeds have may be a reaction to the fault that also loses it.
-        let is_silent = self.iter().all(|(.., (_, answered))| answered == 0);
-        let unanswered = self
+        let is_silent = self.iter().all(|(.., answers)| answers.answered == 0);
+        self.iter()
+            .filter(move |(.., answers)| is_silent || answers.answered == 0 && answers.asked > seeds / 2)
+            .map(|(role, kind, answers)| (role, kind, answers.furthest.as_ref().map(|contact| &*contact.why)))
+    }
+
+    fn iter(&self) -> impl Iterator<Item = (&str, &str, &Answers)> {
+        self.0
             .iter()
-            .filter(move |(.., (asked, answered))| is_silent || *answered == 0 && *asked > seeds / 2);
-        unanswered.map(|(role, kind, _)| (role, kind))
+            .flat_map(|(role, kinds)| kinds.iter().map(|(kind, answers)| (&**role, &**kind, answers)))
     }
 
-    fn iter(&self) -> impl Iterator<Item = (&str, &str, (u64, u64))> {
-        self.0.iter().flat_map(|(role, kinds)| kinds.iter().map(|(kind, seeds)| (&**role, &**kind, *seeds)))
-    }
-
-    fn seeds(&mut self, role: &str, kind: &str) -> &mut (u64, u64) {
+    fn answers(&mut self, role: &str, kind: &str) -> &mut Answers {
         self.0.entry(role.to_string()).or_default().entry(kind.to_string()).or_default()
     }
 }
 
+impl Answers {
+    /// Adds a node to the answers of a single run.
+    fn add_node(&mut self, is_answered: bool, contact: Option<&Contact>) {
+        self.asked = 1;
+        if is_answered {
+            self.answered = 1;
+        } else {
+            self.furthest = self.furthest.take().max(contact.cloned());
+        }
+    }
+}
+
 /// Observes the requests of one run.
+#[derive(Default)]
 pub(super) struct RequestObserver {
     has_programs: bool,
     /// For each node and each kind of its requests, whether one was answered.
     answered: BTreeMap<NodeId, Map<String, bool>>,
     /// The kinds of the open operations.
     open: BTreeMap<(NodeId, u64), String>,
+    /// The last contact of each program, which counts in place of its operations.
+    contacts: BTreeMap<NodeId, Contact>,
 }
 
 impl RequestObserver {
     /// Returns `None` if all nodes are state machines. Their figures often show an outage on purpose.
     pub(super) fn of(world: &World) -> Option<RequestObserver> {
         let has_programs = world.styles().any(Style::is_program);
-        let observer = RequestObserver { has_programs, answered: BTreeMap::new(), open: BTreeMap::new() };
+        let observer = RequestObserver { has_programs, ..RequestObserver::default() };
         (has_programs || world.styles().any(|style| matches!(style, Style::Async))).then_some(observer)
     }
 
     pub(super) fn requests(&self, world: &World) -> Requests {
         let has_clients = world.ids().any(|node| world.is_client(node));
+        let has_servers = world.ids().any(|node| !world.is_client(node));
+        let asks = |node: &NodeId| {
+            if has_clients { world.is_client(*node) } else { self.answered.contains_key(node) }
+        };
+
         let mut requests = Requests::default();
-        for (node, kinds) in self.answered.iter().filter(|(node, _)| !has_clients || world.is_client(**node))
-        {
-            for (kind, is_answered) in kinds.iter() {
-                let seeds = requests.seeds(world.role_of(*node), kind);
-                *seeds = (1, seeds.1.max(u64::from(*is_answered)));
+        for node in world.ids().filter(asks) {
+            let role = world.role_of(node);
+            match self.contacts.get(&node) {
+                // It is not meant to contact anyone.
+                Some(Contact { reach: Reach::Isolated, .. }) if !(has_clients && has_servers) => {}
+                Some(contact) => {
+                    let is_answered = matches!(contact.reach, Reach::Connected | Reach::Answered);
+                    requests.answers(role, "").add_node(is_answered, Some(contact));
+                }
+                None => {
+                    for (kind, is_answered) in self.answered.get(&node).into_iter().flat_map(Map::iter) {
+                        requests.answers(role, kind).add_node(*is_answered, None);
+                    }
+                }
             }
         }
         requests
@@ -101,5 +146,9 @@ impl Observer for RequestObserver {
             }
             _ => {}
         }
+    }
+
+    fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        self.contacts.extend(fact.downcast_ref::<Contact>().map(|contact| (node, contact.clone())));
     }
 }

@@ -71,6 +71,7 @@ pub enum Gap<'t> {
     Unanswered {
         role: &'t str,
         kind: &'t str,
+        why: Option<&'t str>,
     },
     Unreadable {
         record: String,
@@ -121,7 +122,9 @@ impl Tally {
         let mut gaps = Vec::new();
         for tally @ CheckTally { name: check, .. } in &self.checks {
             match tally.verdict() {
-                Verdict::Inconclusive(unjudged) if unjudged.lack == Lack::Budget || is_required(check) => {
+                Verdict::Inconclusive(unjudged)
+                    if unjudged.lack.may_hide_violation() || is_required(check) =>
+                {
                     gaps.push(Gap::Inconclusive { check, unjudged });
                 }
                 Verdict::Unreached => gaps.push(Gap::Unreached { check }),
@@ -129,7 +132,8 @@ impl Tally {
             }
         }
 
-        gaps.extend(self.requests.unanswered(self.seeds).map(|(role, kind)| Gap::Unanswered { role, kind }));
+        let unanswered = self.requests.unanswered(self.seeds);
+        gaps.extend(unanswered.map(|(role, kind, why)| Gap::Unanswered { role, kind, why }));
         gaps.extend(self.caveats.unreadable().map(|record| Gap::Unreadable { record }));
         gaps.extend(self.assertions.missed().map(|message| Gap::MissedAssertion { message }));
 
@@ -154,8 +158,7 @@ impl CheckTally {
     pub fn verdict(&self) -> Verdict<'_> {
         match &self.unjudged {
             _ if self.violated > 0 || self.is_violated_in_search => Verdict::Violated,
-            // Checkers tend to give up on the very histories that have a violation.
-            Some(unjudged) if self.exercised == 0 || unjudged.lack == Lack::Budget => {
+            Some(unjudged) if self.exercised == 0 || unjudged.lack.may_hide_violation() => {
                 Verdict::Inconclusive(unjudged)
             }
             _ if self.exercised == 0 => Verdict::NotRun,
@@ -201,6 +204,9 @@ impl Gap<'_> {
     /// Returns the way to accept it, if there is one.
     pub fn allowed_by(&self) -> Option<Allowed> {
         match self {
+            Gap::Inconclusive { unjudged: Unjudged { lack: Lack::Readable, .. }, .. } => {
+                Some(Allowed::Unreadable)
+            }
             Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } => Some(Allowed::Inconclusive),
             Gap::Unanswered { .. } => Some(Allowed::Unanswered),
             Gap::Unreadable { .. } => Some(Allowed::Unreadable),
@@ -211,23 +217,32 @@ impl Gap<'_> {
 
     /// Returns whether a finished run may have failed unseen, so that no other seed can fill the gap.
     fn may_hide_violation(&self) -> bool {
-        matches!(
-            self,
-            Gap::Unreadable { .. } | Gap::Inconclusive { unjudged: Unjudged { lack: Lack::Budget, .. }, .. }
-        )
+        match self {
+            Gap::Inconclusive { unjudged, .. } => unjudged.lack.may_hide_violation(),
+            gap => matches!(gap, Gap::Unreadable { .. }),
+        }
     }
 }
 
 impl fmt::Display for Gap<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Gap::Inconclusive { check, unjudged: Unjudged { lack: Lack::Budget, lowest, why, .. } } => {
+            Gap::Inconclusive { check, unjudged: Unjudged { lack, lowest, why, .. } }
+                if lack.may_hide_violation() =>
+            {
                 write!(f, "`{check}` has no verdict under seed {lowest}: {why}")
             }
             Gap::Inconclusive { check, unjudged } => write!(f, "no seed checks `{check}`: {}", unjudged.why),
             Gap::Unreached { check } => write!(f, "no seed reaches `{check}`"),
-            Gap::Unanswered { role, kind: "" } => write!(f, "no request of `{role}` succeeds under any seed"),
-            Gap::Unanswered { role, kind } => write!(f, "`{role}` gets no answer to `{kind}` under any seed"),
+            Gap::Unanswered { role, why: Some(why), .. } => {
+                write!(f, "no request of `{role}` succeeds under any seed: {why}")
+            }
+            Gap::Unanswered { role, kind: "", .. } => {
+                write!(f, "no request of `{role}` succeeds under any seed")
+            }
+            Gap::Unanswered { role, kind, .. } => {
+                write!(f, "`{role}` gets no answer to `{kind}` under any seed")
+            }
             Gap::Unreadable { record } => write!(f, "a record is unreadable: {record}"),
             Gap::MissedAssertion { message } => write!(f, "the assertion `{message}` passes under no seed"),
             Gap::UnmatchedTarget { target } => write!(f, "{target} never matches under any seed"),

@@ -28,6 +28,7 @@ macro_rules! need_python {
 mod calls;
 mod checks;
 mod disk;
+mod evidence;
 mod files;
 mod further;
 mod limits;
