@@ -2,10 +2,15 @@
 //!
 //! This test is a program of its own: called with the arguments of `netsplit`, it is the command line for the model.
 
+use netsplit::check::Way;
+use netsplit::check::experiment::Trial;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit_command::Models;
 use netsplit_command::model::{Model, Setup};
+use netsplit_scenario::failure::Counterexample;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::runner::{Observe, Runner};
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output, Stdio};
@@ -13,6 +18,8 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// With a scenario of this name, the model is not deterministic.
 const FICKLE: &str = "fickle.toml";
+/// With a scenario of this name, a node violates a check before it gets stuck.
+const DOOMED: &str = "doomed.toml";
 
 /// Changes between on and off.
 #[derive(Clone, Debug, Hash, Default)]
@@ -33,6 +40,7 @@ impl Process for Blinker {
 
     fn on_timer(&mut self, _: (), ctx: &mut Context<Self>) {
         if self.is_stuck {
+            eprintln!("a handler is stuck");
             loop {
                 std::thread::park();
             }
@@ -80,6 +88,9 @@ impl Model for Blink {
             static WAS_ASKED: AtomicBool = AtomicBool::new(false);
             return vec![Property::always("it was asked before", |_| WAS_ASKED.swap(true, Relaxed))];
         }
+        if std::env::args().any(|word| word.ends_with(DOOMED)) {
+            return vec![Property::always_of_each("it will go on", |node: &Blinker| !node.is_stuck)];
+        }
         vec![
             Property::eventually_after_heal("it is on", |world| world.each::<Blinker>().all(|node| node.on)),
             Property::eventually_after_heal("it is off", |world| {
@@ -90,7 +101,8 @@ impl Model for Blink {
 }
 
 fn main() -> ExitCode {
-    let is_command = |word: &String| ["run", "sweep", "shrink", "replay"].contains(&word.as_str());
+    let is_command =
+        |word: &String| ["run", "sweep", "shrink", "replay", "explain", "soak"].contains(&word.as_str());
     if std::env::args().nth(1).as_ref().is_some_and(is_command) {
         return netsplit_command::main(Models::default().with(Blink));
     }
@@ -98,7 +110,11 @@ fn main() -> ExitCode {
     the_commands_call_it_a_violation();
     a_violation_that_does_not_repeat_loses_no_results();
     a_handler_that_never_returns_loses_no_results();
-    println!("test result: ok. 4 passed; 0 failed");
+    a_time_limit_keeps_the_violation_of_a_stuck_seed_and_names_its_row();
+    a_time_limit_includes_the_run_that_fits_the_nemesis();
+    a_signal_in_a_stuck_run_leaves_the_best_result();
+    a_finding_of_the_search_replays_without_having_run_again();
+    println!("test result: ok. 8 passed; 0 failed");
     ExitCode::SUCCESS
 }
 
@@ -145,17 +161,89 @@ fn a_handler_that_never_returns_loses_no_results() {
     assert!(String::from_utf8_lossy(&output.stdout).contains("seed 2 did not end"), "{output:?}");
 
     if cfg!(unix) {
-        let mut child =
-            command(&sweep).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
-        let mut progress = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
-        assert!(progress.any(|line| line.contains("first failure")));
-        Command::new("sh").args(["-c", &format!("kill {}", child.id())]).status().expect("a shell");
-
-        let output = child.wait_with_output().expect("it ends");
+        let output = interrupt_after("first failure", &sweep);
         let said = String::from_utf8_lossy(&output.stdout);
         assert_eq!(output.status.code(), Some(130), "{said}");
         assert!(said.contains("in 2 of 2 seeds") && said.contains("--seed 0"), "{said}");
     }
+}
+
+fn a_time_limit_keeps_the_violation_of_a_stuck_seed_and_names_its_row() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
+    std::fs::copy(directory.join("blink.toml"), directory.join(DOOMED)).expect("a file");
+
+    let output =
+        netsplit(&words("sweep one_judge/doomed.toml --vary stuck_seed=1000000,0 --time 1ms --jobs 1"));
+    expect(
+        &output,
+        1,
+        &[
+            "violated  always: it will go on (found under seed 0)",
+            "incomplete: seed 0 with stuck_seed=0 did not end",
+        ],
+    );
+}
+
+fn a_time_limit_includes_the_run_that_fits_the_nemesis() {
+    let sweep = "sweep one_judge/blink.toml --set stuck_seed=0 --set nemesis.kinds=['all'] --time 1ms";
+    expect(&netsplit(&words(sweep)), 3, &["--time ran out before the first seed"]);
+}
+
+fn a_signal_in_a_stuck_run_leaves_the_best_result() {
+    let violated = ["`it will go on` is violated", "run one_judge/doomed.toml --seed 0"];
+    let found = ["it will go on (found under seed 0)", "run one_judge/doomed.toml --seed 0"];
+    let cases = [
+        ("run one_judge/blink.toml --seed 0", ["interrupted: seed 0 has not ended", "blink.toml --seed 0"]),
+        ("run one_judge/doomed.toml --seed 0", violated),
+        ("explain one_judge/doomed.toml --seed 0", violated),
+        ("soak one_judge/doomed.toml", violated),
+        ("sweep one_judge/doomed.toml --fail-fast --set nemesis.kinds=['pauses']", found),
+        ("sweep one_judge/blink.toml --time 1h", ["seeds from 0,", "interrupted: finished 0 seeds"]),
+    ];
+    for (line, parts) in cases.into_iter().filter(|_| cfg!(unix)) {
+        let line = format!("{line} --set stuck_seed=0 --jobs 1");
+        expect(&interrupt_after("a handler is stuck", &words(&line)), 130, &parts);
+    }
+}
+
+fn a_finding_of_the_search_replays_without_having_run_again() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
+    let scenario = Scenario::read(&directory.join("blink.toml"), &[]).expect("a scenario");
+    let runner = Runner::new(&Models::default().with(Blink), scenario).expect("it fits");
+    let run = runner.run(&Trial::of(0), &Observe::METRICS).expect("a run");
+    let found =
+        |way| Counterexample::new(&runner, way, run.case(0), run.violated().expect("it fails").clone());
+
+    let mut walk = found(Way::Walk);
+    assert_eq!([walk.rescue(&runner), walk.rescue(&runner)], [true, false]);
+    assert!(!found(Way::Seed).rescue(&runner));
+
+    let file = serde_json::to_string(&walk.file(&runner).expect("no secrets")).expect("JSON");
+    std::fs::write(directory.join("rescued.json"), file).expect("a file");
+    expect(&netsplit(&["replay", "one_judge/rescued.json"]), 0, &["reproduced, with another digest"]);
+}
+
+/// Sends SIGTERM after a line of stderr that contains `part`. The output has the rest of stderr.
+fn interrupt_after(part: &str, arguments: &[&str]) -> Output {
+    let mut child =
+        command(arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    assert!(lines.any(|line| line.contains(part)), "{arguments:?}");
+
+    Command::new("sh").args(["-c", &format!("kill {}", child.id())]).status().expect("a shell");
+    let output = child.wait_with_output().expect("it ends");
+    Output { stderr: Vec::from_iter(lines).join("\n").into(), ..output }
+}
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+#[track_caller]
+fn expect(output: &Output, status: i32, parts: &[&str]) {
+    let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(status), "{said}");
+    assert!(parts.iter().all(|part| said.contains(part)), "expected {parts:?} in\n{said}");
 }
 
 fn command(arguments: &[&str]) -> Command {

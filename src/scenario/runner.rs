@@ -8,7 +8,7 @@ use crate::model::Count;
 use crate::models::{AnyModel, Models};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::assertions;
-use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Run, Stop, Trial};
+use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Heard, Listener};
 use netsplit::check::tally::{Allowed, Extent, Policy, Tally, Verdict, Verdicts};
@@ -228,7 +228,7 @@ impl Runner {
 
     /// Runs a trial. Fails if its plan or its case does not fit the scenario.
     pub fn run(&self, trial: &Trial<'_>, observe: &Observe) -> Result<Finished> {
-        self.run_with(trial, observe, &|_| {})
+        self.run_with(trial, observe, Reporting::AT_END, &|_| {})
     }
 
     /// Like [`Runner::run`], where `more` attaches further observers.
@@ -236,6 +236,7 @@ impl Runner {
         &self,
         trial: &Trial<'_>,
         observe: &Observe,
+        reporting: Reporting<'_>,
         more: &dyn Fn(&mut Engine),
     ) -> Result<Finished> {
         let mut observers = None;
@@ -248,8 +249,10 @@ impl Runner {
             let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
         };
-        let (run, mut tally) =
-            self.experiment.count(trial, &mut attach).map_err(|check| anyhow!("{}", reason(&check)))?;
+        let (run, mut tally) = self
+            .experiment
+            .count_reporting(trial, reporting, &mut attach)
+            .map_err(|check| anyhow!("{}", reason(&check)))?;
         let stale = run.stale();
         let Run { mut sim, plan, drawn, checks, .. } = run;
         let (listener, metrics, impact, digest, recording) = observers.expect("observers were attached");

@@ -2,7 +2,7 @@
 
 use netsplit::check::Sweep;
 use netsplit::check::driver::{Driver, FailFast};
-use netsplit::check::experiment::{End, Experiment, Trial};
+use netsplit::check::experiment::{End, Experiment, Reporting, Trial};
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::fault::Fault;
 use netsplit::history::History;
@@ -165,6 +165,62 @@ fn a_cancelled_sweep_keeps_a_violation_behind_an_unfinished_seed() {
     let outcome =
         Driver { fail_fast: FailFast::None, ..Driver::new(2, &is_cancelled) }.find_in(&experiment, 0..9);
     assert_eq!((outcome.tally.seeds, outcome.found.map(|found| found.case.seed)), (0, Some(1)));
+}
+
+/// Counts milliseconds forever.
+fn counter(seed: u64) -> Simulation {
+    let mut sim: Simulation = Simulation::new(seed);
+    let counter = Async::with_state(0_u64, async |node| {
+        loop {
+            node.sleep(milliseconds(1)).await;
+            node.state(|count| *count += 1);
+        }
+    });
+    sim.add("counter", counter);
+    sim
+}
+
+fn counting(property: Property<'_>) -> Experiment<'_> {
+    Experiment {
+        scenario: Box::new(|seed| counter(seed).into()),
+        faults: Default::default(),
+        properties: vec![property],
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(1)),
+    }
+}
+
+#[test]
+fn a_time_limit_cuts_off_a_long_run_and_names_its_seed() {
+    let sweep = netsplit::check(counter).seeds(7..9).threads(1).duration(seconds(100_000_000));
+    let message = failure(sweep.always("true", |_| true).time(seconds(0)));
+    assert!(message.contains("undecided: seed 7 did not end"), "{message}");
+}
+
+#[test]
+fn a_cancelled_sweep_keeps_the_violation_of_the_run_in_progress() {
+    let is_cancelled = AtomicBool::new(false);
+    let experiment = counting(Property::always("it goes on", |_| !is_cancelled.swap(true, Relaxed)));
+
+    let outcome = Driver::new(1, &|| is_cancelled.load(Relaxed)).find_in(&experiment, 0..9);
+    assert_eq!((outcome.tally.seeds, outcome.found.map(|found| found.case.seed)), (0, Some(0)));
+}
+
+#[test]
+fn only_a_wanted_violation_is_worded_with_names() {
+    let experiment = counting(Property::always("it skips 3", |world| {
+        match world.each::<Async<u64>>().all(|count| **count != 3) {
+            true => Ok(()),
+            false => Err(format!("{} has 3", world.ids().next().expect("a node"))),
+        }
+    }));
+
+    let reasons = [true, false].map(|is_wanted| {
+        let reporting = Reporting { is_wanted: &|_| is_wanted, at_once: None };
+        let (mut run, _) = experiment.count_reporting(&Trial::of(0), reporting, &mut |_| {}).expect("a run");
+        run.checks.remove(0).breach.expect("it is violated").how
+    });
+    assert_eq!(reasons, ["counter has 3, at 0.003s", "n0 has 3, at 0.003s"]);
 }
 
 /// Two runs mostly agree, as with the order of a small `HashMap`.

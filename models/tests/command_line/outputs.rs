@@ -53,7 +53,7 @@ fn terminate(child: &Child) {
     Command::new("sh").args(["-c", &kill]).status().expect("a shell");
 }
 
-/// Reads stderr up to a line that contains `word`, interrupts the command, and returns its stdout and the status.
+/// Reads stderr up to a line that contains `word`, interrupts the command, and returns its further output and the status.
 fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
     let mut output = BufReader::new(child.stderr.take().expect("a pipe"));
     let mut line = String::new();
@@ -64,6 +64,7 @@ fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
     terminate(&child);
     let mut rest = String::new();
     child.stdout.take().expect("a pipe").read_to_string(&mut rest).expect("text");
+    output.read_to_string(&mut rest).expect("text");
     (rest, child.wait().expect("the command ends").code())
 }
 
@@ -77,6 +78,37 @@ fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_tha
     assert!(is_cut_short && rest.contains("digest "), "{rest}");
     assert_eq!(status, Some(1));
     assert_eq!(files(&folder.join("netsplit-failures")).len(), 1);
+}
+
+#[test]
+fn an_explanation_logs_its_progress_and_an_interrupt_leaves_the_violation() {
+    let folder = folder("explaining");
+    fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
+    let child = netsplit(&folder, &["explain", "doubt.toml", "--no-shrink", "--jobs", "1"]).spawn();
+
+    let (rest, status) = interrupt_after("explaining seed 1: ", child.expect("it starts"));
+    assert!(rest.contains("` is violated: ") && rest.ends_with(" run doubt.toml --seed 1\n"), "{rest}");
+    assert_eq!(status, Some(130));
+}
+
+#[test]
+fn an_interrupted_shrink_says_that_the_failure_is_unchanged() {
+    let folder = folder("unchanged");
+    let saved = text(&run(&folder, &["run", "stale.toml", "--no-shrink", "--json"]).stdout);
+    let saved: serde_json::Value = serde_json::from_str(&saved).expect("JSON");
+    let file =
+        fs::read_to_string(folder.join(saved["failure_file"].as_str().expect("a path"))).expect("a file");
+
+    // The warning about the engine precedes the first run, which is endless.
+    let mut file: serde_json::Value =
+        serde_json::from_str(&file.replace(r#"\"2s\""#, r#"\"1000h\""#)).expect("JSON");
+    file["engine"] = 1.into();
+    fs::write(folder.join("long.json"), file.to_string()).expect("a file");
+    let child = netsplit(&folder, &["shrink", "long.json"]).spawn().expect("it starts");
+
+    let (rest, status) = interrupt_after("saved by engine 1", child);
+    assert!(rest.contains("the failure is unchanged") && rest.ends_with(" replay long.json\n"), "{rest}");
+    assert_eq!(status, Some(130));
 }
 
 #[test]

@@ -88,6 +88,13 @@ fn expect((status, said): (i32, String), expected: i32, part: &str) {
 }
 
 #[test]
+fn a_time_limit_keeps_the_violation_of_a_program_that_spins_afterwards() {
+    let Some(place) = Place::new("spins-afterwards") else { return };
+    place.write("s.toml", &shell("echo lost; sleep 1; while :; do :; done", "never_prints = 'lost'"));
+    expect(place.netsplit("sweep s.toml --time 1s --jobs 1"), 1, "(found under seed 0)");
+}
+
+#[test]
 fn prints_needs_a_line_after_the_last_fault_has_begun() {
     let Some(place) = Place::new("prints") else { return };
     let run = |script, what| {

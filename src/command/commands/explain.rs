@@ -2,18 +2,22 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
-use crate::system::interrupt;
+use crate::results::failure::watch_seed;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{progress_bar, report, say_fitted, say_heading};
-use anyhow::{Result, anyhow, bail};
-use netsplit::check::experiment::{End, Trial};
-use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
-use netsplit::check::shrink::{Case, Failure};
+use crate::system::terminal::{report, say_fitted, say_heading};
+use crate::system::{interrupt, progress};
+use anyhow::{Context, Result, anyhow, bail};
+use netsplit::check::experiment::End;
+use netsplit::check::explain::{Comparison, Effort, Explanation, Partial, SingleFault};
+use netsplit::check::report::ProgressLog;
+use netsplit::check::shrink::{Case, Failure, Options as Search};
+use netsplit::judge::Checked;
 use netsplit::plot::Drawing;
 use netsplit::time::{Time, seconds};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Observe, Runner, reason};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// The arguments of `netsplit explain`.
 #[derive(clap::Args)]
@@ -36,50 +40,38 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
-    let mut runner = Runner::new(models, options.input.read(&[])?)?;
+    let scenario = options.input.read(&[])?;
+    let mut runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = runner.scenario.clone();
     let seed = options.seed.unwrap_or(scenario.content.seed);
     let directory =
         options.out.as_deref().map(|out| Directory::prepare(out, &[], &["decided"])).transpose()?;
+
+    let replay = options.input.run_line(seed, &[]);
+    let finished = watch_seed(&runner, seed, &replay, &Observe::METRICS, &|_| {})?;
+    let case = finished.case(seed);
+
     interrupt::listen();
-    let finished = runner.run(&Trial::of(seed), &Observe::METRICS)?;
-    let bar = progress_bar(None, "{pos} runs");
+    let runs = AtomicU64::new(0);
     let goes_on = || {
-        bar.inc(1);
-        !interrupt::happened()
+        runs.fetch_add(1, Relaxed);
+        interrupt::goes_on()
     };
     let effort = Effort { threads: options.jobs.threads(), goes_on: &goes_on };
-    let case = finished.case(seed);
-    let explanation = match finished.violated() {
-        None => {
-            // A run that a fault delays gets time to finish. Some promises use all of it.
-            let duration = scenario.content.duration;
-            let (heal, within) = (Time::ZERO + duration, duration.max(seconds(10)));
-            runner.experiment.end = End::Settled { heal, within };
-            match runner.experiment.single_faults(&case, &SingleFault::ALL, heal, &effort) {
-                Ok(faults) => Some(Explanation::Passes(faults)),
-                Err(Failure { property, how, .. }) => {
-                    bar.finish_and_clear();
-                    bail!("the run passes, but not if it goes on after {heal}: `{property}`: {how}");
-                }
+    let status = || format!("explaining seed {seed}: {} runs", runs.load(Relaxed));
+    let explanation =
+        progress::show(ProgressLog::of_command().early(), status, || match finished.violated() {
+            None => of_pass(&mut runner, &case, &effort, &replay),
+            Some(violated) => {
+                of_failure(&runner, &case, violated, options.shrink.search(&options.jobs), &effort, &replay)
             }
-        }
-        Some(violated) => {
-            let search = options.shrink.search(&options.jobs);
-            let explained = runner.experiment.explain(&case, violated, search, &effort);
-            explained.map(|explained| Explanation::Fails(Box::new(explained)))
-        }
-    };
-    bar.finish_and_clear();
-    say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
+        });
     if interrupt::happened() {
-        // Whatever was not tried would count as no cause.
-        say_fitted(&format!("interrupted after {} runs, before there was an answer", bar.position()));
-        return Ok(Exit::Interrupted);
+        interrupt::give_up();
     }
-    let Some(explanation) = explanation else {
-        bail!("the run is not reproduced by its faults and messages");
-    };
+    let explanation = explanation?;
+
+    say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
     for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
@@ -90,8 +82,12 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
             Explanation::Passes(_) => None,
         };
         let difference = difference(models, options, &runner, small.unwrap_or(&case))?;
+        if interrupt::is_cancelled() {
+            return Ok(Exit::Interrupted);
+        }
         say_fitted(&format!("\nas it is (-) and with {} (+)\n{difference}", options.against.join(", ")));
     }
+
     if let (Some(mut directory), Explanation::Fails(explained)) = (directory, &explanation) {
         let figure = Drawing::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;
         let written = directory.add_figure(&figure).and_then(|()| directory.finish());
@@ -101,6 +97,39 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         Explanation::Passes(_) => Exit::Success,
         Explanation::Fails(_) => Exit::Violated,
     })
+}
+
+fn of_pass(runner: &mut Runner, case: &Case, effort: &Effort<'_>, replay: &str) -> Result<Explanation> {
+    // A run that a fault delays gets time to finish. Some promises use all of it.
+    let duration = runner.scenario.content.duration;
+    let (heal, within) = (Time::ZERO + duration, duration.max(seconds(10)));
+    runner.experiment.end = End::Settled { heal, within };
+
+    let faults = match runner.experiment.single_faults(case, &SingleFault::ALL, heal, effort) {
+        Ok(faults) => faults,
+        Err(Failure { property, how, .. }) => {
+            bail!("the run passes, but not if it goes on after {heal}: `{property}`: {how}")
+        }
+    };
+    if !faults.survives_all() {
+        interrupt::set_best(&runner.names.show(&faults), Some(replay));
+    }
+    Ok(Explanation::Passes(faults))
+}
+
+fn of_failure(
+    runner: &Runner,
+    case: &Case,
+    violated: &Checked,
+    search: Search,
+    effort: &Effort<'_>,
+    replay: &str,
+) -> Result<Explanation> {
+    let on_step = |partial: Partial<'_>| interrupt::set_best(&runner.names.show(partial), Some(replay));
+    let explained = runner.experiment.explain_in_steps(case, violated, search, effort, &on_step);
+    Ok(Explanation::Fails(Box::new(
+        explained.context("the run is not reproduced by its faults and messages")?,
+    )))
 }
 
 /// Returns the difference of a case between this version of the scenario and that of `--against`.

@@ -5,6 +5,7 @@ use crate::consent::Consent;
 use crate::inspection::{gdb, keep, say_logs};
 use crate::results::failure::tell;
 use crate::system::output::{Directory, say_written};
+use crate::system::progress;
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
 use netsplit::check::finding::Finding;
@@ -50,7 +51,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
     }
     let directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     let edits = saved.case().edits;
-    let finished = saved.run(&warn)?;
+    let finished = progress::during("running the saved failure", || saved.run(&warn))?;
     let Saved { file, runner, .. } = &saved;
     if options.logs {
         say_logs(runner, &saved.trial())?;

@@ -3,16 +3,16 @@
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
-use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
+use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
 use crate::results::operations::{Operations, percent, three_digits};
 use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
-use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
     report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
 };
+use crate::system::{interrupt, progress};
 use anyhow::{Result, ensure};
 use netsplit::check::experiment::Trial;
 use netsplit::check::finding::Finding;
@@ -68,7 +68,8 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let runner = Runner::new(models, options.plots.apply(options.input.read(&[])?)?)?;
+    let scenario = options.plots.apply(options.input.read(&[])?)?;
+    let runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = &*runner.scenario;
     let names = scenario.plots.check(None)?;
     ensure!(options.plots.plot.is_empty() || options.out.is_some(), "--plot needs --out DIR");
@@ -94,10 +95,10 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say_logs(&runner, &Trial::of(seed))?;
     }
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| _ = sim.observe(trace.clone()));
-    let finished = runner.run_with(&Trial::of(seed), &observe, &attach)?.with_inert_faults();
+    let command = options.input.run_line(seed, &[]);
+    let finished = watch_seed(&runner, seed, &command, &observe, &attach)?.with_inert_faults();
     interrupt::listen();
 
-    let command = options.input.run_line(seed, &[]);
     let violated = finished.violated().or(finished.checks.iter().find(|check| !check.holds()));
     let mut found = violated.map(|violated| Counterexample::of_seed(&runner, seed, &finished, violated));
     let saved = found.as_mut().and_then(|found| {

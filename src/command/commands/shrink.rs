@@ -4,9 +4,9 @@ use crate::Exit;
 use crate::arguments::Jobs;
 use crate::consent::Consent;
 use crate::results::failure::{self, replay_line, save, say_replay, tell};
-use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
+use crate::system::{interrupt, progress};
 use anyhow::{Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit_scenario::Models;
@@ -32,14 +32,17 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
+    interrupt::set_best("the failure is unchanged", Some(&replay_line(&options.file.to_string_lossy())));
     let mut saved = options.consent.open(models, &options.file)?;
     let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     let search = Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() };
-    let run = saved.run(&warn)?;
+
+    let run = progress::during("running the saved failure", || saved.run(&warn))?;
     let Some(check) = saved.violated(&run) else {
         saved.compare(&run, &say);
         return Ok(Exit::Violated);
     };
+
     interrupt::listen();
     let runner = &saved.runner;
     let mut found = Counterexample::of_saved(&saved, check);
@@ -50,7 +53,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     }
     let Some(shrunk) = found.finding.shrunk.clone() else {
         if interrupt::happened() {
-            return Ok(Exit::Interrupted);
+            interrupt::give_up();
         }
         bail!(
             "{}: cannot shrink it: {}",
@@ -58,7 +61,9 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
             found.finding.not_shrunk.unwrap_or_default()
         );
     };
+
     let file = save(runner, &found, directory.as_mut());
+    file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);
     say(&match rust_test::test(runner, &shrunk.case, &shrunk.failure) {
         Some(test) => format!("\nAs a test:\n\n{test}"),
@@ -67,6 +72,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
         }
     });
     file.iter().for_each(|file| say_replay(&replay_line(file)));
+
     let runs = || saved.runs(Some((&shrunk.case, &shrunk.failure)), &warn);
     report(directory.as_mut().map(|directory| directory.add_runs(runner, runs()?)).transpose());
     report(directory.map(Directory::finish).transpose());

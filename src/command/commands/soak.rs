@@ -8,14 +8,14 @@ use super::list::scenario_files;
 use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions, run_line};
 use crate::commands::sweep::plan::seeds;
-use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
+use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
 use crate::system::interrupt;
-use crate::system::progress::ProgressLog;
 use crate::system::terminal::{progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase};
 use netsplit::check::opening::Found;
+use netsplit::check::report::ProgressLog;
 use netsplit::check::tally::{Allowed, Extent, Status, Tally, Verdict};
 use netsplit::fingerprint::fingerprint;
 use netsplit::promise::Promise;
@@ -60,11 +60,9 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     let Range { start, end } = options.seeds.clone().unwrap_or(0..u64::MAX);
 
     interrupt::listen();
-    let (bar, log) = (progress_bar(None, "{spinner} {pos} runs, {per_sec}"), ProgressLog::start());
-    let progress = &|phase| {
-        bar.inc((phase == Phase::Seeds).into());
-        log.tick(|seconds| format!("{} runs in {seconds}s", bar.position()));
-    };
+    let (bar, log) = (progress_bar(None, "{spinner} {pos} runs, {per_sec}"), ProgressLog::of_command());
+    let progress = &|phase| bar.inc((phase == Phase::Seeds).into());
+    let tick = || log.tick(|seconds| format!("{} runs in {seconds}s", bar.position()));
     let driver = Driver {
         fail_fast: FailFast::All,
         progress,
@@ -83,7 +81,13 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
             let seeds = first..end.min(first.saturating_add(count));
             let jobs: Vec<_> =
                 runners.iter().map(|runner| Job::new(&runner.experiment, seeds.clone())).collect();
-            let outcomes = driver.find(&jobs);
+            interrupt::set_best(
+                &format!("finished {}; the seeds {seeds:?} have not ended", runs(&tallies)),
+                None,
+            );
+            let outcomes = interrupt::ticking(tick, || driver.find(&jobs));
+            // Most batches end before their first tick.
+            tick();
             tallies.iter_mut().zip(&outcomes).for_each(|(tally, outcome)| tally.merge(&outcome.tally));
 
             for (index, Outcome { found, .. }) in outcomes.into_iter().enumerate() {
@@ -122,6 +126,9 @@ fn runs(tallies: &[Tally]) -> String {
 /// Reports a violation. `command` returns the command that runs a seed.
 fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) -> String) -> Result<Exit> {
     let mut found = Counterexample::new(runner, found.way, found.case, found.violated);
+    let of_seed = found.finding.seed().map(command);
+    set_best(&found.finding.failure(), of_seed.as_deref());
+
     let again = found.rerun(runner, false)?;
     match interrupt::is_cancelled() {
         true => _ = found.rescue(runner),
@@ -131,7 +138,7 @@ fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) 
     let search = options.shrink.search(&options.jobs);
     let file = save_and_shrink(runner, &mut found, search, &mut |found| save(runner, found, None));
     tell(runner, &mut found.finding, false);
-    let replay = file.as_deref().map(replay_line).or_else(|| found.finding.seed().map(command));
+    let replay = file.as_deref().map(replay_line).or(of_seed);
     replay.iter().for_each(|line| say_replay(line));
     Ok(Exit::Violated)
 }

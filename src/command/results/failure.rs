@@ -1,19 +1,19 @@
 //! Failures in the terminal and on disk: saves them, shrinks them with a progress bar, and prints them.
 
-use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::progress::ProgressLog;
-use crate::system::terminal::{
-    program, progress_bar, quoted, report, report_lost, say_aside, say_document, warn,
-};
+use crate::system::terminal::{program, quoted, report, report_lost, say_aside, say_document, warn};
+use crate::system::{interrupt, progress};
 use anyhow::{Context, Result};
-use netsplit::check::experiment::Trial;
+use netsplit::check::experiment::{Reporting, Trial};
 use netsplit::check::finding::Finding;
-use netsplit::check::report::Document;
-use netsplit::check::shrink::{Options as Search, Progress, Shrinking};
+use netsplit::check::report::{Document, ProgressLog};
+use netsplit::check::shrink::{Failure, Options as Search, Progress, Shrinking};
+use netsplit::judge::Checked;
+use netsplit::simulation::Engine;
 use netsplit_scenario::failure::Counterexample;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::runner::{Finished, Observe, Runner};
 use std::path::Path;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// Where failures are saved without `--out`.
 const DIRECTORY: &str = "netsplit-failures";
@@ -25,6 +25,43 @@ pub(crate) fn of_seed(runner: &Runner, seed: u64) -> Result<Counterexample> {
     Ok(Counterexample::of_seed(runner, seed, &finished, violated))
 }
 
+/// Runs a seed with progress. Its first violation is shown, and survives a signal, even if the run never ends.
+pub(crate) fn watch_seed(
+    runner: &Runner,
+    seed: u64,
+    replay: &str,
+    observe: &Observe,
+    attach: &dyn Fn(&mut Engine),
+) -> Result<Finished> {
+    interrupt::set_best(&format!("seed {seed} has not ended"), Some(replay));
+    let first = OnceLock::new();
+    let at_once = |violated: Checked| {
+        if first.get().is_none() {
+            set_best(&Failure::of(&violated), Some(replay));
+            _ = first.set(violated.name);
+        }
+    };
+    let reporting = Reporting { at_once: Some(&at_once), ..Reporting::AT_END };
+
+    let status = || match first.get() {
+        Some(check) => format!("running seed {seed}, which has violated `{check}`"),
+        None => format!("running seed {seed}"),
+    };
+    let run = || runner.run_with(&Trial::of(seed), observe, reporting, attach);
+    let finished = progress::show(ProgressLog::of_command(), status, run)?;
+
+    match finished.violated() {
+        Some(violated) => set_best(&Failure::of(violated), Some(replay)),
+        None => interrupt::set_best(&format!("seed {seed} violates no check"), Some(replay)),
+    }
+    Ok(finished)
+}
+
+/// Makes a failure the [best result](interrupt::set_best) so far.
+pub(crate) fn set_best(Failure { property, how, .. }: &Failure, replay: Option<&str>) {
+    interrupt::set_best(&format!("`{property}` is violated: {how}"), replay);
+}
+
 /// Saves a failure, says how to replay it, shrinks it, and saves it again. So an interrupt loses nothing. Returns the path that
 /// `save` returns.
 pub(crate) fn save_and_shrink(
@@ -34,6 +71,7 @@ pub(crate) fn save_and_shrink(
     save: &mut dyn FnMut(&Counterexample) -> Option<String>,
 ) -> Option<String> {
     let path = save(found);
+    path.iter().for_each(|path| set_best(&found.finding.failure(), Some(&replay_line(path))));
     if let Some(path) = path.as_ref().filter(|_| search.runs > 0 && !interrupt::is_hurried()) {
         let (check, origin) = (found.finding.check(), found.finding.origin());
         say_aside(&format!(
@@ -51,23 +89,22 @@ pub(crate) fn save_and_shrink(
 
 /// Shrinks a failure until a signal or the time limit stops it.
 pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Search) {
-    let (bar, log) = (progress_bar(None, "{msg}"), ProgressLog::start());
-    let progress = &|Progress { runs, items }| {
-        let line = format!("shrinking: {items} faults and altered messages after {runs} runs");
-        log.tick(|_| line.clone());
-        bar.set_message(line);
+    let latest = Mutex::new(None);
+    let latest = || latest.lock().unwrap_or_else(PoisonError::into_inner);
+    let status = || match *latest() {
+        Some(Progress { runs, items }) => {
+            format!("shrinking: {items} faults and altered messages after {runs} runs")
+        }
+        None => "shrinking".to_string(),
     };
-    let shrunk = found.shrink(
-        runner,
-        &Shrinking {
-            options,
-            progress,
-            is_stopped: &interrupt::is_hurried,
-            is_cancelled: &interrupt::is_cancelled,
-        },
-    );
-    bar.finish_and_clear();
-    report(shrunk);
+
+    let shrinking = Shrinking {
+        options,
+        progress: &|progress| *latest() = Some(progress),
+        is_stopped: &interrupt::is_hurried,
+        is_cancelled: &interrupt::is_cancelled,
+    };
+    report(progress::show(ProgressLog::of_command(), status, || found.shrink(runner, &shrinking)));
 }
 
 /// Adds the file of a failure to `directory`, or else saves it in the default directory. Returns its path, or `None` if it has no
@@ -102,7 +139,7 @@ pub(crate) fn save(
 /// Prints a finding, with its trace unless a signal has come.
 pub(crate) fn tell(runner: &Runner, finding: &mut Finding, is_verbose: bool) {
     if !interrupt::happened() {
-        finding.describe(&runner.experiment);
+        progress::during("tracing the failure", || finding.describe(&runner.experiment));
     }
     say_finding(finding, is_verbose);
 }

@@ -7,6 +7,8 @@
 //! 2. It [is cancelled](is_cancelled): programs are killed, and no run counts any more.
 //! 3. The handler of a model cannot be killed. If one spins, [`supervise`] reports from another thread, or the process just ends.
 //!
+//! A command that ends without its report prints its [best result](set_best) to stderr.
+//!
 //! Under `nohup`, SIGHUP has no effect.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "signals come in real time")]
@@ -14,13 +16,15 @@
 #[cfg(target_family = "wasm")]
 use super::no_terminal::ctrlc;
 use super::output::leave;
+use super::terminal::say_aside;
 use crate::Exit;
 use netsplit::check::driver::TimeLimit;
 #[cfg(unix)]
 use nix::sys::signal::{SigSet, Signal};
-use std::sync::OnceLock;
+use std::io::{IsTerminal, stderr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -29,6 +33,7 @@ static HAPPENED: AtomicBool = AtomicBool::new(false);
 static IS_SUPERVISED: AtomicBool = AtomicBool::new(false);
 static CANCELLED: OnceLock<Instant> = OnceLock::new();
 static TIME_LIMIT: OnceLock<TimeLimit> = OnceLock::new();
+static BEST: Mutex<String> = Mutex::new(String::new());
 
 /// The time from a signal to the cancellation.
 const UNTIL_CANCELLED: Duration = Duration::from_millis(800);
@@ -51,7 +56,7 @@ pub(crate) fn handle_signals() {
         let first: &mut Instant = first.get_or_insert_with(Instant::now);
         HAPPENED.store(true, Ordering::SeqCst);
         if !LISTENS.load(Ordering::SeqCst) || first.elapsed() > ONE_SIGNAL {
-            leave(Exit::Interrupted);
+            give_up();
         }
         thread::spawn(enforce);
     };
@@ -65,8 +70,45 @@ fn enforce() {
     cancel();
     thread::sleep(UNTIL_ENDED);
     if !IS_SUPERVISED.load(Ordering::SeqCst) {
-        leave(Exit::Interrupted);
+        give_up();
     }
+}
+
+/// Sets the result so far, and the command that shows it again.
+pub(crate) fn set_best(result: &str, replay: Option<&str>) {
+    let replay = replay.map(|line| format!("\n  replay  {line}")).unwrap_or_default();
+    *BEST.lock().unwrap_or_else(PoisonError::into_inner) = format!(": {}{replay}", result.trim_end());
+}
+
+/// Ends an interrupted command with its best result.
+pub(crate) fn give_up() -> ! {
+    // Nobody may be reading stderr.
+    thread::spawn(|| {
+        thread::sleep(UNTIL_REPORTED);
+        leave(Exit::Interrupted)
+    });
+
+    // The lock keeps a second thread from printing, too.
+    let best = BEST.lock().unwrap_or_else(PoisonError::into_inner);
+    say_last(&format!("interrupted{best}"));
+    leave(Exit::Interrupted)
+}
+
+fn say_last(text: &str) {
+    let end_of_bar = if stderr().is_terminal() { "\n" } else { "" };
+    say_aside(&format!("{end_of_bar}netsplit: {text}"));
+}
+
+/// Prepares a sweep, or ends the process at its time limit. The run that fits a nemesis cannot be cut short, because the faults of
+/// all seeds depend on it.
+pub(crate) fn prepare_within<T>(time: Option<TimeLimit>, prepare: impl FnOnce() -> T) -> T {
+    let tick = || {
+        if time.is_some_and(|time| time.is_overdue()) {
+            say_last("undecided: --time ran out before the first seed, while the scenario was prepared");
+            leave(Exit::Undecided);
+        }
+    };
+    ticking(tick, prepare)
 }
 
 fn cancel() {
@@ -82,7 +124,9 @@ pub(crate) fn supervise(
     report: impl Fn() -> Exit + Sync,
 ) -> anyhow::Result<Exit> {
     IS_SUPERVISED.store(true, Ordering::SeqCst);
-    time.into_iter().for_each(|time| _ = TIME_LIMIT.set(time));
+    if let Some(time) = time {
+        _ = TIME_LIMIT.set(time);
+    }
     listen();
 
     let tick = || match CANCELLED.get() {

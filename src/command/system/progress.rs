@@ -1,34 +1,31 @@
-//! Lines of progress for a log, such as that of CI. A terminal has progress bars instead.
+//! The progress of a step that may be stuck in a run, so that another thread must show it.
 
-#![allow(clippy::disallowed_types, reason = "progress is reported in real time")]
+use super::interrupt::ticking;
+use super::terminal::{printable, progress_bar};
+use netsplit::check::report::ProgressLog;
 
-use super::terminal::say_aside;
-use std::io::{IsTerminal, stderr};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::time::Instant;
+/// Calls `work`, and meanwhile shows its `status` on the terminal or in the log.
+pub(crate) fn show<T>(log: ProgressLog, status: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
+    let bar = progress_bar(None, "{msg}");
+    let line = |seconds| format!("{} ({seconds}s)", printable(&status()));
+    let tick = || {
+        log.tick(line);
+        if log.seconds() > 0 {
+            bar.set_message(line(log.seconds()));
+        }
+    };
 
-/// The seconds between two lines.
-const PAUSE: u64 = 30;
-
-pub(crate) struct ProgressLog {
-    began: Instant,
-    lines: AtomicU64,
+    let result = ticking(tick, work);
+    bar.finish_and_clear();
+    result
 }
 
-impl ProgressLog {
-    pub(crate) fn start() -> ProgressLog {
-        ProgressLog { began: Instant::now(), lines: AtomicU64::new(0) }
-    }
+/// Like [`show`], for a status that does not change.
+pub(crate) fn during<T>(status: &str, work: impl FnOnce() -> T) -> T {
+    show(ProgressLog::of_command(), || status.to_string(), work)
+}
 
-    pub(crate) fn seconds(&self) -> u64 {
-        self.began.elapsed().as_secs()
-    }
-
-    /// Prints a line if one is due. `line` receives the seconds so far.
-    pub(crate) fn tick(&self, line: impl FnOnce(u64) -> String) {
-        let seconds = self.seconds();
-        if self.lines.fetch_max(seconds / PAUSE, Relaxed) < seconds / PAUSE && !stderr().is_terminal() {
-            say_aside(&format!("netsplit: {}", line(seconds)));
-        }
-    }
+/// Shows the progress of preparing a scenario, which may take a run to fit its nemesis.
+pub(crate) fn preparing<T>(work: impl FnOnce() -> T) -> T {
+    during("preparing the scenario", work)
 }

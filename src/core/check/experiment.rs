@@ -13,7 +13,7 @@ use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 use crate::simulation::programs::Programs;
-use crate::world::Lookups;
+use crate::world::{Lookups, World};
 use std::any::Any;
 
 /// A scenario with its faults and with what must hold.
@@ -82,6 +82,20 @@ pub enum Stop<'t> {
     At(&'t str),
 }
 
+/// How the caller of a run learns of its violations.
+#[derive(Clone, Copy)]
+pub struct Reporting<'r> {
+    /// Returns whether the caller would print a violation of this check. Wording one with names may take a second run.
+    pub is_wanted: &'r dyn Fn(&str) -> bool,
+    /// Receives a wanted violation of a state as it happens, since the run may never end.
+    pub at_once: Option<&'r dyn Fn(Checked)>,
+}
+
+impl Reporting<'_> {
+    /// All violations, in the verdicts of the run.
+    pub const AT_END: Reporting<'static> = Reporting { is_wanted: &|_| true, at_once: None };
+}
+
 /// A finished run and its verdicts.
 pub struct Run {
     /// The simulation at the end of the run.
@@ -133,6 +147,11 @@ impl<'t> Trial<'t> {
     /// A complete run of a case.
     pub fn case(case: &'t Case) -> Self {
         Trial { faults: Faults::Case(case), ..Trial::of(case.seed) }
+    }
+
+    #[inline]
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.interrupted.is_some_and(|interrupted| interrupted())
     }
 
     /// Returns the case that is run, if it is one.
@@ -187,18 +206,20 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns a failed check if setting up the scenario panics or the case does not fit the scenario.
     pub fn run(&self, trial: &Trial<'_>, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
-        self.run_with_evidence(trial, observe).map(|(run, _)| run)
+        self.run_with_evidence(trial, Reporting::AT_END, observe).map(|(run, _)| run)
     }
 
     pub(super) fn run_with_evidence(
         &self,
         trial: &Trial<'_>,
+        reporting: Reporting<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Evidence), Checked> {
         let (mut sim, mut plan, mut drawn, healed) = self.start(trial, observe)?;
         let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
-        let Judgement { mut checks, story, mut evidence } = self.judgement(&mut sim, trial, healed);
-        self.name_by_repeating(trial, sim.world(), &mut checks);
+        let Judgement { mut checks, story, mut evidence } =
+            self.judgement(&mut sim, trial, healed, reporting);
+        self.name_by_repeating(trial, sim.world(), &mut checks, reporting);
 
         for ((property, unmet), inconclusive) in
             self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
@@ -216,14 +237,31 @@ impl Experiment<'_> {
 
     /// Runs a simulation to its end and judges it. Everything is repaired at `healed`.
     pub fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
-        let Judgement { checks, story, .. } = self.judgement(sim, trial, healed);
+        let Judgement { checks, story, .. } = self.judgement(sim, trial, healed, Reporting::AT_END);
         (checks, story)
     }
 
-    fn judgement(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> Judgement {
+    fn judgement(
+        &self,
+        sim: &mut Engine,
+        trial: &Trial<'_>,
+        healed: Time,
+        reporting: Reporting<'_>,
+    ) -> Judgement {
+        let on_violation = |mut violated: Checked, world: &World| {
+            if let Some(at_once) = reporting.at_once
+                && (reporting.is_wanted)(&violated.name)
+                && !Programs::of(world).is_some_and(|programs| (programs.is_cancelled)())
+            {
+                self.name_in(world, &mut violated);
+                at_once(violated);
+            }
+        };
+        let judge = Judge::new(&self.properties, healed).on_violation(&on_violation);
+
         let seen = self.observe_promises(sim);
-        let mut judgement = self.judge_with_ids(sim, trial, healed, &seen);
-        self.name_at_end(sim, healed, &seen, &mut judgement.checks);
+        let mut judgement = self.judge_with_ids(sim, trial, healed, judge, &seen);
+        self.name_at_end(sim, healed, &seen, &mut judgement.checks, reporting);
         judgement
     }
 
@@ -235,24 +273,31 @@ impl Experiment<'_> {
     ) -> Result<(Engine, Vec<Checked>), Checked> {
         let (mut sim, _, _, healed) = self.start(trial, observe)?;
         let seen = self.observe_promises(&mut sim);
-        let Judgement { checks, .. } = self.judge_with_ids(&mut sim, trial, healed, &seen);
+        let judge = Judge::new(&self.properties, healed);
+        let Judgement { checks, .. } = self.judge_with_ids(&mut sim, trial, healed, judge, &seen);
         Ok((sim, checks))
     }
 
-    fn observe_promises(&self, sim: &mut Engine) -> Vec<usize> {
+    pub(super) fn observe_promises(&self, sim: &mut Engine) -> Vec<usize> {
         self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
     }
 
-    fn judge_with_ids(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time, seen: &[usize]) -> Judgement {
-        let judge = Judge::new(&self.properties, healed);
+    fn judge_with_ids(
+        &self,
+        sim: &mut Engine,
+        trial: &Trial<'_>,
+        healed: Time,
+        judge: Judge<'_>,
+        seen: &[usize],
+    ) -> Judgement {
         let Some(Programs { is_cancelled, .. }) = Programs::of(sim.world()) else {
             return self.finish(sim, trial, healed, judge, seen);
         };
 
-        let interrupted = || is_cancelled() || trial.interrupted.is_some_and(|interrupted| interrupted());
+        let interrupted = || is_cancelled() || trial.is_interrupted();
         let trial = Trial { interrupted: Some(&interrupted), ..*trial };
         let mut judgement = self.finish(sim, &trial, healed, judge, seen);
-        // The programs were stopped in the middle of a turn, so the run proves nothing.
+        // The programs were stopped in the middle of a turn, so the end of the run proves nothing.
         if is_cancelled() {
             judgement.checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
         }
@@ -272,7 +317,7 @@ impl Experiment<'_> {
         let (mut story, mut cut) = (String::new(), false);
         let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
             if !judge.ask(sim.world(), sim.now()) {
-                cut |= trial.interrupted.is_some_and(|interrupted| interrupted());
+                cut |= trial.is_interrupted();
                 return cut;
             }
             if story.is_empty() {

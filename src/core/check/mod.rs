@@ -244,8 +244,8 @@ impl<'a> Sweep<'a> {
 
     /// Ends the sweep after this much real time, or at its first failure as always. Without [`seeds`](Self::seeds), it runs until then.
     ///
-    /// How far the sweep gets depends on the machine, but a failure replays anywhere. Shrinking may exceed the limit by a tenth, or by
-    /// two seconds.
+    /// How far the sweep gets depends on the machine, but a failure replays anywhere. Runs in progress and shrinking may exceed
+    /// the limit by a tenth, or by two seconds. Then they are [cut off](crate::guide::sweep#long-sweeps).
     #[must_use]
     pub fn time(mut self, limit: Duration) -> Self {
         self.time_limit = Some(limit);

@@ -2,7 +2,7 @@
 //!
 //! Verdicts are reached with ids, so that names cannot change one. A violated check is then asked again, only for its reason.
 
-use super::experiment::{Experiment, Trial};
+use super::experiment::{Experiment, Reporting, Trial};
 use super::shrink::Failure;
 use crate::base::caught::caught;
 use crate::base::node::Names;
@@ -15,23 +15,35 @@ use crate::simulation::Engine;
 use crate::world::World;
 
 impl Experiment<'_> {
-    /// Rewords the reasons that the end of a run still shows. `seen` are the observers of the promises.
-    pub(super) fn name_at_end(&self, sim: &Engine, healed: Time, seen: &[usize], checks: &mut [Checked]) {
-        let (world, now) = (sim.world(), sim.now());
-        for check in checks.iter_mut() {
-            if let Some(property) = self.lacking_names(check, world)
-                && let Some(reason) = Reason::of(property, &property.start(), world)
-                && let Some(breach) = reworded(check, &reason)
-                && unnamed(&breach.how, world).is_empty()
-            {
-                check.breach = Some(breach);
-            }
+    /// Rewords the reason of a property, if this state shows it.
+    pub(super) fn name_in(&self, world: &World, check: &mut Checked) {
+        if let Some(property) = self.lacking_names(check, world)
+            && let Some(reason) = Reason::of(property, &property.start(), world)
+            && let Some(breach) = reworded(check, &reason)
+            && unnamed(&breach.how, world).is_empty()
+        {
+            check.breach = Some(breach);
         }
+    }
+
+    /// Rewords the reasons that the end of a run still shows. `seen` are the observers of the promises.
+    pub(super) fn name_at_end(
+        &self,
+        sim: &Engine,
+        healed: Time,
+        seen: &[usize],
+        checks: &mut [Checked],
+        reporting: Reporting<'_>,
+    ) {
+        let (world, now) = (sim.world(), sim.now());
+        wanted(checks, reporting).for_each(|check| self.name_in(world, check));
 
         let healed = if world.ready_at().is_some() { sim.quiet_from(healed) } else { now };
         let of_promises = checks.iter_mut().filter(|check| check.when == Promise::WHEN);
         for ((promise, seen), check) in self.promises.iter().zip(seen).zip(of_promises) {
-            let Some(breach) = &mut check.breach else { continue };
+            let Some(breach) = check.breach.as_mut().filter(|_| (reporting.is_wanted)(&check.name)) else {
+                continue;
+            };
             if breach.moments.is_empty() && unnamed(&breach.how, world).is_empty() {
                 continue;
             }
@@ -46,13 +58,18 @@ impl Experiment<'_> {
     }
 
     /// Rewords the other reasons, by repeating the trial up to their moments.
-    pub(super) fn name_by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
-        let is_interrupted = || trial.interrupted.is_some_and(|interrupted| interrupted());
-        for check in checks {
+    pub(super) fn name_by_repeating(
+        &self,
+        trial: &Trial<'_>,
+        world: &World,
+        checks: &mut [Checked],
+        reporting: Reporting<'_>,
+    ) {
+        for check in wanted(checks, reporting) {
             let Some(property) = self.lacking_names(check, world) else { continue };
             let Ok((mut sim, _, _, healed)) = self.start(trial, &mut Engine::detach_all) else { continue };
 
-            let memory = self.run_to_violation(&mut sim, healed, check, &mut |_| is_interrupted());
+            let memory = self.run_to_violation(&mut sim, healed, check, &mut |_| trial.is_interrupted());
             if let Some(reason) = Reason::of(property, &memory, sim.world())
                 && let Some(breach) = reworded(check, &reason)
             {
@@ -101,6 +118,10 @@ impl Experiment<'_> {
         check.breach.as_ref().filter(|breach| !unnamed(&breach.how, world).is_empty())?;
         self.properties.iter().find(|property| property.name == check.name)
     }
+}
+
+fn wanted<'c>(checks: &'c mut [Checked], reporting: Reporting<'_>) -> impl Iterator<Item = &'c mut Checked> {
+    checks.iter_mut().filter(move |check| !check.holds() && (reporting.is_wanted)(&check.name))
 }
 
 /// Returns the breach of a check with names, unless it was violated for another reason.

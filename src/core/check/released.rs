@@ -6,7 +6,7 @@ use super::finding::Finding;
 use super::harness::is_test;
 use super::search::rounds::Found;
 use super::shrink::{Case, Failure, Shrinking, Shrunk};
-use super::sweep::{Swept, replay};
+use super::sweep::{Swept, describe_stuck, replay};
 use super::tally::{Extent, Gap, SEEDS_FOR_ALL_KINDS};
 use super::{Scene, Sweep, regressions};
 use crate::base::time::Time;
@@ -105,7 +105,7 @@ impl Sweep<'_> {
     /// function of its seed.
     #[track_caller]
     pub fn report(&self) -> Report {
-        let Swept { tally, finding, .. } = self.sweep(&self.driver());
+        let Swept { tally, finding, stuck, .. } = self.sweep(&self.driver());
         let seeds = if self.time_limit.is_some() { tally.seeds } else { self.seeds.end - self.seeds.start };
         if let Some(finding) = finding {
             return Report {
@@ -122,7 +122,12 @@ impl Sweep<'_> {
             other => Some(other.to_string()),
         });
         let inert = tally.inert_kinds().filter(|_| seeds >= SEEDS_FOR_ALL_KINDS).map(str::to_string);
-        Report { seeds, violation: None, unreached: unreached.collect(), inert: inert.collect() }
+        Report {
+            seeds,
+            violation: None,
+            unreached: unreached.chain(stuck.map(describe_stuck)).collect(),
+            inert: inert.collect(),
+        }
     }
 
     /// Shrinks the failure of `seed`. Returns `None` if the seed does not fail or shrinking is disabled. See

@@ -51,6 +51,13 @@ impl Checked {
         Checked::new(name, when, Some(Breach { how, at, ..Breach::default() }))
     }
 
+    /// Returns the verdict that the state at some time violates a property.
+    #[cold]
+    fn of_state(property: &Property<'_>, reason: &str, at: Time) -> Checked {
+        let how = if reason.is_empty() { without_reason(at) } else { format!("{reason}, at {at}") };
+        Checked::violated(&property.name, property.when.word(), how, at)
+    }
+
     /// Returns whether this is the verdict on a property that must hold `when`.
     pub fn must_hold(&self, when: When) -> bool {
         self.when == when.word()
@@ -91,7 +98,11 @@ pub(crate) struct Judge<'j> {
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
     is_deserted: bool,
+    on_violation: Option<OnViolation<'j>>,
 }
+
+/// Receives the first violation of each property that must always hold, with the state that violates it.
+type OnViolation<'o> = &'o dyn Fn(Checked, &World);
 
 /// Most properties look at all nodes. With so many nodes they are evaluated only after every second event, with twice as
 /// many after every third, and so on, so that an event takes about the same time in all simulations.
@@ -127,7 +138,12 @@ impl<'j> Judge<'j> {
             events: 0,
             is_due: false,
             is_deserted: false,
+            on_violation: None,
         }
+    }
+
+    pub(crate) fn on_violation(self, on_violation: OnViolation<'j>) -> Self {
+        Judge { on_violation: Some(on_violation), ..self }
     }
 
     /// Returns a copy for a run in which everything heals at `healed`.
@@ -174,6 +190,9 @@ impl<'j> Judge<'j> {
             if holds != (property.when == When::Always) {
                 first.get_or_insert(now);
                 is_news |= !holds;
+                if let (Err(why), Some(on_violation)) = (&answer, self.on_violation) {
+                    on_violation(Checked::of_state(property, why, now), world);
+                }
             }
             self.settled &= holds || !is_eventual;
             if let Err(why) = answer {
@@ -223,14 +242,7 @@ impl<'j> Judge<'j> {
         let judged = |Judged { property, mut memory, first, reason, .. }: Judged<'_>| {
             let mut reached = property.when != When::Reachable || first.is_some();
             let breach = match property.when {
-                When::Always => first.map(|at| Breach {
-                    how: match reason.is_empty() {
-                        true => without_reason(at),
-                        false => format!("{reason}, at {at}"),
-                    },
-                    at,
-                    ..Breach::default()
-                }),
+                When::Always => first.and_then(|at| Checked::of_state(property, &reason, at).breach),
                 When::EventuallyAfterHeal if !self.settled && !is_over => {
                     reached = false;
                     None

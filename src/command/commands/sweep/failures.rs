@@ -4,8 +4,8 @@ use super::row::Failure;
 use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
-use crate::system::interrupt;
 use crate::system::terminal::{report, say_aside, warn};
+use crate::system::{interrupt, progress};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Options as Search;
@@ -52,7 +52,8 @@ impl Examination<'_> {
         let runner = self.runner;
         let seed = all[0].finding.seed();
         let has_page = || self.has_page && !interrupt::happened() && !interrupt::is_cancelled();
-        let again = all[0].rerun(runner, has_page() && seed.is_some())?;
+        let again =
+            progress::during("repeating the failure", || all[0].rerun(runner, has_page() && seed.is_some()))?;
         if interrupt::is_cancelled() {
             return Ok(());
         }
@@ -83,9 +84,10 @@ impl Examination<'_> {
     }
 }
 
-/// Saves the findings of the search that a cancellation has kept from being examined. No seed can replay them.
+/// Keeps the findings that a cancellation has left unexamined. Those of the search are saved, because no seed can replay them.
 pub(super) fn rescue(results: &mut SweepResults) {
     for row in &mut results.rows {
+        row.keep_pending();
         for Failure { found, file } in &mut row.failures {
             if found.rescue(row.runner) {
                 *file = save(row.runner, found, results.directory.as_mut());
@@ -104,7 +106,7 @@ pub(super) fn describe(shared: &Shared, all: bool) {
     for (row, runner) in shared.runners().iter().enumerate() {
         let told: Vec<Failure> = shared.lock().rows[row].told(all).cloned().collect();
         for mut failure in told.into_iter().take_while(|_| !interrupt::is_cancelled()) {
-            failure.found.finding.describe(&runner.experiment);
+            progress::during("tracing the failure", || failure.found.finding.describe(&runner.experiment));
             shared.lock().rows[row].update(failure);
         }
     }
@@ -144,7 +146,8 @@ pub(super) fn record_passing(shared: &Shared) -> Result<()> {
     let passing =
         shared.runners().into_iter().enumerate().filter(|(row, _)| has_passed(*row)).take(MAX_COMPARED);
     for (row, runner) in passing.take_while(|_| !interrupt::happened() && !interrupt::is_cancelled()) {
-        let finished = runner.run(&Trial::of(seed), &Observe::OVERVIEW)?;
+        let finished =
+            progress::during("recording a run", || runner.run(&Trial::of(seed), &Observe::OVERVIEW))?;
         runner.scenario.absent_types(&finished.metrics).iter().for_each(|warning| warn(warning));
         let run = whole(runner, &finished, seed, command(shared, row, seed), &warn)?;
         if !interrupt::is_cancelled() {

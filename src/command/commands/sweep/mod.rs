@@ -22,6 +22,7 @@ mod verdicts;
 use crate::Exit;
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
+use crate::system::progress::preparing;
 use crate::system::terminal::{has_lost_output, report, say};
 use anyhow::Result;
 use netsplit::check::driver::{Driver, FailFast, TimeLimit};
@@ -61,7 +62,9 @@ pub(crate) struct Options {
 pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let Options { plan, part, resume, report, .. } = options;
     let out = report.out.as_deref();
-    let mut rows = plan.rows(models, out.is_some(), &report.plots)?;
+    let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
+    let rows = || preparing(|| plan.rows(models, out.is_some(), &report.plots));
+    let mut rows = interrupt::prepare_within(time, rows)?;
     let directory = match part {
         Some(_) if !report.plots.plot.is_empty() => {
             anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")
@@ -75,7 +78,6 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume));
 
-    let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
     let driver = Driver {
         turns: progress.left(),
         // `netsplit merge` searches for all parts.

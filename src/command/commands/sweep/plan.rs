@@ -10,6 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::PathBuf;
 
+/// The seeds of a sweep that only `--time` ends.
+const ENDLESS: &str = "0..1000000000000";
+
 /// What a sweep runs. All of its parts have the same plan.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
 pub(crate) struct Plan {
@@ -22,7 +25,7 @@ pub(crate) struct Plan {
     pub(crate) others: Vec<PathBuf>,
     /// The seeds, without B: 0..1000
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..100")]
-    #[arg(default_value_if("time", ArgPredicate::IsPresent, "0..1000000000000"))]
+    #[arg(default_value_if("time", ArgPredicate::IsPresent, ENDLESS))]
     pub(crate) seeds: Range<u64>,
     /// Sweep once for each value of a key. Several --vary sweep all combinations, unless they are --together
     #[arg(long, value_name = "KEY=A,B,C", value_parser = vary)]
@@ -34,6 +37,11 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
+    /// Returns whether only `--time` limits the seeds.
+    pub(super) fn is_endless(&self) -> bool {
+        seeds(ENDLESS).as_ref() == Ok(&self.seeds)
+    }
+
     /// Returns the varied keys. The last of them is `scenario` if there are several.
     pub(crate) fn keys(&self) -> Vec<Key> {
         let paths = || [&self.input.scenario].into_iter().chain(&self.others);

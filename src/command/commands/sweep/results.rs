@@ -90,7 +90,7 @@ impl ReportOptions {
         }
 
         if interrupt::is_cancelled() && !interrupt::happened() {
-            warn("--time has cut off the runs in progress; they are missing from the results and the files");
+            warn("--time has cut off the runs in progress; they are missing from the counts and the files");
         }
 
         // The warnings are about the measures, which the report of a failure leaves out.

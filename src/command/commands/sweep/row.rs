@@ -22,6 +22,7 @@ use netsplit_scenario::file::UnknownRole;
 use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner};
+use std::collections::BTreeMap;
 
 pub(crate) struct Row {
     /// Keys and values.
@@ -32,6 +33,8 @@ pub(crate) struct Row {
     pub(crate) measured: Measured,
     /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
     pub(super) failures: Vec<Failure>,
+    /// The violations of seeds that do not count yet, and may never end, by seed.
+    pub(super) pending: BTreeMap<u64, Vec<Checked>>,
     /// The runs to show on the page of `--out`.
     pub(super) shown: Vec<page::Run>,
     /// Whether there was no exhaustive search, because a process reads its clock.
@@ -89,6 +92,7 @@ impl Plan {
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
                 runner: Box::leak(Box::new(runner)),
                 failures: Vec::new(),
+                pending: BTreeMap::new(),
                 shown: Vec::new(),
                 is_timed_only: false,
             })
@@ -101,6 +105,7 @@ impl Row {
     pub(super) fn add(&mut self, event: Event<Finished>) {
         match event {
             Event::Ran { seed, run } => {
+                self.pending.remove(&seed);
                 self.tally.merge(&run.tally);
                 self.measured.add(&run, self.runner.scenario.shown_types());
                 for violated in run.checks.iter().filter(|check| !check.holds()) {
@@ -108,13 +113,7 @@ impl Row {
                 }
             }
             Event::FailedAhead { seed, run } => {
-                if let Some(violated) = run.violated().filter(|it| self.failure_of(&it.name).is_none()) {
-                    self.add(Event::Found(Found {
-                        case: run.case(seed),
-                        violated: violated.clone(),
-                        way: Way::Seed,
-                    }));
-                }
+                self.pending.entry(seed).or_default().extend(run.violated().cloned());
             }
             Event::Found(Found { case, violated, way }) => {
                 self.tally.add_searched(&violated);
@@ -128,6 +127,23 @@ impl Row {
             Event::Remark(_) if self.runner.model.runs_programs() => {}
             Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
             Event::Remark(remark) => say_aside(&format!("netsplit: {remark}")),
+        }
+    }
+
+    /// Returns whether no finished seed violates a check.
+    pub(super) fn lacks_seed_for(&self, check: &str) -> bool {
+        self.tally.checks.iter().any(|it| it.name == check && it.violated == 0)
+    }
+
+    /// Reports the pending violations without their runs, unless a check has a failure.
+    pub(super) fn keep_pending(&mut self) {
+        for (seed, violations) in std::mem::take(&mut self.pending) {
+            for violated in violations {
+                if self.failure_of(&violated.name).is_none() {
+                    let case = Case { seed, ..Case::default() };
+                    self.add(Event::Found(Found { case, violated, way: Way::Seed }));
+                }
+            }
         }
     }
 

@@ -1,12 +1,13 @@
 //! Gives the rows of a sweep to the driver, shows its progress, and saves its runs from time to time.
 
+use super::row::Row;
 use super::state::{Shared, SweepResults};
 use crate::system::interrupt;
-use crate::system::progress::ProgressLog;
 use crate::system::terminal::{progress_bar, report, runs_bar, say_aside};
 use anyhow::Result;
 use netsplit::check::driver::{Driver, Ending, Event, Job, Phase};
-use netsplit::check::experiment::Trial;
+use netsplit::check::experiment::{Reporting, Trial};
+use netsplit::check::report::ProgressLog;
 use netsplit_scenario::runner::{Finished, Observe};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -44,7 +45,15 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
     };
 
     let observe = Observe { drain: true, ..Observe::METRICS };
-    let run = |row: usize, trial: &Trial<'_>| runners[row].run(trial, &observe);
+    let run = |row: usize, trial: &Trial<'_>| {
+        let reporting = Reporting {
+            is_wanted: &|check| shared.lock().rows[row].lacks_seed_for(check),
+            at_once: Some(&|violated| {
+                shared.lock().rows[row].pending.entry(trial.seed).or_default().push(violated)
+            }),
+        };
+        runners[row].run_with(trial, &observe, reporting, &|_| {})
+    };
     let mut add = |row: usize, event: Event<Finished>| {
         bar.inc(matches!(event, Event::Ran { .. }).into());
         shared.lock().rows[row].add(event);
@@ -53,19 +62,20 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         interrupt::ticking(tick, || Driver { progress, ..driver.clone() }.run(&jobs, &run, &mut add));
     bar.finish_and_clear();
 
-    end(&mut shared.lock(), ending?, watcher.is_stuck());
+    end(&mut shared.lock(), ending?);
     Ok(())
 }
 
 /// Records the end of the driver. A time limit decides how many seeds the sweep has.
-fn end(results: &mut SweepResults, ending: Ending, is_stuck: bool) {
+fn end(results: &mut SweepResults, ending: Ending) {
     results.ending = Some(ending);
-    if ending == Ending::Cancelled && !interrupt::happened() && !is_stuck {
-        results.ending = Some(Ending::TimeIsUp);
+    for row in &mut results.rows {
+        // How far the seeds after the first failure got depends on the threads.
+        if ending == Ending::FailedFast { row.pending.clear() } else { row.keep_pending() }
     }
-    if results.ending == Some(Ending::TimeIsUp) {
+    if ending == Ending::TimeIsUp {
         let seeds = results.rows.iter().map(|row| row.tally.seeds).min().unwrap_or(0);
-        results.plan.seeds.end = results.plan.seeds.start + seeds.max(1);
+        results.plan.seeds.end = results.plan.seeds.start + seeds;
     }
 
     // Shrinking can take long, and may be killed.
@@ -81,49 +91,23 @@ struct Watcher {
     /// The second of the last checkpoint, and its number of runs.
     saved_at: u64,
     saved_runs: u64,
-    /// The runs at the last tick, the ticks since one has finished, and the max of those before.
-    runs: u64,
-    wait: u64,
-    longest_wait: u64,
 }
 
 impl Watcher {
     fn new(runs: u64) -> Watcher {
-        Watcher {
-            log: ProgressLog::start(),
-            has_announced: false,
-            saved_at: 0,
-            saved_runs: runs,
-            runs,
-            wait: 0,
-            longest_wait: 0,
-        }
-    }
-
-    /// Returns whether the next seed takes much longer than any before. A time limit also cuts off ordinary seeds, if they are slow.
-    fn is_stuck(&self) -> bool {
-        self.wait > 3 * (self.longest_wait + 1)
+        Watcher { log: ProgressLog::of_command(), has_announced: false, saved_at: 0, saved_runs: runs }
     }
 
     /// `doing` ends a line of progress.
     fn tick(&mut self, results: &mut SweepResults, doing: &str) {
         let runs = results.runs();
-        if runs > self.runs || results.is_searching {
-            self.longest_wait = self.longest_wait.max(self.wait);
-            (self.runs, self.wait) = (runs, 0);
-        } else {
-            self.wait += 1;
-        }
         self.log.tick(|seconds| format!("{runs} runs in {seconds}s, {} failing{doing}", results.failing()));
 
-        let first = results.rows.iter().find_map(|row| Some((row, &row.failures.first()?.found.finding)));
-        if let Some((row, finding)) = first.filter(|_| !self.has_announced && self.log.seconds() >= SHORT) {
-            let replay = finding.seed().map(|seed| format!(": {}", results.plan.run_line(seed, &row.values)));
-            let (check, origin) = (finding.check(), finding.origin());
-            say_aside(&format!(
-                "netsplit: first failure: `{check}`, found {origin}{}",
-                replay.unwrap_or_default()
-            ));
+        if !self.has_announced
+            && self.log.seconds() >= SHORT
+            && let Some(failure) = results.rows.iter().find_map(|row| first_failure(results, row))
+        {
+            say_aside(&format!("netsplit: first failure: {failure}"));
             self.has_announced = true;
         }
 
@@ -132,4 +116,20 @@ impl Watcher {
             (self.saved_at, self.saved_runs) = (self.log.seconds(), runs);
         }
     }
+}
+
+/// Describes a failure of a row in one line, even if its run has not ended.
+fn first_failure(results: &SweepResults, row: &Row) -> Option<String> {
+    let of_seed = |check: &str, seed| {
+        format!("`{check}`, found under seed {seed}: {}", results.plan.run_line(seed, &row.values))
+    };
+    let Some(finding) = row.failures.first().map(|failure| &failure.found.finding) else {
+        let (seed, violations) = row.pending.first_key_value()?;
+        return Some(of_seed(&violations.first()?.name, *seed));
+    };
+
+    Some(match finding.seed() {
+        Some(seed) => of_seed(finding.check(), seed),
+        None => format!("`{}`, found {}", finding.check(), finding.origin()),
+    })
 }

@@ -99,21 +99,36 @@ impl SweepResults {
                 ));
             }
             Extent::Incomplete => {
-                let seed = from + done / self.rows.len() as u64;
-                let stuck = if self.is_searching {
-                    "a run of the search".to_string()
-                } else {
-                    format!("seed {seed}")
-                };
-                return Some(format!("undecided: {stuck} did not end within --time; finished {done} runs"));
+                let word = if self.status() == Status::Failed { "incomplete" } else { "undecided" };
+                return Some(format!(
+                    "{word}: {} did not end within --time; finished {done} runs",
+                    self.stuck_run()
+                ));
             }
             Extent::Sample => "stopped after the first failure",
             Extent::Interrupted => "interrupted",
         };
+
+        let of_all = if self.plan.is_endless() { String::new() } else { format!(" of {all}") };
         Some(match self.rows.len() {
-            1 => format!("{why}: finished {done} of {all} seeds, {from}..{}", from + done),
-            _ => format!("{why}: finished {done} of {all} runs"),
+            1 => format!("{why}: finished {done}{of_all} seeds, {from}..{}", from + done),
+            _ => format!("{why}: finished {done}{of_all} runs"),
         })
+    }
+
+    fn stuck_run(&self) -> String {
+        if self.is_searching && self.ending.is_none() {
+            return "a run of the search".to_string();
+        }
+
+        // Rows take turns.
+        let row = self.rows.iter().min_by_key(|row| row.tally.seeds).expect("a sweep has a row");
+        let seed = self.plan.seeds.start + row.tally.seeds;
+        if row.values.is_empty() {
+            format!("seed {seed}")
+        } else {
+            format!("seed {seed} with {}", row.settings())
+        }
     }
 
     /// Saves the runs so far, if there is a directory for them.

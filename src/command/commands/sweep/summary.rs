@@ -282,7 +282,9 @@ pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
 pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let rows = &sweep.rows;
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
-    say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &format!("seeds {from}..{to}"));
+    let seeds =
+        if sweep.plan.is_endless() { format!("seeds from {from}") } else { format!("seeds {from}..{to}") };
+    say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds);
 
     let mut told: Vec<&Failure> = Vec::new();
     for row in rows.iter().filter(|row| is_verbose || row.values.is_empty()) {

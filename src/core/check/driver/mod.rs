@@ -3,6 +3,7 @@
 //! Seeds run in parallel and are reported in order, so no result depends on the number of threads.
 
 mod find;
+mod pace;
 mod time_limit;
 mod turns;
 
@@ -12,7 +13,7 @@ pub use find::Outcome;
 pub use time_limit::TimeLimit;
 
 use crate::check::experiment::{Experiment, Trial};
-use crate::check::search::rounds::{Found, Rounds};
+use crate::check::search::rounds::{FIRST_SEEDS, Found, Rounds};
 use crate::check::tally::Tally;
 use std::cell::RefCell;
 use std::ops::Range;
@@ -41,9 +42,9 @@ pub struct Driver<'d> {
     /// Leaves out the exhaustive search, which is the same for all seeds.
     pub skips_exhaustive: bool,
     pub fail_fast: FailFast,
-    /// At this limit, all jobs get the same number of seeds, and at least one.
+    /// At this limit, all jobs get the same number of seeds, and at least one. Once it is overdue, runs are cut off.
     pub time: Option<TimeLimit>,
-    /// Ends the sweep at once, and discards the runs in progress.
+    /// Ends the sweep at once, and cuts off the runs in progress.
     pub is_cancelled: &'d (dyn Fn() -> bool + Sync),
     /// Called before each run.
     pub progress: &'d (dyn Fn(Phase) + Sync),
@@ -69,7 +70,7 @@ pub enum Event<R> {
         seed: u64,
         run: R,
     },
-    /// A seed has failed, but an earlier one was cancelled. It must not count, so that the sweep can be resumed.
+    /// A seed has failed, but it or an earlier one was cut off. It must not count, so that the sweep can be resumed.
     FailedAhead {
         seed: u64,
         run: R,
@@ -87,6 +88,8 @@ pub enum Ending {
     Finished,
     FailedFast,
     TimeIsUp,
+    /// The time limit has cut off the first seed, or one that took much longer than any other.
+    Stuck,
     Cancelled,
 }
 
@@ -130,9 +133,11 @@ impl<'d> Driver<'d> {
         report: &mut Report<'_, R>,
     ) -> Result<Ending, E> {
         let mut turns = Turns::new(self, jobs);
-        if self.time.is_some() {
-            // The runs that plan the search may take all the time.
-            turns.take([self.threads.div_ceil(jobs.len().max(1)) as u64].into_iter(), run, report)?;
+        // The runs that plan the search report nothing, and may take all the time.
+        let plans = self.search_states > 0 && jobs.iter().any(|job| job.experiment.faults.nemesis.is_some());
+        if plans && self.turns.start == 0 {
+            let seeds = self.threads.div_ceil(jobs.len()) as u64;
+            turns.take([seeds.clamp(1, FIRST_SEEDS)].into_iter(), run, report)?;
         }
 
         let mut searches: Vec<Option<Rounds<'_>>> = jobs.iter().map(|job| self.rounds(job, &turns)).collect();

@@ -18,6 +18,10 @@ impl TimeLimit {
         TimeLimit { began: Instant::now(), limit, shrinks }
     }
 
+    pub(super) fn elapsed(&self) -> Duration {
+        self.began.elapsed()
+    }
+
     pub fn is_up(&self) -> bool {
         self.began.elapsed() >= self.limit
     }

@@ -1,14 +1,16 @@
 //! The loop over seeds: takes turns in parallel, and reports them in order.
 
+use super::pace::Pace;
 use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
 use crate::check::experiment::Trial;
 use crate::check::search::Watchdog;
 use crate::check::seeds::in_parallel;
 use crate::check::tally::Tally;
+use crate::judging::property::When;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The max number of runs of each thread that wait for a slow one. They have all their metrics.
 const MAX_WAITING: usize = 256;
@@ -24,6 +26,15 @@ pub(super) struct Turns<'t> {
     end: u64,
     /// For each job, the lowest turn that has failed. A finding of the search counts for the last turn before it.
     failed: Vec<AtomicU64>,
+    pace: Mutex<Pace>,
+}
+
+/// The result of a turn.
+enum Taken<R, E> {
+    Skipped,
+    Finished(Result<R, E>),
+    /// Has the run if it violated a check before the cut.
+    Cut(Option<R>),
 }
 
 impl<'t> Turns<'t> {
@@ -43,6 +54,7 @@ impl<'t> Turns<'t> {
             next: driver.turns.start.min(end),
             end,
             failed: jobs.iter().zip(0..).map(failed).collect(),
+            pace: Mutex::default(),
         }
     }
 
@@ -88,36 +100,37 @@ impl<'t> Turns<'t> {
         let ends = ends.map(|seeds| seeds.saturating_mul(self.count()));
         let end = ends.filter(|end| *end > first).fold(self.end, u64::min);
 
-        // Runs that finish before an earlier one wait in the map. A cancelled run leaves a hole, which ends the reports.
+        // Runs that finish before an earlier one wait in the map. A run that was cut off ends the reports.
         let queue = Mutex::new((Ok(first), BTreeMap::new(), report));
         let is_over = AtomicBool::new(false);
         let goes_on = |task: u64| !is_over.load(SeqCst) && self.ending_before(first + task).is_none();
         in_parallel(end - first, self.driver.threads, &goes_on, &|task| {
-            let result = self.run(first + task, run);
-            if (self.driver.is_cancelled)() {
-                return;
-            }
-            is_over.fetch_or(matches!(result, Some(Err(_))), SeqCst);
+            let taken = self.run(first + task, run);
+            is_over.fetch_or(matches!(taken, Taken::Finished(Err(_))), SeqCst);
 
             let (next, waiting, report) = &mut *queue.lock().unwrap_or_else(PoisonError::into_inner);
-            waiting.insert(first + task, result);
+            waiting.insert(first + task, taken);
             is_over.fetch_or(waiting.len() / MAX_WAITING >= self.driver.threads.max(1), SeqCst);
             while let Ok(turn) = *next
-                && let Some(result) = waiting.remove(&turn)
+                && !matches!(waiting.get(&turn), Some(Taken::Cut(_)))
+                && let Some(taken) = waiting.remove(&turn)
             {
                 *next = Ok(turn + 1);
-                match result.zip(self.needed_seed(turn)) {
-                    Some((Ok(run), seed)) => report(self.index(turn), Event::Ran { seed, run }),
-                    Some((Err(error), _)) => *next = Err(error),
-                    None => {}
+                match (taken, self.needed_seed(turn)) {
+                    (Taken::Finished(Ok(run)), Some(seed)) => {
+                        report(self.index(turn), Event::Ran { seed, run })
+                    }
+                    (Taken::Finished(Err(error)), Some(_)) => *next = Err(error),
+                    _ => {}
                 }
             }
         });
 
         let (next, waiting, report) = queue.into_inner().unwrap_or_else(PoisonError::into_inner);
         self.next = next?;
-        for (turn, result) in waiting {
-            if let Some((Ok(run), seed)) = result.zip(self.needed_seed(turn))
+        for (turn, taken) in waiting {
+            if let Taken::Finished(Ok(run)) | Taken::Cut(Some(run)) = taken
+                && let Some(seed) = self.needed_seed(turn)
                 && run.as_ref().failing > 0
             {
                 report(self.index(turn), Event::FailedAhead { seed, run });
@@ -127,28 +140,52 @@ impl<'t> Turns<'t> {
     }
 
     /// Runs a turn, unless it is not needed.
-    fn run<R: AsRef<Tally>, E>(&self, turn: u64, run: RunTrial<'_, R, E>) -> Option<Result<R, E>> {
-        let seed = self.needed_seed(turn)?;
-        (self.driver.progress)(Phase::Seeds);
+    fn run<R: AsRef<Tally>, E>(&self, turn: u64, run: RunTrial<'_, R, E>) -> Taken<R, E> {
+        let Some(seed) = self.needed_seed(turn) else { return Taken::Skipped };
+        let &Driver { time, is_cancelled, progress, .. } = self.driver;
+        progress(Phase::Seeds);
 
-        let goes_on = || !(self.driver.is_cancelled)() && self.needed_seed(turn).is_some();
+        let began = time.map(|time| time.elapsed());
+        let goes_on = || !is_cancelled() && !self.is_overdue() && self.needed_seed(turn).is_some();
         let watchdog = Watchdog::new(&goes_on);
         let result =
             run(self.index(turn), &Trial { interrupted: Some(&|| watchdog.tick()), ..Trial::of(seed) });
+        if self.needed_seed(turn).is_none() {
+            return Taken::Skipped;
+        }
+
+        let is_cut = watchdog.has_fired() || is_cancelled();
+        if let Some((time, began)) = time.zip(began) {
+            self.pace().add(time.elapsed() - began, is_cut);
+        }
+        if is_cut {
+            return Taken::Cut(result.ok().filter(|run| has_violated_state(run.as_ref())));
+        }
 
         if result.as_ref().is_ok_and(|run| run.as_ref().failing > 0) {
             self.failed[self.index(turn)].fetch_min(turn, SeqCst);
         }
-        Some(result)
+        Taken::Finished(result)
+    }
+
+    fn is_overdue(&self) -> bool {
+        self.driver.time.is_some_and(|time| time.is_overdue())
+    }
+
+    fn pace(&self) -> MutexGuard<'_, Pace> {
+        self.pace.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn ending_before(&self, turn: u64) -> Option<Ending> {
-        if (self.driver.is_cancelled)() {
+        // The command enforces its time limit by a cancellation.
+        if (self.driver.is_cancelled)() && !self.is_overdue() {
             Some(Ending::Cancelled)
         } else if (0..self.jobs.len()).all(|index| self.last_needed(index) < turn) {
             Some(Ending::FailedFast)
         } else if turn >= self.end {
             Some(Ending::Finished)
+        } else if self.is_overdue() {
+            Some(if turn < self.count() || self.pace().is_stuck() { Ending::Stuck } else { Ending::TimeIsUp })
         } else {
             (turn > 0 && turn.is_multiple_of(self.count()) && self.is_late()).then_some(Ending::TimeIsUp)
         }
@@ -181,4 +218,9 @@ impl<'t> Turns<'t> {
     fn count(&self) -> u64 {
         self.jobs.len() as u64
     }
+}
+
+/// Unlike a violation in a history, one in a state cannot be due to an early end of its run.
+fn has_violated_state(tally: &Tally) -> bool {
+    tally.checks.iter().any(|check| check.violated > 0 && check.when == When::Always.word())
 }

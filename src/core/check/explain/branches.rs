@@ -67,7 +67,7 @@ impl Experiment<'_> {
 
     fn trunk(&self, case: &Case) -> Option<Trunk<'_>> {
         let (mut sim, _, _, healed) = self.start(&Trial::case(case), &mut Engine::detach_all).ok()?;
-        let seen = self.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect();
+        let seen = self.observe_promises(&mut sim);
         Some(Trunk { sim, judge: Judge::new(&self.properties, healed), seen })
     }
 

@@ -34,6 +34,15 @@ pub struct Explained {
     pub decided: Decided,
 }
 
+/// The first parts of an [`Explained`].
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Partial<'p> {
+    failure: &'p Failure,
+    shrunk: Option<&'p Shrunk>,
+    causes: Option<&'p Causes>,
+}
+
 impl Sweep<'_> {
     /// Explains the run of a seed. Its `Display` output says which single faults a run that passes would not survive; or what
     /// caused a failure, how a run without the cause differs, and when the failure was decided.
@@ -85,16 +94,36 @@ impl Experiment<'_> {
         shrinking: Options,
         effort: &Effort<'_>,
     ) -> Option<Explained> {
+        self.explain_in_steps(case, violated, shrinking, effort, &|_| {})
+    }
+
+    /// Like [`explain`](Self::explain), and calls `on_step` after each step with the results so far.
+    #[doc(hidden)]
+    pub fn explain_in_steps(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        shrinking: Options,
+        effort: &Effort<'_>,
+        on_step: &dyn Fn(Partial<'_>),
+    ) -> Option<Explained> {
+        let failure = Failure::of(violated);
         let interrupted = || !(effort.goes_on)();
         let shrunk = (shrinking.runs > 0)
             .then(|| self.shrink(case, violated, shrinking, &|_| {}, &interrupted))
             .flatten();
+        let partial = Partial { failure: &failure, shrunk: shrunk.as_ref(), causes: None };
+        on_step(partial);
+
         let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
         let causes = self.causes(small, violated, effort)?;
+        // After an early end, a suspect that was not tried would count as no cause.
+        on_step(Partial { causes: Some(&causes).filter(|_| !interrupted()), ..partial });
+
         let without = causes.causes.first().map(|cause| &cause.passing);
         let difference = without.and_then(|passing| self.compare(small, (self, passing)).ok());
         let decided = self.decided(case, violated, effort)?;
-        Some(Explained { failure: Failure::of(violated), shrunk, causes, difference, decided })
+        Some(Explained { failure, shrunk, causes, difference, decided })
     }
 }
 
@@ -110,15 +139,22 @@ impl fmt::Display for Explanation {
 impl fmt::Display for Explained {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Explained { failure, shrunk, causes, difference, decided } = self;
+        Partial { failure, shrunk: shrunk.as_ref(), causes: Some(causes) }.fmt(f)?;
+        if let (Some(difference), Some(cause)) = (difference, causes.causes.first()) {
+            writeln!(f, "\nwith (-) and without (+) the first of them: {}\n{difference}", cause.what)?;
+        }
+        write!(f, "\n{decided}")
+    }
+}
+
+impl fmt::Display for Partial<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Partial { failure, shrunk, causes } = self;
         writeln!(f, "`{}` is violated: {}", failure.property, failure.how)?;
         if let Some(Shrunk { case, .. }) = shrunk {
             writeln!(f, "\nthe smallest run found that fails in the same way")?;
             case.describe(&Names::current()).iter().try_for_each(|line| writeln!(f, "    {line}"))?;
         }
-        writeln!(f, "\n{causes}")?;
-        if let (Some(difference), Some(cause)) = (difference, causes.causes.first()) {
-            writeln!(f, "\nwith (-) and without (+) the first of them: {}\n{difference}", cause.what)?;
-        }
-        write!(f, "\n{decided}")
+        causes.iter().try_for_each(|causes| writeln!(f, "\n{causes}"))
     }
 }

@@ -15,6 +15,8 @@ mod single;
 pub use causes::{Cause, Causes, Suspect};
 pub use comparison::{Comparison, Row};
 pub use decided::{Decided, Moment};
+#[doc(hidden)]
+pub use explanation::Partial;
 pub use explanation::{Explained, Explanation};
 pub use log::Event;
 pub use single::{SingleFault, SingleFaults, Weakness};

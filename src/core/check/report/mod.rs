@@ -2,9 +2,11 @@
 
 mod cause;
 mod document;
+mod progress;
 mod rust_test;
 pub mod terminal;
 mod wrap;
 
 pub use cause::Cause;
 pub use document::Document;
+pub use progress::ProgressLog;

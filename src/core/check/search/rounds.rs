@@ -20,7 +20,7 @@ use std::ops::Range;
 const FIRST_EVENTS: u64 = 1 << 19;
 const MAX_EVENTS: u64 = 1 << 23;
 /// The first round has at least so many seeds, and the largest so many, to keep threads busy.
-const FIRST_SEEDS: u64 = 16;
+pub(crate) const FIRST_SEEDS: u64 = 16;
 const MAX_SEEDS: u64 = 256;
 /// The seeds of the first round without a nemesis. The second has all others.
 const FIRST_SEEDS_WITHOUT_NEMESIS: u64 = 1_000;

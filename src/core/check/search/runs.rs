@@ -51,7 +51,7 @@ impl<'g> Watchdog<'g> {
         self.events.load(Relaxed)
     }
 
-    pub(super) fn has_fired(&self) -> bool {
+    pub(crate) fn has_fired(&self) -> bool {
         self.has_fired.load(Relaxed)
     }
 

@@ -1,12 +1,11 @@
 //! Fails a test with its finding.
 
-use super::progress::Progress;
 use super::replay;
 use crate::check::driver::TimeLimit;
 use crate::check::experiment::{Run, Stop, Trial};
 use crate::check::finding::Finding;
 use crate::check::regressions::{KEEP, Place};
-use crate::check::report::{Document, terminal};
+use crate::check::report::{Document, ProgressLog, terminal};
 use crate::check::shrink::{self, Case, Failure, Shrinking};
 use crate::check::tally::Extent;
 use crate::check::{Sweep, harness};
@@ -73,13 +72,14 @@ impl Sweep<'_> {
         news.command("  replay  ", &replay);
         terminal::say(&news);
 
-        let log = Progress::of_shrinking();
+        // The line has the replay command, because Ctrl-C loses the captured output of a test.
+        let log = ProgressLog::of_test(harness::test()).early();
         let progress = &|shrink::Progress { runs, items }| {
             log.tick(|_| format!("{found}; {items} faults are left after {runs} runs\n  replay  {replay}"));
         };
         let is_stopped = &|| time.is_some_and(|time| time.is_overdue());
-        finding
-            .shrink(&self.experiment, &Shrinking { progress, is_stopped, ..Shrinking::new(self.shrinking) });
+        let shrinking = Shrinking { options: self.shrinking, progress, is_stopped, is_cancelled: is_stopped };
+        finding.shrink(&self.experiment, &shrinking);
     }
 
     /// Runs a case of the environment in place of the sweep.

@@ -2,7 +2,6 @@
 
 mod failure;
 mod page;
-mod progress;
 #[cfg(feature = "checker")]
 mod promises;
 pub(super) mod replay;
@@ -11,12 +10,14 @@ mod summary;
 
 use crate::check::Sweep;
 use crate::check::driver::{Driver, FailFast, TimeLimit};
+use crate::check::experiment::Trial;
 use crate::check::regressions::Place;
-use crate::check::report::terminal;
+use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
 use crate::check::tally::{Allowed, Extent, Policy, SEEDS_FOR_ALL_KINDS, Tally, Verdicts};
 use replay::Replay;
 pub(super) use seeds::Swept;
+pub(super) use summary::describe_stuck;
 
 impl Sweep<'_> {
     /// Runs the sweep.
@@ -57,9 +58,14 @@ impl Sweep<'_> {
             return;
         }
 
-        let Swept { tally, finding, remarks } = self.sweep(&driver);
+        let Swept { tally, finding, remarks, stuck } = self.sweep(&driver);
         if let Some(finding) = finding {
             self.fail(finding, &place, driver.time);
+        }
+        if let Some(seed) = stuck {
+            let mut report = Document::from(format!("netsplit: undecided: {}", describe_stuck(seed)));
+            report.command("  replay  ", replay::line(&Trial::of(seed), place.number));
+            terminal::fail(&report);
         }
         self.assert_evidence(&tally, extent);
         if extent == Extent::Whole {

@@ -1,16 +1,14 @@
 //! Gives the seeds of a [`Sweep`] to the driver, and collects the results.
 
-use super::progress::Progress;
 use crate::base::sorted::Set;
-use crate::check::Sweep;
-use crate::check::driver::{Counted, Driver, Event, FailFast, Job, Outcome, Remark};
+use crate::check::driver::{Counted, Driver, Ending, Event, FailFast, Job, Outcome, Remark};
 use crate::check::experiment::{Run, Stop, Trial};
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Signature};
-use crate::check::report::terminal;
+use crate::check::report::{ProgressLog, terminal};
 use crate::check::search::rounds::Found;
 use crate::check::tally::Tally;
-use crate::check::twice;
+use crate::check::{Sweep, harness, twice};
 use crate::faults::nemesis::Nemesis;
 use crate::judging::judge::Checked;
 use crate::observe::impact::Impact;
@@ -24,6 +22,8 @@ pub(crate) struct Swept {
     /// The first violation.
     pub(crate) finding: Option<Finding>,
     pub(crate) remarks: Set<Remark>,
+    /// The seed that was [stuck](Ending::Stuck) at the time limit.
+    pub(crate) stuck: Option<u64>,
 }
 
 /// The two runs of a seed under [`Sweep::twice`] differ.
@@ -43,7 +43,7 @@ impl Sweep<'_> {
         let stop = if counts_all { Stop::Never } else { Stop::AtFirst };
         let run = |_, trial: &Trial<'_>| self.count(&Trial { stop, ..*trial }, counts_faults.load(Relaxed));
 
-        let (log, seeds) = (Progress::of_seeds(), AtomicU64::new(0));
+        let (log, seeds) = (ProgressLog::of_test(harness::test()), AtomicU64::new(0));
         let progress = |_| log.tick(|seconds| format!("{} seeds in {seconds}s", seeds.load(Relaxed)));
         let mut report = |_, event: Event<Counted>| {
             if let Event::Remark(remark) = &event {
@@ -58,9 +58,8 @@ impl Sweep<'_> {
         };
 
         let driver = Driver { progress: &progress, ..driver.clone() };
-        if let Err(Differs { seed }) =
-            driver.run(&[Job::new(&self.experiment, self.seeds.clone())], &run, &mut report)
-        {
+        let ending = driver.run(&[Job::new(&self.experiment, self.seeds.clone())], &run, &mut report);
+        if let Err(Differs { seed }) = ending {
             let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
             let has_programs = (self.experiment.scenario)(seed).world().styles().any(Style::is_program);
             let detail = twice::describe(difference.as_ref(), has_programs);
@@ -72,7 +71,8 @@ impl Sweep<'_> {
         let Outcome { tally, found, remarks, left_out } = outcome;
         let finding = found
             .map(|Found { case, violated, way }| Finding::new(&self.experiment, Some(way), case, violated));
-        Swept { tally, finding, remarks: remarks.into_iter().chain(left_out).collect() }
+        let stuck = matches!(ending, Ok(Ending::Stuck)).then(|| self.seeds.start + tally.seeds);
+        Swept { tally, finding, stuck, remarks: remarks.into_iter().chain(left_out).collect() }
     }
 
     pub(crate) fn run_seed(&self, seed: u64, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
@@ -101,7 +101,9 @@ impl Sweep<'_> {
             digest = self.twice.then(|| sim.observe_digest());
         });
         let Ok((run, tally)) = &mut counted else { return Ok(Counted::new(seed, counted)) };
-        if digest.is_some_and(|digest| self.signature(trial) != Some(Signature::of(&run.sim, digest))) {
+        if digest.is_some_and(|digest| self.signature(trial) != Some(Signature::of(&run.sim, digest)))
+            && !trial.is_interrupted()
+        {
             return Err(Differs { seed });
         }
 

@@ -136,6 +136,10 @@ impl Sweep<'_> {
     }
 }
 
+pub(crate) fn describe_stuck(seed: u64) -> String {
+    format!("seed {seed} did not end within the limit of time()")
+}
+
 /// Lists distinct names in backticks.
 fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
     let names: Set<&str> = names.into_iter().collect();

@@ -2,7 +2,7 @@
 
 use super::requests::RequestObserver;
 use super::{CheckTally, Tally, Unjudged};
-use crate::check::experiment::{Experiment, Run, Trial};
+use crate::check::experiment::{Experiment, Reporting, Run, Trial};
 use crate::faults::nemesis::Drawn;
 use crate::judging::inconclusive::Inconclusive;
 use crate::judging::judge::Checked;
@@ -21,8 +21,18 @@ impl Experiment<'_> {
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Tally), Checked> {
+        self.count_reporting(trial, Reporting::AT_END, observe)
+    }
+
+    /// Like [`count`](Self::count), for a caller that wants violations earlier, or not all of them.
+    pub fn count_reporting(
+        &self,
+        trial: &Trial<'_>,
+        reporting: Reporting<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Run, Tally), Checked> {
         let mut requests = None;
-        let (run, evidence) = self.run_with_evidence(trial, &mut |sim| {
+        let (run, evidence) = self.run_with_evidence(trial, reporting, &mut |sim| {
             observe(sim);
             requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
         })?;
