@@ -22,6 +22,7 @@ pub mod regressions;
 mod released;
 #[doc(hidden)]
 pub mod report;
+mod reproduce;
 pub mod scene;
 #[doc(hidden)]
 pub mod search;

@@ -1,0 +1,79 @@
+//! Runs cases that are to show a known violation again, for the shrinker and for explanations.
+
+use super::experiment::{Experiment, Stop, Trial};
+use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
+use crate::base::caught::caught;
+use crate::base::time::{Time, seconds};
+use crate::judging::judge::Checked;
+use crate::judging::property::When;
+
+impl Experiment<'_> {
+    /// Returns the parameters of a run that is to violate `violated` again. If the property must always hold, the run ends
+    /// when it is violated, or some time after the original violation.
+    pub(super) fn trial_of<'t>(&self, case: &'t Case, violated: &'t Checked) -> Trial<'t> {
+        let mut limit = Time::MAX;
+        if let Some(breach) = violated.breach.as_ref().filter(|_| violated.must_hold(When::Always)) {
+            limit = breach.at + breach.at.since(Time::ZERO) / 2 + seconds(1);
+        }
+        Trial { stop: Stop::At(&violated.name), limit, ..Trial::case(case) }
+    }
+
+    /// Runs a case. Returns how it violates `violated`, if it does, and a recording of the run if `listens`. The reason
+    /// has ids.
+    pub(super) fn repeat(&self, case: &Case, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
+        self.repeat_trial(&self.trial_of(case, violated), violated, listens)
+    }
+
+    fn repeat_trial(&self, trial: &Trial<'_>, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
+        let mut listener = None;
+        let run = self.run_with_ids(trial, &mut |sim| {
+            sim.detach_all();
+            listener = listens.then(|| sim.observe(Listener::default()));
+        });
+        let Ok((sim, checks)) = run else { return Default::default() };
+        let same = checks.iter().find(|check| check.name == violated.name && !check.holds());
+        let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
+        (same.map(Failure::of), heard)
+    }
+
+    /// Shrinks a case that violates `violated`. Returns `None` if the violation does not occur again.
+    pub fn shrink(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        options: Options,
+        progress: &(dyn Fn(Progress) + Sync),
+        interrupted: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Shrunk> {
+        self.shrink_within(
+            case,
+            violated,
+            &Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) },
+        )
+    }
+
+    pub(super) fn shrink_within(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        shrinking: &Shrinking<'_>,
+    ) -> Option<Shrunk> {
+        let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
+        let run = |case: &Case, listens: bool| {
+            let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
+            let (failure, heard) = self.repeat_trial(&trial, violated, listens);
+            (failure.filter(|_| !is_cancelled()), heard)
+        };
+
+        let is_eventual = !violated.must_hold(When::Always);
+        let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
+        let allowed = allowed.with_targets_of(self.faults.nemesis.as_ref(), &case.plan());
+        let permits = |fault: &_| allowed.permits(fault);
+        let subject = Subject { run: &run, is_eventual, permits: &permits };
+        let shrunk = shrink(&subject, case, options, progress, is_stopped)?;
+
+        let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(&shrunk.case, violated) };
+        let named = self.named_failure(&trial, violated).filter(|_| !is_cancelled());
+        Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
+    }
+}
