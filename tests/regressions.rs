@@ -87,5 +87,5 @@ fn a_saved_failure_passes_when_the_bug_is_gone_though_it_leaves_out_a_client() {
     assert!(passes.is_ok(), "the bug is gone");
 
     let undecided = undecided.expect_err("the checker gives up").downcast::<String>().expect("a message");
-    assert!(undecided.contains("left_out.case:1: undecided: `p` has no verdict"), "{undecided}");
+    assert!(undecided.contains("left_out.case is undecided: `p` has no verdict"), "{undecided}");
 }

@@ -193,10 +193,11 @@ impl Sweep<'_> {
         };
         let again = self.experiment.rerun(&kept, events).map_err(|misfit| locate(text, misfit))?;
         if again.is_none()
+            && is_own != Some(false)
             && let Ok((_, tally)) = self.experiment.count(&Trial::case(&kept.case), &mut Engine::detach_all)
             && let Some(gap) = self.verdicts(&tally, Extent::Sample).gaps.first()
         {
-            return Err((1, format!("undecided: {gap}")));
+            return Ok(Some(format!("is {}", self.describe_gap(gap)).into()));
         }
         if is_old(text) && env::var_os(KEEP).is_some() {
             let same = again.as_ref().filter(|again| one_line(&again.check.name) == kept.property);

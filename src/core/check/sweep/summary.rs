@@ -50,7 +50,7 @@ impl Sweep<'_> {
         report
     }
 
-    fn describe_gap(&self, gap: &Gap<'_>) -> String {
+    pub(crate) fn describe_gap(&self, gap: &Gap<'_>) -> String {
         let seeds = &self.seeds;
         let allow =
             gap.allowed_by().map(|allowed| format!("call allow_{}()", allowed.name())).unwrap_or_default();
