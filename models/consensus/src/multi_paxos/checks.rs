@@ -25,6 +25,11 @@ pub fn agree(learned: &mut Learned, world: &World) -> Result<(), String> {
             learned.next.remove(&node.id());
             continue;
         };
+        // A single replica is its own majority, and a crash can still erase its vote.
+        if world.is_syncing(node) && world.nodes_of::<Replica>().count() == 1 {
+            continue;
+        }
+
         let next = learned.next.insert(node.id(), replica.next()).unwrap_or(0);
         for (&slot, &command) in replica.chosen().range(next..) {
             let (first, known) = *learned.log.entry(slot).or_insert((node.id(), command));

@@ -138,7 +138,7 @@ pub struct Order {
     accepted: Vec<MessageId>,
     /// The place of each message in `accepted`. A producer can publish a message again under another number.
     places: BTreeMap<MessageId, usize>,
-    /// The number of messages, from the first, that are all processed.
+    /// The number of messages, from the first, that are all processed, or lost under at most once.
     done: usize,
 }
 
@@ -148,6 +148,7 @@ pub fn processed_in_order(order: &mut Order, world: &World) -> Result<(), String
     let Some(broker) = world.nodes_of::<Broker>().next() else { return Ok(()) };
     // A crash can lose what is written but not synced.
     let can_tell = |broker: &Broker| broker.options().prefetch == 1 && !broker.syncs_soon();
+    let Some(consumer) = world.each::<Consumer>().next() else { return Ok(()) };
     if world.nodes_of::<Consumer>().count() != 1 || !world.get::<Broker>(broker).is_none_or(can_tell) {
         return Ok(());
     }
@@ -161,6 +162,16 @@ pub fn processed_in_order(order: &mut Order, world: &World) -> Result<(), String
         }
     }
     for id in processed.update(world) {
+        if consumer.guarantee() == Guarantee::AtMostOnce {
+            // A message that is skipped may be lost. It was overtaken only if it is processed later.
+            let Some(&place) = places.get(&id).filter(|_| processed.times(id) == 1) else { continue };
+            if place < *done {
+                return Err(format!("{:?} was processed before {id:?}", accepted[*done - 1]));
+            }
+            *done = place + 1;
+            continue;
+        }
+
         while accepted.get(*done).is_some_and(|next| processed.times(*next) > 0) {
             *done += 1;
         }

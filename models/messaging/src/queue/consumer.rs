@@ -78,6 +78,10 @@ impl Consumer {
         }
     }
 
+    pub(super) fn guarantee(&self) -> Guarantee {
+        self.options.guarantee
+    }
+
     /// Returns the messages that it has not processed. The first is being served.
     pub fn in_hand(&self) -> impl Iterator<Item = MessageId> {
         self.in_hand.iter().map(|&(_, id)| id)

@@ -197,9 +197,8 @@ impl Model for Queue {
 
     fn properties(&self) -> Vec<Property<'static>> {
         let may_repeat = |world: &World| {
-            // All have the same options.
-            let mut producers = world.each::<Producer>();
-            producers.next().is_some_and(|producer| producer.options().guarantee == Guarantee::AtLeastOnce)
+            // All have the same options. While all are down, the check waits for a restart.
+            world.each::<Consumer>().next().is_none_or(|it| it.guarantee() == Guarantee::AtLeastOnce)
         };
         let may_lose = |world: &World| {
             world.each::<Broker>().map(Broker::options).any(|options| {
