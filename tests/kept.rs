@@ -336,7 +336,7 @@ fn a_malformed_line_is_an_error() {
         ("partition {`relay`} | {`relay`} at 1s", "`partition {n1} | {n1} at 1s`: n1 is on both sides"),
         ("when `billing` writes #1", "`when` must follow a fault or an edit"),
         ("when `billing` writes #0", "expected an ordinal"),
-        ("when `billing` sleeps #1", "expected a tie"),
+        ("when `billing` sleeps #1", "expected an event"),
         ("when `billing` writes #1, 5 later", "`5` is not a duration"),
         ("seed 3", "there is a `seed` already"),
     ] {

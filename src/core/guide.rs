@@ -28,6 +28,7 @@ pages! {
     crashes "crashes",
     crates "crates",
     explain "explain",
+    faults "faults",
     #[cfg(feature = "plot")]
     figures "figures",
     glossary "glossary",

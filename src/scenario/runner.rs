@@ -2,7 +2,8 @@
 
 use crate::did_you_mean::unknown;
 use crate::executables::Ending;
-use crate::file::faults::{FileFault, ends};
+use crate::file::faults::{FileFault, ends, place};
+use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, roles_of};
 use crate::model::Count;
 use crate::models::{AnyModel, Models};
@@ -35,6 +36,7 @@ pub struct Runner {
     others: Option<Box<Runner>>,
     counts: Vec<Count>,
     file_faults: Vec<FileFault>,
+    unused: Option<UnusedKeys>,
     /// An observer that has seen nothing yet.
     metrics: Metrics,
 }
@@ -86,6 +88,8 @@ pub struct Finished {
     pub others: Vec<Checked>,
     /// The gauges of [`Model::prices`](crate::model::Model::prices).
     pub prices: Vec<&'static str>,
+    /// The entries of `[[faults]]`, at their times in this run.
+    entries: Vec<FileFault>,
     /// The faults of the file without any effect, unless the file allows that.
     inert: Vec<String>,
     /// The edits without any effect.
@@ -141,6 +145,8 @@ impl Runner {
             requests.map(|entry| entry.clients(sim.world(), &roles_of(sim.world()))).unwrap_or_default();
         let (replaying, times) = (clients.clone(), scenario.requests.clone());
         let (failures, duration) = (scenario.failures(sim.world())?, scenario.content.duration);
+        let (cues, file) =
+            (Vec::from_iter(file_faults.iter().filter_map(|it| it.cue.clone())), scenario.clone());
         let simulation = move |seed| {
             let mut sim = make(seed).expect("the parameters are in range for every seed");
             if !replaying.is_empty() {
@@ -149,6 +155,8 @@ impl Runner {
             for (name, failures) in &failures {
                 sim.declare_failures(name, failures, duration);
             }
+            cues.iter().for_each(|cue| sim.declare_cue(cue));
+            file.order_links(&mut sim);
             sim
         };
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
@@ -167,6 +175,7 @@ impl Runner {
             others: None,
             counts: model.counts(),
             file_faults,
+            unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs()),
             // A program that is no client has operations only if it prints a history.
             metrics: if content.server_calls || model.runs_programs() {
                 metrics.with_server_calls()
@@ -239,12 +248,13 @@ impl Runner {
         reporting: Reporting<'_>,
         more: &dyn Fn(&mut Engine),
     ) -> Result<Finished> {
-        let mut observers = None;
+        let (mut observers, mut unused) = (None, None);
         let mut attach = |sim: &mut Engine| {
             sim.detach_all();
             let listener = observe.heard.then(|| sim.observe(Listener::default()));
             let (metrics, impact) = (sim.observe(self.metrics.clone()), sim.observe(Impact::default()));
             let digest = observe.story.then(|| sim.observe_digest());
+            unused = self.unused.clone().map(|unused| sim.observe(unused));
             more(sim);
             let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
@@ -267,13 +277,11 @@ impl Runner {
         let others = others.map(|others| others.run(trial, &Observe::METRICS)).transpose()?;
         let others = others.map(|others| others.checks).unwrap_or_default();
         let ready = sim.world().ready_at().unwrap_or(end);
-        let entries = self.file_faults_from(ready);
+        let entries = place(&self.file_faults, ready, sim.cues());
+        unused.iter().for_each(|unused| sim.observer(*unused).add_to(&mut tally, &entries));
         tally.add_drawn(&drawn, &impact);
         for entry in &entries {
-            entry
-                .kind
-                .iter()
-                .for_each(|kind| tally.add_fault(&kind.to_string(), entry.effect(&plan, &impact)));
+            entry.counted_as.iter().for_each(|kind| tally.add_fault(kind, entry.effect(&plan, &impact)));
         }
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
         let mut finished = Finished {
@@ -291,6 +299,7 @@ impl Runner {
             ending: self.model.ending(sim.world()),
             unsynced,
             inert: self.inert(&entries, &plan, &impact),
+            entries,
             impact,
             plan,
             checks,
@@ -320,14 +329,10 @@ impl Runner {
         self.experiment.account(trial, check)
     }
 
-    fn file_faults_from(&self, ready: Time) -> Vec<FileFault> {
-        self.file_faults.iter().map(|entry| entry.counted_from(ready)).collect()
-    }
-
     /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.
     pub fn spans_of_faults(&self, finished: &Finished) -> Vec<String> {
         let metrics = &finished.metrics;
-        let ends = ends(&self.file_faults_from(finished.ready), &finished.plan, metrics);
+        let ends = ends(&finished.entries, &finished.plan, metrics);
         let span = |(band, end): (&Band, Option<Time>)| match end {
             Some(end) if end == band.from => format!("{}, at {end}", band.label),
             Some(end) => format!("{}, {} to {end}", band.label, band.from),
@@ -341,7 +346,9 @@ impl Runner {
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
         let judged = entries.iter().filter(|entry| !is_allowed && !entry.may_be_inert && !entry.is_empty());
         let inert = judged.filter(|entry| !entry.effect(plan, impact).1);
-        inert.map(|entry| entry.label.clone()).collect()
+        let why =
+            |entry: &FileFault| entry.missed.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
+        inert.map(|entry| format!("{}{}", entry.label, why(entry))).collect()
     }
 }
 

@@ -21,6 +21,7 @@ mod measures;
 mod outputs;
 mod own_files;
 mod parts;
+mod placed_faults;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod programs;
 mod reference;

@@ -311,3 +311,14 @@ fn a_failure_file_does_not_contain_secrets() {
     fs::remove_file(place.0.join("key.txt")).expect("it was written");
     expect(place.netsplit(&format!("replay {file}")), 2, "secrets: cannot read key.txt");
 }
+
+#[test]
+fn a_wiped_program_starts_without_its_files() {
+    let Some(place) = images::place("wipe") else { return };
+    let program = shell("test -e mark && exit 1; touch mark; sync; sleep 100", "");
+    for (wipe, status, part) in [(false, 1, "no program fails"), (true, 0, "wipe node")] {
+        let crash = format!("[[faults]]\nat = '500ms'\nfor = '100ms'\ncrash = 'node'\nwipe = {wipe}");
+        place.write("s.toml", &format!("{program}\n{crash}"));
+        expect(place.netsplit("run s.toml --no-shrink"), status, part);
+    }
+}

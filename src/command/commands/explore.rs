@@ -60,9 +60,9 @@ pub(crate) struct Options {
     /// Maximum number of timers that fire in a run [default: no limit]
     #[arg(long, value_name = "N")]
     timers: Option<u32>,
-    /// How links deliver messages: once in any order, any number of times, or in order
-    #[arg(long, value_enum, default_value = "multiset")]
-    network: NetworkOption,
+    /// How links deliver messages: once in any order, any number of times, or in order [default: multiset, or ordered with network.ordered]
+    #[arg(long, value_enum)]
+    network: Option<NetworkOption>,
     /// Also check eventual properties, in all fair runs. This needs more memory
     #[arg(long)]
     eventually: bool,
@@ -241,9 +241,10 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();
     let mut search = netsplit::explore(|_| sim)
         .messages(match options.network {
-            NetworkOption::Multiset => Messages::Multiset,
-            NetworkOption::Set => Messages::Set,
-            NetworkOption::Ordered => Messages::Ordered,
+            None if scenario.is_ordered() => Messages::Ordered,
+            None | Some(NetworkOption::Multiset) => Messages::Multiset,
+            Some(NetworkOption::Set) => Messages::Set,
+            Some(NetworkOption::Ordered) => Messages::Ordered,
         })
         .drops(options.drops)
         .duplicates(options.duplicates)

@@ -120,6 +120,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         }
     }
 
+    gaps::warn_of_unused_keys(&[&finished.tally]);
     let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
     runs.add(&finished.metrics, None);
     runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));

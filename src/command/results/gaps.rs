@@ -1,7 +1,8 @@
 //! Describes the missing evidence of a sweep or a run, in the terms of scenario files.
 
-use crate::system::terminal::say_fitted;
-use netsplit::check::tally::{Gap, Status};
+use crate::system::terminal::{say_fitted, warn};
+use netsplit::check::tally::{Gap, Status, Tally};
+use std::collections::BTreeSet;
 
 /// Returns the gap, and the way to allow it.
 pub(crate) fn describe(gap: &Gap<'_>) -> String {
@@ -27,4 +28,12 @@ pub(crate) fn print(gaps: &[Gap<'_>]) {
 /// Returns those that leave the result undecided, for JSON.
 pub(crate) fn undecided(gaps: &[Gap<'_>]) -> Vec<String> {
     gaps.iter().filter(|gap| gap.status() == Status::Undecided).map(describe).collect()
+}
+
+/// Warns of the keys that have had no effect in any of these runs.
+pub(crate) fn warn_of_unused_keys(tallies: &[&Tally]) {
+    let keys = || tallies.iter().flat_map(|tally| &tally.keys);
+    let is_unused = |warning: &&String| keys().all(|(other, had_effect)| other != *warning || !had_effect);
+    let warnings: BTreeSet<&String> = keys().map(|(warning, _)| warning).collect();
+    warnings.into_iter().filter(is_unused).for_each(|warning| warn(warning));
 }

@@ -335,8 +335,9 @@ impl Experiment<'_> {
         let ran = caught(|| self.drive(sim, trial.limit, healed, &mut judge, &mut watch));
         let (now, world, is_late) = (sim.now(), sim.world(), sim.now() >= healed + START_UP);
         let (is_starting, healed) = (world.ready_at().is_none(), sim.quiet_from(healed));
-        let healed = if is_starting { now } else { healed };
-        let is_cut = cut || ran.is_err() || is_starting || sim.keeps_failing();
+        let healed = if is_starting { now } else { healed.max(self.last_cued(sim).unwrap_or(healed)) };
+        let is_cut =
+            cut || ran.is_err() || is_starting || sim.keeps_failing() || self.last_cued(sim) > Some(now);
         let (lookups, is_deserted) = (judge.lookups(), judge.is_deserted());
         let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
         if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
@@ -393,6 +394,9 @@ impl Experiment<'_> {
         let healed = sim.quiet_from(healed);
         let end = self.end_of_faults(sim, healed).min(limit);
         while sim.step_before(end) {
+            if let Some(at) = self.last_cued(sim) {
+                judge.expect_fault(at);
+            }
             if is_over(sim, judge) {
                 return;
             }
@@ -419,6 +423,11 @@ impl Experiment<'_> {
                 }
             }
         }
+    }
+
+    /// Returns the last fault or repair at an event so far, unless everything is repaired at a fixed time.
+    fn last_cued(&self, sim: &Engine) -> Option<Time> {
+        sim.last_cued().filter(|_| matches!(self.end, End::At(_)))
     }
 
     /// Returns when the run ends, or when everything is repaired if it goes on after that.

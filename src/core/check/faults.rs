@@ -8,6 +8,7 @@ use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
 use crate::simulation::{Engine, Target};
 use crate::world::World;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// The faults of every run of a scenario.
@@ -42,14 +43,23 @@ pub(super) fn servers(world: &World) -> Vec<NodeId> {
 }
 
 impl FaultSchedule {
+    /// Returns the nemesis for the nodes of `world`, which can differ from seed to seed.
+    pub(super) fn nemesis_in(&self, world: &World) -> Option<Cow<'_, Nemesis>> {
+        let nemesis = self.nemesis.as_ref()?;
+        Some(match nemesis.lacks_clients() {
+            true => Cow::Owned(nemesis.clone().with_clients(&Vec::from_iter(world.ids()))),
+            false => Cow::Borrowed(nemesis),
+        })
+    }
+
     /// Returns the faults and edits that the nemesis and the plan allow.
     pub(super) fn allowed(&self, world: &World) -> AllowedFaults {
-        AllowedFaults::new(self.nemesis.as_ref(), servers(world)).with_plan(&self.plan)
+        AllowedFaults::new(self.nemesis_in(world).as_deref(), servers(world)).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.
     pub(super) fn draw(&self, world: &World, seed: u64) -> Drawn {
-        let drawn = self.nemesis.as_ref().map(|nemesis| nemesis.draw(&Random::new(seed), &servers(world)));
+        let drawn = self.nemesis_in(world).map(|nemesis| nemesis.draw(&Random::new(seed), &servers(world)));
         drawn.unwrap_or_default()
     }
 
@@ -103,6 +113,7 @@ impl FaultSchedule {
             sim.schedule_aimed(at - Time::ZERO, lasting, move |world| find(world));
         }
         sim.schedule_at_targets(&drawn.aimed, &self.targets);
+        sim.arm_cues(from);
         (plan, drawn)
     }
 }

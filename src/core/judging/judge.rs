@@ -157,6 +157,13 @@ impl<'j> Judge<'j> {
         judge
     }
 
+    /// Judges eventual properties anew, if a fault or repair comes after the time of healing.
+    pub(crate) fn expect_fault(&mut self, at: Time) {
+        if at > self.healed {
+            *self = self.healed_at(at);
+        }
+    }
+
     /// Makes the next call of [`ask`](Self::ask) evaluate the properties, however many nodes there are.
     pub(crate) fn expect_end(&mut self) {
         self.is_due = true;

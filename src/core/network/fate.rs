@@ -26,6 +26,8 @@ pub(crate) enum Block {
     First,
     /// Duplication and the delay of the copy.
     Second,
+    /// Loss and duplication by [faults](crate::fault::LinkFault).
+    Faults,
 }
 
 /// Returns the random numbers of message `number` on the link with this place.
@@ -69,6 +71,11 @@ impl Network {
             copy_after = is_duplicated.then(|| self.delay(from, to, own, copy_delay));
         }
         Fate::Arrives { after, copy_after }
+    }
+
+    /// Returns the delay of the copy of a message, given its second block.
+    pub(crate) fn delay_of_copy(&self, from: NodeId, to: NodeId, [_, delay]: [u64; 2]) -> u64 {
+        self.delay(from, to, self.own_link(from, to), delay)
     }
 
     /// Returns the delay of the link in `own`, of the regions, or of the default link, in this order of

@@ -4,6 +4,8 @@
 //!
 //! - A partition drops a message.
 //! - A slow link delays a message.
+//! - A message is lost or duplicated on a link with that fault.
+//! - A wipe erases data.
 //! - A crash loses a message, an unsynced write or the state of a process.
 //! - An event waits for a paused node.
 //! - A node reads a clock that has jumped.
@@ -17,6 +19,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce};
 use crate::faults::nemesis::Origin;
+use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What};
 use crate::protocol::disk::DiskEvent;
 use std::collections::BTreeMap;
@@ -93,6 +96,12 @@ impl Impact {
         }
     }
 
+    fn touch_link(&mut self, kind: FaultKind, Address { from, to, .. }: Address) {
+        self.touch(None, |fault| {
+            fault.kind() == Some(kind) && fault.links().is_some_and(|it| it.contains(from, to))
+        });
+    }
+
     /// Marks the faults in force that match a condition, of a node or of links.
     fn touch(&mut self, node: Option<NodeId>, matches: impl Fn(&Fault) -> bool) {
         for (_, place) in self.in_force.of(node).filter(|(fault, _)| matches(fault)) {
@@ -105,34 +114,36 @@ impl Observer for Impact {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
             What::Fault { fault, lost_writes, lost_state } => {
-                self.fault(record.time, fault, lost_writes > 0 || lost_state || matches!(fault, Fault::Terminate { .. }));
+                self.fault(
+                    record.time,
+                    fault,
+                    lost_writes > 0 || lost_state || matches!(fault, Fault::Terminate { .. }),
+                );
                 self.watches_sends |= matches!(fault, Fault::Reset(_) | Fault::Throttle { .. });
             }
             What::Sent { address, .. } if self.watches_sends => {
                 if let Some(last) = self.applied.last_mut() {
                     last.touched |= last.at == record.time && last.fault == Fault::Reset(address.from);
                 }
-                self.touch(None, |fault| {
-                    matches!(fault, Fault::Throttle { links, .. } if links.contains(address.from, address.to))
-                });
+                self.touch_link(FaultKind::Throttle, address);
             }
             What::Dropped { address, reason: DropReason::Partition, .. } => {
-                self.touch(None, |fault| {
-                    matches!(fault, Fault::Partition(links) if links.contains(address.from, address.to))
-                });
+                self.touch_link(FaultKind::Partition, address)
             }
             What::Dropped { address, reason: DropReason::Crash, .. } => {
                 self.touch(Some(address.to), |fault| matches!(fault, Fault::Crash(_) | Fault::Kill(_)));
             }
+            What::Dropped { address, reason: DropReason::Loss, .. } => {
+                self.touch_link(FaultKind::Loss, address)
+            }
+            What::Duplicated { address } => self.touch_link(FaultKind::Duplication, address),
             What::Waits { node } => self.touch(Some(node), |fault| matches!(fault, Fault::Pause(_))),
             What::Misled { node, by_timer } => self.touch(Some(node), |fault| match fault {
                 Fault::JumpClock { .. } => !by_timer,
                 Fault::DriftClock { .. } => true,
                 _ => false,
             }),
-            What::Slowed { address } => self.touch(None, |fault| {
-                matches!(fault, Fault::SlowLinks { links, .. } if links.contains(address.from, address.to))
-            }),
+            What::Slowed { address } => self.touch_link(FaultKind::SlowLinks, address),
             _ => {}
         }
     }

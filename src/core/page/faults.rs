@@ -2,7 +2,7 @@
 
 use super::json::Json;
 use crate::base::time::format_span;
-use crate::faults::fault::{DiskFault, Fault, FaultKind};
+use crate::faults::fault::{DiskFault, Fault, FaultKind, LinkFault};
 
 /// A fault or a repair in a recording.
 #[derive(Clone)]
@@ -15,7 +15,7 @@ pub(super) struct RecordedFault {
 impl RecordedFault {
     pub(super) fn write(json: &mut Json, (row, RecordedFault { fault, end }): (&usize, &RecordedFault)) {
         let (kind, amount) = kind_and_amount(fault);
-        let (sides, is_one_way) = match fault.links() {
+        let (sides, is_one_way) = match fault.links().cloned() {
             Some(links) => (vec![links.from, links.to], links.one_way),
             None => (vec![fault.nodes()], false),
         };
@@ -38,7 +38,7 @@ impl RecordedFault {
     }
 }
 
-/// Returns the kind by which `web/run/faults.js` knows a fault, and its duration, drift or bandwidth.
+/// Returns the kind by which `web/run/faults.js` knows a fault, and its duration, drift, bandwidth or percentage.
 fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
     match fault {
         Fault::Partition(_) => ("partition", None),
@@ -47,6 +47,10 @@ fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
         Fault::SlowLinks { by, .. } => ("slow", Some(format_span(*by))),
         Fault::Throttle { bytes_per_second, .. } => ("throttle", Some(bytes_per_second.to_string())),
         Fault::HealSlowLinks { .. } | Fault::HealThrottle { .. } => ("healDelay", None),
+        Fault::Link { fault: fault @ LinkFault::Loss(_), .. } => ("loss", Some(fault.percent().to_string())),
+        Fault::Link { fault, .. } => ("duplication", Some(fault.percent().to_string())),
+        Fault::HealLink { fault, .. } => ("healLink", Some(fault.kind().to_string())),
+        Fault::Wipe(_) => ("wipe", None),
         Fault::Crash(_) => ("crash", None),
         Fault::Kill(_) => ("kill", None),
         Fault::Terminate { .. } => ("terminate", None),

@@ -396,11 +396,11 @@ fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, shaded: &[Band], w
 
 fn fault_colour(kind: &str) -> Colour {
     match kind {
-        "crash" | "kill" | "terminate" => ORANGE,
+        "crash" | "kill" | "terminate" | "wipe" => ORANGE,
         "partition" | "isolate" => PURPLE,
         "pause" => GREEN,
         "clock" => SKY,
-        "slow" | "throttle" => YELLOW,
+        "slow" | "throttle" | "loss" | "duplication" => YELLOW,
         _ => GREY,
     }
 }

@@ -381,6 +381,12 @@ impl<P: Process> Context<'_, P> {
         self.core.environment.compared()
     }
 
+    /// Returns how often the disk of this node was [erased](crate::fault::Fault::Wipe). Hosts of programs keep their own files.
+    #[doc(hidden)]
+    pub fn wipes(&self) -> u32 {
+        self.core.storage.wipes
+    }
+
     /// Sets the gauge `name` of this node to `value`: `ctx.gauge("queue", self.queue.len() as u64)`.
     ///
     /// [`Metrics`](crate::metrics::Metrics) turns gauges into means and maxima over time. They are recorded

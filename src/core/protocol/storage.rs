@@ -83,6 +83,8 @@ pub struct Storage {
     /// The state that the process reads: all its writes, durable or not.
     view: Snapshot,
     pub(crate) past_calls: PastCalls,
+    /// How often it was [erased](crate::fault::Fault::Wipe).
+    pub(crate) wipes: u32,
 }
 
 /// The library's record of a node's calls. No crash loses it, so it stands for ids that are unique, such as random ones.
@@ -129,6 +131,15 @@ impl Storage {
             Some(bytes) => decode(bytes),
             None => Err(StorageError::Torn),
         })
+    }
+
+    pub(crate) fn has_data(&self) -> bool {
+        self.view != Snapshot::default()
+    }
+
+    pub(crate) fn wipe(&mut self) {
+        let past_calls = std::mem::take(&mut self.past_calls);
+        *self = Storage { past_calls, wipes: self.wipes + 1, ..Storage::default() };
     }
 
     /// Returns the number of entries in the log.

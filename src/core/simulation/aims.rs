@@ -63,7 +63,13 @@ impl Engine {
         }
     }
 
-    fn aim(&mut self, target: String, after: Duration, lasting: Option<Duration>, resolve: Resolve) {
+    pub(super) fn aim(
+        &mut self,
+        target: String,
+        after: Duration,
+        lasting: Option<Duration>,
+        resolve: Resolve,
+    ) {
         let at = self.now + after;
         let until = lasting.map(|span| at + span);
         let number = self.aimed.len();
@@ -92,14 +98,16 @@ impl Engine {
     }
 
     /// Returns a description of each target and each condition of faults, and whether it has matched so far.
-    pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, bool)> {
-        let aimed = self.aimed.iter().map(|aimed| (&*aimed.target, !aimed.resolved.is_empty()));
-        aimed.chain(self.triggers.iter().map(|trigger| (&*trigger.target, false)))
+    pub(crate) fn targets(&self) -> impl Iterator<Item = (String, bool)> {
+        let aimed = self.aimed.iter().map(|aimed| (aimed.target.clone(), !aimed.resolved.is_empty()));
+        aimed
+            .chain(self.triggers.iter().map(|trigger| (trigger.target.clone(), false)))
+            .chain(self.cues.targets())
     }
 
     /// Returns whether a fault or an edit has been scheduled.
     pub(crate) fn has_faults(&self) -> bool {
-        !self.planned.is_empty() || !self.edits.is_empty()
+        !self.planned.is_empty() || !self.edits.is_empty() || self.cues.are_waiting()
     }
 
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan

@@ -30,6 +30,7 @@ impl Engine {
         metrics.regions = self.world.ids().filter_map(region).collect();
         let mut count = metrics.operations().len();
 
+        self.cues.close();
         let others = std::mem::take(&mut self.observers);
         self.observers.push(Box::new(metrics));
         let ran = caught(|| {

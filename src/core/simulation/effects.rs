@@ -6,6 +6,7 @@ use super::pending::Pending;
 use crate::base::clock::Clock;
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
+use crate::faults::event::Verb;
 use crate::observe::record::{Record, What};
 use crate::protocol::disk::DiskEvent;
 use crate::protocol::effect::{Effect, Other};
@@ -97,6 +98,9 @@ impl Engine {
                     self.observers
                         .iter_mut()
                         .for_each(|observer| observer.observe_write(self.now, node, record));
+                    if self.cues.are_waiting() {
+                        self.cue_local(Verb::Writes, node, record.unwrap_or("log").to_string());
+                    }
                 }
                 Other::Caveat(kind, what) => self.caveats.add(kind, what, self.world.name(node)),
                 Other::Resume => unreachable!("the world resumes processes"),

@@ -3,8 +3,10 @@
 use super::backlog::Backlogs;
 use super::bounds::Bounds;
 use super::caveats::Caveats;
+use super::cues::Cues;
 use super::disks::Disks;
 use super::failures::Failing;
+use super::order::Order;
 use super::parts::CheckedPart;
 use super::pending::{AimedFaults, Pending, Trigger};
 use super::scheduler::Scheduler;
@@ -50,6 +52,10 @@ pub struct Engine {
     pub(super) planned: Vec<Fault>,
     pub(super) aimed: Vec<AimedFaults>,
     pub(super) triggers: Vec<Trigger>,
+    pub(super) cues: Cues,
+    pub(super) order: Order,
+    /// Whether some links keep order, or a fault alters their messages.
+    pub(super) has_unusual_links: bool,
     /// The end of the latest grace period of each node.
     pub(super) graces: BTreeMap<NodeId, Time>,
     pub(super) failing: Failing,
@@ -97,6 +103,9 @@ impl Engine {
             planned: Vec::new(),
             aimed: Vec::new(),
             triggers: Vec::new(),
+            cues: Cues::default(),
+            order: Order::default(),
+            has_unusual_links: false,
             graces: BTreeMap::new(),
             failing: Failing::default(),
             start_up: StartUp::default(),

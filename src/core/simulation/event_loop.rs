@@ -5,7 +5,8 @@ use super::bounds::MOST_NOW;
 use super::pending::Pending;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::observe::record::{Record, What};
+use crate::faults::event::Verb;
+use crate::observe::record::{Record, What, kind_of};
 use crate::world::Event;
 
 impl Engine {
@@ -111,6 +112,9 @@ impl Engine {
         if !self.observers.is_empty() {
             let timer = self.world.timer(node, slot).expect("a scheduled timer is set");
             Self::notify(&mut self.observers, Record { time: self.now, what: What::Fired { node, timer } });
+            if self.cues.are_waiting() {
+                self.cue_local(Verb::Fires, node, kind_of(timer));
+            }
         }
         self.transition_of(node, Event::Fire { node, slot });
     }

@@ -108,4 +108,10 @@ impl Engine {
         let block = |block| drawn(&self.random, link, number, block);
         self.network.fate(from, to, block(Block::First), || block(Block::Second))
     }
+
+    /// Returns the delay that the network draws for the copy of a message, if it is duplicated.
+    pub(crate) fn delay_of_copy(&self, Address { from, to, number }: Address) -> u64 {
+        let link = self.world.key(from).link(self.world.key(to));
+        self.network.delay_of_copy(from, to, drawn(&self.random, link, number, Block::Second))
+    }
 }

@@ -6,7 +6,7 @@ use crate::base::clock::Offset;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::random::{Domain, scale};
 use crate::base::time::Time;
-use crate::faults::fault::{Fault, FaultPlan};
+use crate::faults::fault::{Fault, FaultPlan, LinkFault};
 use crate::network::links::Links;
 use crate::observe::record::{DropReason, What};
 use crate::protocol::process::Notice;
@@ -53,7 +53,18 @@ impl Engine {
         self.apply(&Fault::SlowLinks { links: Links::between(a.ids(), b.ids()), by: span });
     }
 
-    /// Repairs all links: ends all partitions and slowdowns.
+    /// Loses or duplicates messages between the nodes in `a` and those in `b`, in both directions, until [`heal`](Self::heal).
+    ///
+    /// `sim.degrade_links(client, &servers, LinkFault::loss(0.3))`
+    ///
+    /// # Panics
+    /// Panics if there is no such node, or the probability is not from 0 to 1.
+    #[track_caller]
+    pub fn degrade_links(&mut self, a: impl Nodes, b: impl Nodes, fault: LinkFault) {
+        self.apply(&Fault::Link { links: Links::between(a.ids(), b.ids()), fault });
+    }
+
+    /// Ends all faults of links.
     pub fn heal(&mut self) {
         self.apply(&Fault::Heal);
     }
@@ -85,6 +96,15 @@ impl Engine {
     #[track_caller]
     pub fn restart(&mut self, nodes: impl Nodes) {
         self.apply_to_each(nodes, "not crashed", |sim, id| !sim.world.is_up(id), Fault::Restart);
+    }
+
+    /// Erases the disk of each of `nodes`. See [`Fault::Wipe`].
+    ///
+    /// # Panics
+    /// Panics if there is no such node.
+    #[track_caller]
+    pub fn wipe(&mut self, nodes: impl Nodes) {
+        nodes.ids().into_iter().for_each(|node| self.apply(&Fault::Wipe(node)));
     }
 
     /// Pauses each of `nodes`. Its events wait until it resumes.
@@ -207,6 +227,17 @@ impl Engine {
             Fault::HealSlowLinks { links, by } => Event::HealSlow(links, by),
             Fault::Throttle { links, bytes_per_second } => Event::Throttle(links, bytes_per_second),
             Fault::HealThrottle { links, bytes_per_second } => Event::HealThrottle(links, bytes_per_second),
+            Fault::Link { links, fault } => Event::LinkFault(links, fault),
+            Fault::HealLink { links, fault } => Event::HealLink(links, fault),
+            Fault::Wipe(node) if self.world.is_up(node) => {
+                return [Fault::Crash, Fault::Wipe, Fault::Restart]
+                    .iter()
+                    .for_each(|step| self.apply(&step(node)));
+            }
+            Fault::Wipe(node) => {
+                lost_state = self.world.has_data(node);
+                Event::Wipe(node)
+            }
             Fault::Reset(node) if self.world.is_ready(node) => Event::Notice(node, Notice::Reset),
             Fault::Terminate { node, grace }
                 if self.world.is_ready(node) && !self.world.is_terminating(node) =>
@@ -268,6 +299,7 @@ impl Engine {
             }
             _ => self.transition(event),
         }
+        self.has_unusual_links = self.has_ordered_links() || self.world.alters_messages();
         if was_throttled || self.world.has_throttles() {
             self.tell_bandwidths();
         }
@@ -275,6 +307,7 @@ impl Engine {
 
     /// Schedules repairs of all links, clocks, disks and nodes at the current time. The loss rate of the network stays.
     pub(crate) fn schedule_repairs(&mut self) {
+        self.cues.close();
         self.schedule(Duration::ZERO, Fault::Heal);
         for node in self.world.wrong_clocks().collect::<Vec<_>>() {
             self.schedule(Duration::ZERO, Fault::SetClock(node));
@@ -322,7 +355,7 @@ impl Engine {
     }
 
     #[track_caller]
-    fn check_fault(&self, fault: &Fault) {
+    pub(super) fn check_fault(&self, fault: &Fault) {
         fault.nodes().into_iter().for_each(|node| self.assert_exists(node));
         if let Some(flaw) = fault.flaw() {
             panic!("{fault}: {flaw}");

@@ -13,8 +13,9 @@ impl Engine {
             resolve.is_none().then_some(AimedFaults { target, at, until, resolve: None, resolved })
         };
         let aimed = self.aimed.iter().map(aimed).collect::<Option<Vec<AimedFaults>>>()?;
+        let is_waiting = !self.triggers.is_empty() || self.cues.are_waiting();
         // The conditions of a start-up may have state of their own.
-        (self.triggers.is_empty() && self.world.ready.is_some() && self.world.is_copyable()).then(|| Engine {
+        (!is_waiting && self.world.ready.is_some() && self.world.is_copyable()).then(|| Engine {
             random: self.random.clone(),
             mail: self.mail.clone_mail(),
             world: self.world.clone(),
@@ -31,6 +32,9 @@ impl Engine {
             planned: self.planned.clone(),
             aimed,
             triggers: Vec::new(),
+            cues: self.cues.clone(),
+            order: self.order.clone(),
+            has_unusual_links: self.has_unusual_links,
             graces: self.graces.clone(),
             failing: self.failing.clone(),
             start_up: self.start_up.clone(),

@@ -30,6 +30,8 @@ mod backlog;
 mod bounds;
 mod caller;
 mod caveats;
+#[doc(hidden)]
+pub mod cues;
 mod disks;
 mod drain;
 mod effects;
@@ -42,6 +44,7 @@ mod faults;
 mod fork;
 mod notices;
 mod observers;
+mod order;
 mod parts;
 mod pending;
 #[doc(hidden)]

@@ -62,6 +62,7 @@ impl Engine {
     pub fn detach_all(&mut self) {
         self.observers.clear();
         self.wants_states = false;
+        self.keep_cues_informed();
     }
 
     /// Returns a drawing of the last messages, or an empty string if observers were detached.

@@ -6,7 +6,8 @@ use super::pending::{Message, Pending};
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
 use crate::base::time::nanoseconds_of;
-use crate::faults::fault::Change;
+use crate::faults::event::Verb;
+use crate::faults::fault::{Change, FaultKind, LinkFault};
 use crate::network::{Address, Block, Fate, drawn};
 use crate::observe::record::{DropReason, Record, What, kind_of};
 use crate::protocol::mail::Letter;
@@ -37,13 +38,16 @@ impl Engine {
             if self.mishaps.is_some() {
                 self.draw_mishap(address, letter);
             }
+            if self.cues.are_waiting() {
+                self.cue_message(Verb::Sends, address, letter);
+            }
         }
         let message = Message::new(address, letter);
         if !self.world.connected(from, to) {
             return self.drop_message(message, DropReason::Partition);
         }
         match self.network.plain_delay(first) {
-            Some(after) if !self.world.has_slow_links() && self.edits.is_empty() => {
+            Some(after) if !self.has_unusual_links && self.edits.is_empty() => {
                 self.schedule_arrival(message, after);
             }
             _ => self.transmit_unusual(message, link, first),
@@ -81,8 +85,14 @@ impl Engine {
         let Message { address, letter, .. } = message;
         let Address { from, to, number } = address;
         let drawn = self.network.fate(from, to, first, || drawn(&self.random, link, number, Block::Second));
-        let drawn = self.apply_slowdown(address, drawn);
-        let (fate, reason) = self.apply_edit(address, letter, drawn);
+        let (fate, reason) = if self.has_unusual_links {
+            let faulty = self.apply_slowdown(address, self.apply_link_faults(address, link, drawn));
+            let (edited, reason) = self.apply_edit(address, letter, faulty);
+            (self.order.apply(address, self.now, edited), reason)
+        } else {
+            self.apply_edit(address, letter, drawn)
+        };
+
         let Fate::Arrives { after, copy_after } = fate else {
             return self.drop_message(message, reason);
         };
@@ -93,6 +103,21 @@ impl Engine {
             self.check_pending();
         }
         self.schedule_arrival(message, after);
+    }
+
+    /// Loses or duplicates a message, if a fault of its link hits it.
+    fn apply_link_faults(&self, address: Address, link: u64, fate: Fate) -> Fate {
+        let faults = || self.world.link_faults(address.from, address.to);
+        let (Some(_), Fate::Arrives { after, copy_after }) = (faults().next(), fate) else { return fate };
+        let hits =
+            |kind, number| LinkFault::any_of(faults().filter(|it| it.kind() == kind)).holds_for(number);
+
+        let [loss, duplication] = drawn(&self.random, link, address.number, Block::Faults);
+        if hits(FaultKind::Loss, loss) {
+            return Fate::Lost;
+        }
+        let copy = hits(FaultKind::Duplication, duplication).then(|| self.delay_of_copy(address));
+        Fate::Arrives { after, copy_after: copy_after.or(copy) }
     }
 
     /// Adds the extra delay of a slow link to the fate of a message.
@@ -183,6 +208,9 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Delivered { address, copy, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
+            if self.cues.are_waiting() {
+                self.cue_message(Verb::Receives, address, letter);
+            }
         }
         let Address { from, to, .. } = address;
         self.transition_of(to, Event::Message { from, to, letter });

@@ -3,6 +3,7 @@
 use crate::base::clock::Clock;
 use crate::base::node::NodeId;
 use crate::base::time::Duration;
+use crate::faults::fault::LinkFault;
 use crate::network::links::Links;
 use crate::protocol::mail::Letter;
 use crate::protocol::process::Notice;
@@ -49,6 +50,10 @@ pub(crate) enum Event {
     HealSlow(Links, Duration),
     Throttle(Links, u32),
     HealThrottle(Links, u32),
+    LinkFault(Links, LinkFault),
+    HealLink(Links, LinkFault),
+    /// Erases the storage of a node that is down.
+    Wipe(NodeId),
 }
 
 impl Event {
@@ -60,8 +65,10 @@ impl Event {
             Event::Fire { node, .. } | Event::Crash { node, .. } | Event::Message { to: node, .. } => {
                 Some(*node)
             }
-            Event::Notice(node, _) => Some(*node),
-            Event::Throttle(..) | Event::HealThrottle(..) => None,
+            Event::Notice(node, _) | Event::Wipe(node) => Some(*node),
+            Event::Throttle(..) | Event::HealThrottle(..) | Event::LinkFault(..) | Event::HealLink(..) => {
+                None
+            }
             Event::Clock { .. } | Event::Partition(_) | Event::Slow(..) => None,
             Event::Heal | Event::HealPartition(_) | Event::HealSlow(..) => None,
             Event::DiskFault(_) | Event::RepairDisk(_) => None,

@@ -1,8 +1,9 @@
-//! The links that faults have cut or made slow.
+//! The links that faults have cut, made slow or made unreliable.
 
 use super::World;
 use crate::base::node::NodeId;
 use crate::base::time::Duration;
+use crate::faults::fault::LinkFault;
 
 impl World {
     /// Returns whether a message from `from` can reach `to`: no partition cuts this link.
@@ -12,9 +13,13 @@ impl World {
         self.partitions.is_empty() || !self.partitions.iter().any(|partition| partition.contains(from, to))
     }
 
-    #[inline(always)]
-    pub(crate) fn has_slow_links(&self) -> bool {
-        !self.slow.is_empty()
+    /// Returns whether faults delay, lose or duplicate the messages of links that are not cut.
+    pub(crate) fn alters_messages(&self) -> bool {
+        !self.slow.is_empty() || !self.link_faults.is_empty()
+    }
+
+    pub(crate) fn link_faults(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = LinkFault> {
+        self.link_faults.iter().filter(move |(links, _)| links.contains(from, to)).map(|(_, fault)| *fault)
     }
 
     pub(crate) fn has_throttles(&self) -> bool {

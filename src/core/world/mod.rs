@@ -20,6 +20,7 @@ use crate::base::clock::{Clock, Offset};
 use crate::base::node::{Handle, NodeId, NodeKey};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
+use crate::faults::fault::LinkFault;
 use crate::network::links::Links;
 use crate::protocol::effect::{Core, Effect, Environment, Other, Synced};
 use crate::protocol::mail::{AnyMail, Letter};
@@ -57,6 +58,7 @@ pub struct World {
     slow: Vec<(Links, Duration)>,
     /// Links, and their bytes per second.
     throttles: Vec<(Links, u32)>,
+    link_faults: Vec<(Links, LinkFault)>,
     /// The nodes that were asked to exit, and are not killed yet.
     terminating: Set<NodeId>,
     /// The node of each disk fault in force. Always empty under exhaustive search.
@@ -89,6 +91,7 @@ impl World {
             partitions: Vec::new(),
             slow: Vec::new(),
             throttles: Vec::new(),
+            link_faults: Vec::new(),
             terminating: Set::new(),
             faulty_disks: Vec::new(),
             clocks: Map::new(),
@@ -179,13 +182,14 @@ impl World {
         self.node(node.into()).held().is_some()
     }
 
-    /// Returns whether no fault is in force: no node is crashed or paused, no link is cut or slow, every clock is
+    /// Returns whether no fault is in force: no node is crashed or paused, no link has a fault, every clock is
     /// right, and no disk has a fault.
     pub fn is_whole(&self) -> bool {
         self.absent == 0
             && self.partitions.is_empty()
             && self.slow.is_empty()
             && self.throttles.is_empty()
+            && self.link_faults.is_empty()
             && self.terminating.is_empty()
             && self.clocks.is_empty()
             && self.faulty_disks.is_empty()
@@ -233,7 +237,7 @@ impl World {
         self.nodes.iter().flat_map(|node| &node.process).all(|process| process.get().is_copyable())
     }
 
-    /// Returns whether a real program runs. Async nodes cannot be copied either, but only while they have tasks.
+    /// Returns whether a real program runs.
     pub(crate) fn has_programs(&self) -> bool {
         self.styles().any(|style| style.is_program())
     }
@@ -286,6 +290,11 @@ impl World {
         let initial = self.roster.process(node.index());
         let changed = |process: &CowProcess| process.get().fingerprint() != initial.fingerprint();
         node_now.held().is_some() || node_now.process.as_ref().is_some_and(changed)
+    }
+
+    /// Returns whether a node that is down has something on its disk.
+    pub(crate) fn has_data(&self, node: NodeId) -> bool {
+        self.successors.contains_key(&node) || self.nodes[node.index()].storage.has_data()
     }
 
     /// Returns the messages that are held back by a sync of `node`.
@@ -416,12 +425,19 @@ impl World {
                 self.partitions.clear();
                 self.slow.clear();
                 self.throttles.clear();
+                self.link_faults.clear();
             }
             Event::Throttle(links, rate) => self.throttles.push((links, rate)),
             Event::HealThrottle(links, rate) => {
                 let place = self.throttles.iter().position(|other| *other == (links.clone(), rate));
                 place.map(|place| self.throttles.swap_remove(place));
             }
+            Event::LinkFault(links, fault) => self.link_faults.push((links, fault)),
+            Event::HealLink(links, fault) => {
+                let place = self.link_faults.iter().position(|other| *other == (links.clone(), fault));
+                place.map(|place| self.link_faults.swap_remove(place));
+            }
+            Event::Wipe(id) => Arc::make_mut(&mut self.nodes[id.index()].storage).wipe(),
             Event::HealPartition(links) => {
                 let place = self.partitions.iter().position(|other| *other == links);
                 place.map(|place| self.partitions.swap_remove(place));

@@ -40,6 +40,8 @@ pub struct Host {
     program: Arc<Program>,
     /// `None` until it first starts.
     machine: Option<Machine>,
+    /// How often the disk was erased before `machine` was made.
+    wipes: u32,
     running: Option<Running>,
     /// Its standard streams, if they carry messages.
     streams: Option<Streams>,
@@ -88,6 +90,7 @@ impl Host {
         Host {
             program: Arc::new(program),
             machine: None,
+            wipes: 0,
             running: None,
             streams: None,
             member: None,
@@ -123,8 +126,13 @@ impl Host {
         if self.readiness.awaited().is_some() {
             return ctx.set_timer(Runs, POLL);
         }
-        let seed = ctx.seed();
         let restarted = self.machine.is_some().then(|| ctx.true_time());
+        if self.wipes != ctx.wipes() {
+            (self.machine, self.wipes) = (None, ctx.wipes());
+        }
+        // A new machine must not repeat the random numbers of the one that it replaces.
+        let seed = ctx.seed() ^ u64::from(self.wipes).reverse_bits();
+
         let hosts = || {
             let nodes: Vec<_> = ctx.nodes().map(|node| (node, ctx.name(node))).collect();
             self.book.hosts(&nodes, ctx.id())
@@ -279,6 +287,7 @@ impl Clone for Host {
         Host {
             program: self.program.clone(),
             machine: self.machine.clone(),
+            wipes: self.wipes,
             running: None,
             streams: self.streams.clone(),
             member: self.member.clone(),

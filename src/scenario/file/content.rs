@@ -2,6 +2,7 @@
 
 use super::entries::{
     ClockEntry, DiskEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry, ThrottleEntry,
+    UnreliableEntry,
 };
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
@@ -14,22 +15,23 @@ use super::steps::StepEntry;
 use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
-use netsplit::network::{Link, Probability};
+use netsplit::network::Probability;
 use netsplit::time::{format_span, seconds, span};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 23] = [
+pub const SECTIONS: [(&str, &[Key]); 24] = [
     ("", Content::KEYS),
-    ("[network]", NETWORK),
+    ("[network]", NetworkEntry::KEYS),
     ("[[links]]", LinksEntry::KEYS),
     ("[topology]", TopologyEntry::KEYS),
     ("[requests]", RequestsEntry::KEYS),
     ("[storage]", StorageEntry::KEYS),
     ("[[faults]]", FaultEntry::KEYS),
     ("[faults.slow]", SlowEntry::KEYS),
+    ("[faults.loss]", UnreliableEntry::KEYS),
     ("[faults.throttle]", ThrottleEntry::KEYS),
     ("[faults.clock]", ClockEntry::KEYS),
     ("[faults.disk]", DiskEntry::KEYS),
@@ -45,13 +47,6 @@ pub const SECTIONS: [(&str, &[Key]); 23] = [
     ("[[moments]]", MomentEntry::KEYS),
     ("[[tasks]]", TaskEntry::KEYS),
     ("[grade]", GradeEntry::KEYS),
-];
-
-/// The fields of [`Link`].
-const NETWORK: &[Key] = &[
-    ("delay", "The distribution of a message's delay. Default: uniform from 1 to 10 ms."),
-    ("loss_probability", "The probability that a message is lost. Default: 0."),
-    ("duplication_probability", "The probability that a message arrives twice. Default: 0."),
 ];
 
 section! {
@@ -100,7 +95,7 @@ section! {
         pub(super) processing: BTreeMap<Spanned<String>, Distribution>,
         /// All links without an entry in `links` or a region.
         #[serde(default)]
-        pub(super) network: Link,
+        pub(super) network: NetworkEntry,
         /// The links from the nodes of one role to those of another.
         #[serde(default)]
         pub(super) links: Vec<LinksEntry>,
@@ -111,7 +106,7 @@ section! {
         /// The disks of all nodes.
         #[serde(default)]
         pub(super) storage: StorageEntry,
-        /// Faults at fixed times.
+        /// Faults at fixed times or at events.
         #[serde(default)]
         pub faults: Vec<Spanned<FaultEntry>>,
         /// Independent failures and repairs of nodes and links, for measuring.
@@ -196,17 +191,34 @@ section! {
 }
 
 section! {
+    #[derive(Default)]
+    #[serde(default)]
+    pub(super) struct NetworkEntry {
+        /// The distribution of a message's delay. Default: uniform from 1 to 10 ms.
+        pub(super) delay: Option<Distribution>,
+        /// The probability that a message is lost. Default: 0.
+        pub(super) loss_probability: Probability,
+        /// The probability that a message arrives twice. Default: 0.
+        pub(super) duplication_probability: Probability,
+        /// `true` makes every link deliver its messages in the order of sending, also those of `links` and regions.
+        pub(super) ordered: bool,
+    }
+}
+
+section! {
     pub(super) struct LinksEntry {
         /// The role of the senders. Required.
         pub(super) from: Spanned<String>,
         /// The role of the receivers. Required.
         pub(super) to: Spanned<String>,
-        /// The distribution of a message's delay. Required.
-        pub(super) delay: Distribution,
+        /// The distribution of a message's delay. Required, unless the entry has only `ordered`.
+        pub(super) delay: Option<Distribution>,
         /// The probability that a message is lost. Default: as in `network`.
         pub(super) loss_probability: Option<Probability>,
         /// The probability that a message arrives twice. Default: as in `network`.
         pub(super) duplication_probability: Option<Probability>,
+        /// `true` makes these links deliver their messages in the order of sending.
+        pub(super) ordered: Option<Spanned<bool>>,
     }
 }
 

@@ -2,8 +2,9 @@
 
 use super::keys::section;
 use netsplit::clock::Offset;
-use netsplit::fault::{DiskFault, Fault, FaultKind};
+use netsplit::fault::{Change, DiskFault, Fault, FaultKind, LinkFault};
 use netsplit::nemesis::{self, Kind, Nemesis};
+use netsplit::network::Probability;
 use netsplit::node::NodeId;
 use netsplit::page::Moment;
 use netsplit::time::{Time, span};
@@ -14,14 +15,19 @@ use toml::Spanned;
 section! {
     /// An entry of `[[faults]]`. Exactly one kind of fault or repair must be given.
     pub struct FaultEntry {
-        /// The time of the fault. Required, with exactly one kind of fault or repair.
-        pub at: Spanned<String>,
+        /// The time of the fault. An entry needs `at` or `when`, and exactly one kind of fault or repair.
+        pub at: Option<Spanned<String>>,
+        /// The event that the fault follows, such as `"coordinator receives Vote #3"`.
+        pub when: Option<Spanned<String>>,
         /// The duration until it is repaired. Default: it lasts until another entry repairs it.
         pub r#for: Option<Spanned<String>>,
         /// Nodes that lose power and their unsynced writes: a name, a role, a `@target`, or a list of them.
         crash: Option<Names>,
         /// Nodes whose process ends. Their writes survive.
         kill: Option<Names>,
+        /// `true` also erases the disks of the nodes of `crash` or `kill`.
+        #[serde(default)]
+        pub wipe: bool,
         /// Programs that get `SIGTERM`. They are killed after `grace`, or at their restart.
         terminate: Option<Names>,
         /// The grace period of `terminate`. Default: `"10s"`.
@@ -40,13 +46,26 @@ section! {
         isolate: Option<Names>,
         /// Two sides that cannot reach each other: `[["replica-0"], "rest"]`.
         #[serde(default, deserialize_with = "two_sides")]
-        partition: Option<[Names; 2]>,
+        pub partition: Option<[Names; 2]>,
         /// A jump or drift of clocks.
         clock: Option<ClockEntry>,
         /// Nodes whose clocks become correct again.
         set_clock: Option<Names>,
         /// Slow links.
         slow: Option<SlowEntry>,
+        /// Links that lose messages. A number is the probability for all links.
+        #[serde(default, deserialize_with = "number_or_table")]
+        loss: Option<UnreliableEntry>,
+        /// Links that duplicate messages, with the keys of `loss`.
+        #[serde(default, deserialize_with = "number_or_table")]
+        duplication: Option<UnreliableEntry>,
+        /// `true` drops the message of `when`.
+        #[serde(default)]
+        drop: bool,
+        /// The time that the message of `when` takes.
+        delay: Option<Spanned<String>>,
+        /// The time that a copy of the message of `when` takes.
+        duplicate: Option<Spanned<String>>,
         /// Slow, failing or full disks.
         pub disk: Option<DiskEntry>,
         /// `true` affects only the links from the first side to the second.
@@ -75,6 +94,9 @@ pub enum Action<'e> {
     Clock(&'e ClockEntry),
     Slow(&'e SlowEntry),
     Disk(&'e DiskEntry),
+    Unreliable(&'e UnreliableEntry, LinkFault),
+    /// A change of one message: its key, and the duration that it may need.
+    Edit(&'static str, Option<&'e Spanned<String>>, fn(Duration) -> Change),
     Heal,
 }
 
@@ -106,6 +128,48 @@ section! {
         /// The delay that is added. Required.
         pub by: Spanned<String>,
     }
+}
+
+section! {
+    /// Loss or duplication between a node and all others, between two sides, or on all links.
+    pub struct UnreliableEntry {
+        /// The nodes whose links to all others have the fault. Default: all links have it.
+        pub node: Option<Names>,
+        /// Or two sides, which may be the same: `["replica", "replica"]`.
+        #[serde(default, deserialize_with = "two_sides")]
+        pub between: Option<[Names; 2]>,
+        /// The probability for each message. Required.
+        probability: Probability,
+    }
+}
+
+/// Deserializes a probability or a table. An untagged enum would lose the spans and the errors of the table.
+fn number_or_table<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<UnreliableEntry>, D::Error> {
+    struct Either;
+    impl<'de> de::Visitor<'de> for Either {
+        type Value = UnreliableEntry;
+
+        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("a probability such as 0.3, or a table with `probability`")
+        }
+
+        fn visit_f64<E: de::Error>(self, number: f64) -> Result<UnreliableEntry, E> {
+            Ok(UnreliableEntry {
+                node: None,
+                between: None,
+                probability: number.try_into().map_err(E::custom)?,
+            })
+        }
+
+        fn visit_i64<E: de::Error>(self, number: i64) -> Result<UnreliableEntry, E> {
+            self.visit_f64(number as f64)
+        }
+
+        fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<UnreliableEntry, A::Error> {
+            UnreliableEntry::deserialize(de::value::MapAccessDeserializer::new(map))
+        }
+    }
+    deserializer.deserialize_any(Either).map(Some)
 }
 
 section! {
@@ -185,7 +249,18 @@ pub(super) fn two_sides<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Op
 
 impl FaultEntry {
     pub fn may_be_inert(&self) -> bool {
-        self.inert == Some(Inert::Allowed)
+        // A probability of zero is the baseline of a sweep.
+        let is_zero = self.loss.iter().chain(&self.duplication).any(|it| it.probability == Probability::ZERO);
+        self.inert == Some(Inert::Allowed) || is_zero
+    }
+
+    /// Returns `when`, unless there is a time. So `--set faults.0.at=1s` can move any fault.
+    pub fn event(&self) -> Option<&Spanned<String>> {
+        self.when.as_ref().filter(|_| self.at.is_none())
+    }
+
+    pub fn is_repair(&self) -> bool {
+        self.kind().is_none()
     }
 
     /// Returns all that the entry does. A valid entry has one action.
@@ -208,6 +283,13 @@ impl FaultEntry {
             self.clock.as_ref().map(Action::Clock),
             self.slow.as_ref().map(Action::Slow),
             self.disk.as_ref().map(Action::Disk),
+            self.loss.as_ref().map(|it| Action::Unreliable(it, LinkFault::loss(it.probability.into()))),
+            self.duplication
+                .as_ref()
+                .map(|it| Action::Unreliable(it, LinkFault::duplication(it.probability.into()))),
+            self.drop.then_some(Action::Edit("drop", None, |_| Change::Drop)),
+            self.delay.as_ref().map(|it| Action::Edit("delay", Some(it), Change::Delay)),
+            self.duplicate.as_ref().map(|it| Action::Edit("duplicate", Some(it), Change::Duplicate)),
             self.heal.then_some(Action::Heal),
         ];
         all.into_iter().flatten().collect()
@@ -223,6 +305,13 @@ impl FaultEntry {
             Action::Disk(_) => Some(FaultKind::Disk),
             Action::Terminate(_) => Some(FaultKind::Terminate),
             Action::Throttle(_) => Some(FaultKind::Throttle),
+            Action::Unreliable(_, LinkFault::Loss(_)) => Some(FaultKind::Loss),
+            Action::Unreliable(..) => Some(FaultKind::Duplication),
+            Action::Edit(_, _, change) => Some(match change(Duration::ZERO) {
+                Change::Drop => FaultKind::Loss,
+                Change::Delay(_) => FaultKind::SlowLinks,
+                _ => FaultKind::Duplication,
+            }),
             Action::Heal => None,
         }
     }
@@ -232,9 +321,9 @@ impl FaultEntry {
         match *self.actions().first()? {
             Action::Nodes(names, _) | Action::Isolate(names) | Action::Terminate(names) => Some(names),
             Action::Clock(ClockEntry { node, .. }) | Action::Disk(DiskEntry { node, .. }) => Some(node),
-            Action::Slow(SlowEntry { node, .. }) | Action::Throttle(ThrottleEntry { node, .. }) => {
-                node.as_ref()
-            }
+            Action::Slow(SlowEntry { node, .. })
+            | Action::Throttle(ThrottleEntry { node, .. })
+            | Action::Unreliable(UnreliableEntry { node, .. }, _) => node.as_ref(),
             _ => None,
         }
     }
@@ -248,10 +337,24 @@ impl FaultEntry {
 
     /// Returns a description such as `crash coordinator at 8s`.
     pub fn label(&self) -> String {
-        let kind = self.kind().map(|kind| kind.to_string()).unwrap_or_default();
+        let kind = match (self.actions().first(), self.kind()) {
+            (Some(Action::Edit(key, ..)), _) => key.to_string(),
+            (_, Some(kind)) => kind.to_string(),
+            _ if self.restart.is_some() => "restart".to_string(),
+            _ if self.resume.is_some() => "resume".to_string(),
+            _ if self.set_clock.is_some() => "set_clock".to_string(),
+            _ => "heal".to_string(),
+        };
         let names = self.names().into_iter().flat_map(|names| names.get_ref().as_slice());
         let names: String = names.map(|name| format!(" {name}")).collect();
-        format!("{kind}{names} at {}", self.at.get_ref())
+        let at = self.at.as_ref().map(|at| format!(" at {at}")).unwrap_or_default();
+        let when = self.event().map(|when| format!(" when {when}")).unwrap_or_default();
+        format!("{kind}{names}{at}{when}")
+    }
+
+    /// Returns the name under which a sweep counts its effects, or `None` for a repair. Each event must occur, so it has its own.
+    pub fn counted_as(&self) -> Option<String> {
+        self.kind().map(|kind| if self.event().is_some() { self.label() } else { kind.to_string() })
     }
 }
 
@@ -348,7 +451,14 @@ impl<'de> Deserialize<'de> for DrawnKind {
             });
         }
         let disks = [nemesis::slow_disks, nemesis::write_errors, nemesis::sync_errors, nemesis::full_disks];
-        let others = [nemesis::terminations, nemesis::resets, nemesis::throttles];
+        let others = [
+            nemesis::terminations,
+            nemesis::resets,
+            nemesis::throttles,
+            nemesis::losses,
+            nemesis::duplicates,
+            nemesis::wipes,
+        ];
         let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new())].concat();
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
             return Ok(DrawnKind { untargeted: Some(untargeted.clone()), hits_one_node: true, target });

@@ -1,6 +1,8 @@
 //! Turns the section `faults` of a scenario into faults of its nodes.
 
-use super::entries::{Action, ClockEntry, DiskEntry, FaultEntry, Names, SlowEntry, ThrottleEntry};
+use super::entries::{
+    Action, ClockEntry, DiskEntry, FaultEntry, Names, SlowEntry, ThrottleEntry, UnreliableEntry,
+};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
@@ -11,6 +13,7 @@ use netsplit::links::Links;
 use netsplit::metrics::{Band, Metrics};
 use netsplit::node::NodeId;
 use netsplit::simulation::Target;
+use netsplit::simulation::cues::{Cue, Reaction};
 use netsplit::time::{Duration, Time, parse_span};
 use netsplit::world::World;
 use std::collections::BTreeSet;
@@ -35,29 +38,56 @@ pub struct FileFault {
     pub label: String,
     /// `None` for a repair.
     pub kind: Option<FaultKind>,
+    /// See [`FaultEntry::counted_as`].
+    pub(crate) counted_as: Option<String>,
     pub may_be_inert: bool,
+    /// Zero for an entry with an event, until it is [placed](place) in a run.
     at: Time,
     until: Option<Time>,
     /// Empty if the entry is aimed at a target.
     faults: Vec<Fault>,
     /// Makes the faults when they happen, if the entry is aimed at a target.
     aimed: Option<MakeFaults>,
+    /// The event of `when`.
+    pub(crate) cue: Option<Cue>,
+    /// Why a run has not had that event.
+    pub(crate) missed: Option<String>,
+    /// Whether it changes one message, and has no faults.
+    is_edit: bool,
+}
+
+/// Returns the entries as they have happened in a run whose start-up has ended at `ready`. Theirs are the last of its `cues`.
+pub(crate) fn place(entries: &[FileFault], ready: Time, cues: &[Cue]) -> Vec<FileFault> {
+    let (mut entries, mut cues) = (entries.to_vec(), cues.iter().rev());
+    for entry in entries.iter_mut().rev() {
+        match entry.cue.take().and_then(|_| cues.next()).map_or(Ok(ready), Cue::due) {
+            Ok(start) => {
+                let later = |at: Time| start + (at - Time::ZERO);
+                (entry.at, entry.until) = (later(entry.at), entry.until.map(later));
+            }
+            Err(why) => (entry.at, entry.missed) = (Time::MAX, Some(why)),
+        }
+    }
+    entries
 }
 
 impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
     pub fn is_empty(&self) -> bool {
-        self.aimed.is_none() && self.faults.is_empty()
+        self.aimed.is_none() && self.faults.is_empty() && !self.is_edit
     }
 
-    /// Returns the entry as it happens in a run whose start-up ends at `ready`.
-    pub fn counted_from(&self, ready: Time) -> FileFault {
-        let later = |at: Time| ready + (at - Time::ZERO);
-        FileFault { at: later(self.at), until: self.until.map(later), ..self.clone() }
+    /// Returns whether a fault or a repair of a run can be one of this entry.
+    pub(crate) fn includes(&self, at: Time, fault: &Fault) -> bool {
+        at == self.at && (self.aimed.is_some() || self.faults.contains(fault))
     }
 
-    /// Adds the faults and their repairs to `schedule`.
+    /// Adds the faults and their repairs to `schedule`, unless they wait for an event.
     pub fn add_to(&self, schedule: &mut FaultSchedule) {
+        if self.cue.is_some() {
+            return;
+        }
+
         let &FileFault { at, until, .. } = self;
         self.faults.iter().for_each(|fault| schedule.plan.add(at, fault.clone()));
         if let Some(until) = until {
@@ -75,6 +105,9 @@ impl FileFault {
 
     /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
     pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
+        if self.is_edit {
+            return (self.missed.is_none(), self.missed.is_none());
+        }
         self.in_run(plan).fold((false, false), |(happened, touched), fault| {
             (happened || impact.took_place(self.at, fault), touched || impact.touched(self.at, fault))
         })
@@ -110,20 +143,51 @@ impl Scenario {
 
     fn file_fault(&self, entry: &Spanned<FaultEntry>, world: &World, targets: &Targets) -> Result<FileFault> {
         let fault = entry.get_ref();
-        let at = Time::ZERO + self.span(&fault.at)?;
-        let end = Time::ZERO + self.content.duration;
-        if at > end {
-            let problem = format!("the fault is after the end of the run, at {end}");
-            return Err(self.error(fault.at.span(), problem));
-        }
-        let mut until = None;
-        if let Some(span) = &fault.r#for {
-            until = Some(at + self.span(span)?);
-            if until > Some(end) {
-                let problem = format!("the repair is after the end of the run, at {end}");
-                return Err(self.error(span.span(), problem));
+        let mut file_fault = self.timed_fault(entry, world, targets)?;
+        let Some(when) = fault.event() else { return Ok(file_fault) };
+
+        let reaction = match fault.actions()[0] {
+            Action::Edit(_, duration, change) => {
+                Reaction::Edit(change(duration.map_or(Ok(Duration::ZERO), |it| self.span(it))?))
             }
-        }
+            _ => {
+                let FileFault { faults, aimed, until, .. } = file_fault.clone();
+                let find = aimed.unwrap_or_else(|| Arc::new(move |_| faults.clone()));
+                Reaction::Faults { find, lasting: until.map(|until| until - Time::ZERO) }
+            }
+        };
+        let cue = Cue::new(when.get_ref(), reaction, world);
+        file_fault.cue = Some(cue.map_err(|problem| self.error(when.span(), format!("when: {problem}")))?);
+        Ok(file_fault)
+    }
+
+    /// Returns the times of the fault and of its repair, from the start or from its event.
+    fn times(&self, entry: &Spanned<FaultEntry>) -> Result<(Time, Option<Time>)> {
+        let (fault, end) = (entry.get_ref(), Time::ZERO + self.content.duration);
+        let within_run = |what: &str, start: Time, key: &Spanned<String>| {
+            let time = Some(start + self.span(key)?).filter(|time| *time <= end);
+            time.ok_or_else(|| {
+                self.error(key.span(), format!("the {what} is after the end of the run, at {end}"))
+            })
+        };
+
+        let at = match (&fault.at, &fault.when) {
+            (Some(at), _) => within_run("fault", Time::ZERO, at)?,
+            (None, Some(_)) => Time::ZERO,
+            (None, None) => return Err(self.error(entry.span(), "missing key \"at\" or \"when\"")),
+        };
+        Ok((at, fault.r#for.as_ref().map(|key| within_run("repair", at, key)).transpose()?))
+    }
+
+    /// Returns an entry without its event.
+    fn timed_fault(
+        &self,
+        entry: &Spanned<FaultEntry>,
+        world: &World,
+        targets: &Targets,
+    ) -> Result<FileFault> {
+        let fault = entry.get_ref();
+        let (at, until) = self.times(entry)?;
         let kind = fault.kind();
         for (word, is_there) in [("for", until.is_some()), ("inert", fault.inert.is_some())] {
             if is_there && kind.is_none() {
@@ -138,9 +202,24 @@ impl Scenario {
         if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
             return Err(self.error(entry.span(), "`grace` needs `terminate`"));
         }
+        if fault.wipe && !matches!(kind, Some(FaultKind::Crash | FaultKind::Kill)) {
+            return Err(self.error(entry.span(), "`wipe` needs `crash` or `kill`"));
+        }
+
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
-        let (label, may_be_inert) = (fault.label(), fault.may_be_inert() || kind.is_none());
-        let mut faults = FileFault { label, kind, may_be_inert, at, until, faults: Vec::new(), aimed: None };
+        let mut faults = FileFault {
+            label: fault.label(),
+            kind,
+            counted_as: fault.counted_as(),
+            may_be_inert: fault.may_be_inert() || kind.is_none(),
+            at,
+            until,
+            faults: Vec::new(),
+            aimed: None,
+            cue: None,
+            missed: None,
+            is_edit: matches!(fault.actions()[0], Action::Edit(..)),
+        };
         if is_aimed {
             // Skips faults that make no sense with the current target, such as separating the leader from itself.
             let makes_sense = |fault: &Fault| fault.flaw().is_none();
@@ -182,7 +261,7 @@ impl Scenario {
         let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
         let [action] = actions[..] else {
             let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
-                            reset, throttle, restart, resume, set_clock and heal = true";
+                            reset, throttle, loss, duplication, drop, delay, duplicate, restart, resume, set_clock and heal = true";
             return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
         };
         if one_way
@@ -191,6 +270,7 @@ impl Scenario {
                 Action::Partition(_)
                     | Action::Slow(SlowEntry { between: Some(_), .. })
                     | Action::Throttle(ThrottleEntry { between: Some(_), .. })
+                    | Action::Unreliable(UnreliableEntry { between: Some(_), .. }, _)
             )
         {
             let problem = "`one_way` needs a partition, or slow with `between`";
@@ -202,6 +282,9 @@ impl Scenario {
             self.find_nodes(names, world, targets)
         };
         let make = match action {
+            Action::Nodes(names, make) if entry.get_ref().wipe => {
+                each(find(names)?, move |node| vec![make(node), Fault::Wipe(node)])
+            }
             Action::Nodes(names, make) => each(find(names)?, move |node| vec![make(node)]),
             Action::Isolate(names) => links_between(Some(find(names)?), None, false, Fault::Partition),
             Action::Partition([from, to]) => {
@@ -226,6 +309,22 @@ impl Scenario {
                     .ok_or_else(|| self.error(entry.span(), format!("throttle: {ONE_OF}")))?;
                 links_between(from, to, one_way, move |links| Fault::Throttle { links, bytes_per_second })
             }
+            Action::Unreliable(UnreliableEntry { node, between, .. }, fault) => {
+                let all = || -> Option<FindNodes> { Some(Box::new(|world| Some(world.ids().collect()))) };
+                let [from, to] = match (node, between) {
+                    (None, None) => [all(), all()],
+                    _ => sides(node, between, find)?.ok_or_else(|| self.error(entry.span(), ONE_OF))?,
+                };
+                links_between(from, to, one_way, move |links| Fault::Link { links, fault })
+            }
+            Action::Edit(key, ..) if entry.get_ref().event().is_none() || entry.get_ref().r#for.is_some() => {
+                let problem = format!(
+                    "`{key}` changes one message, so it needs `when`, and has no `at` or `for`; for an interval, use \
+                     `loss`, `slow` or `duplication`"
+                );
+                return Err(self.error(entry.span(), problem));
+            }
+            Action::Edit(..) => Arc::new(|_: &World| Vec::new()),
             Action::Disk(disk) => {
                 let faults = self.disk_faults(disk)?;
                 each(find(&disk.node)?, move |node| {
@@ -343,8 +442,8 @@ impl Scenario {
     /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
     pub fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
-        let written = faults.filter(|fault| !fault.may_be_inert()).filter_map(FaultEntry::kind);
-        written.map(|kind| kind.to_string()).chain(self.required_failures()).collect()
+        let written = faults.filter(|fault| !fault.may_be_inert()).filter_map(FaultEntry::counted_as);
+        written.chain(self.required_failures()).collect()
     }
 
     fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Target> {

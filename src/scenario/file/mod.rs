@@ -19,6 +19,7 @@ pub mod secrets;
 pub mod shipped;
 pub mod steps;
 pub mod tasks;
+pub(crate) mod unused;
 pub mod volumes;
 
 pub use content::{Content, SECTIONS};
@@ -30,10 +31,11 @@ use crate::model::Setup;
 use crate::parameters::Field;
 use crate::trust::Boundary;
 use anyhow::{Context, Result, anyhow, bail};
-use content::{LinksEntry, StorageEntry};
+use content::{LinksEntry, NetworkEntry, StorageEntry};
 use errors::{in_plain_words, lookalike, misplaced};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
+use netsplit::simulation::Engine;
 use netsplit::topology::Topology;
 use netsplit::world::World;
 use overrides::{Setting, Text};
@@ -335,14 +337,38 @@ impl Scenario {
         self.content.network.loss_probability != Probability::ZERO
     }
 
+    /// Returns whether all links keep order.
+    pub fn is_ordered(&self) -> bool {
+        self.content.network.ordered
+    }
+
+    /// Applies the keys `ordered` to a simulation that has its nodes.
+    pub(crate) fn order_links(&self, sim: &mut Engine) {
+        if self.is_ordered() {
+            sim.keep_order();
+        }
+        for links in
+            self.content.links.iter().filter(|it| it.ordered.as_ref().is_some_and(|it| *it.get_ref()))
+        {
+            let [from, to] =
+                [&links.from, &links.to].map(|role| Vec::from_iter(sim.world().role(role.get_ref())));
+            sim.keep_order_of(from, to);
+        }
+    }
+
     pub(crate) fn uses_nearest_servers(&self) -> bool {
         self.content.topology.as_ref().is_some_and(|topology| topology.nearest)
     }
 
     fn read_setup(&self) -> Result<Setup> {
         let StorageEntry { sync_latency, ignore_syncs } = &self.content.storage;
+        let NetworkEntry { ref delay, loss_probability, duplication_probability, .. } = self.content.network;
         let mut setup = Setup {
-            link: self.content.network.clone(),
+            link: Link {
+                delay: delay.clone().unwrap_or(Link::default().delay),
+                loss_probability,
+                duplication_probability,
+            },
             sync_latency: sync_latency.clone().unwrap_or(Setup::default().sync_latency),
             ignore_syncs: *ignore_syncs,
             ..Setup::default()
@@ -350,7 +376,21 @@ impl Scenario {
         for (role, time) in &self.content.processing {
             setup.processing.insert(role.get_ref().clone(), time.clone());
         }
-        for LinksEntry { from, to, delay, loss_probability, duplication_probability } in &self.content.links {
+        for LinksEntry { from, to, delay, loss_probability, duplication_probability, ordered } in
+            &self.content.links
+        {
+            if let Some(ordered) = ordered.as_ref().filter(|it| !it.get_ref() && self.is_ordered()) {
+                return Err(self.error(
+                    ordered.span(),
+                    "network.ordered applies to all links; set `ordered` in [[links]] instead",
+                ));
+            }
+            let delay = match (delay, ordered, loss_probability.or(*duplication_probability)) {
+                (Some(delay), ..) => delay,
+                (None, Some(_), None) => continue,
+                (None, ..) => return Err(self.error(from.span(), "missing key \"delay\"")),
+            };
+
             let link = Link {
                 delay: delay.clone(),
                 loss_probability: loss_probability.unwrap_or(setup.link.loss_probability),

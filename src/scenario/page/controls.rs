@@ -88,7 +88,7 @@ fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
                 used.push(DURATIONS.to_string());
                 continue;
             }
-            Fault::Partition(links) | Fault::SlowLinks { links, .. } => {
+            Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Link { links, .. } => {
                 if links.from.len() <= links.to.len() { links.from.clone() } else { links.to.clone() }
             }
             fault => fault.nodes(),

@@ -52,8 +52,9 @@ pub(crate) fn add(
 fn described(Row { runner, measured, .. }: &Row) -> Runs {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
-    let victims = faults
-        .filter_map(|fault| Some((Time::ZERO + scenario.span(&fault.at).ok()?, fault.victim()?.to_string())));
+    let victims = faults.filter_map(|fault| {
+        Some((Time::ZERO + scenario.span(fault.at.as_ref()?).ok()?, fault.victim()?.to_string()))
+    });
     let counted = measured.counts.clone().into_iter().collect();
     measured
         .selected

@@ -93,6 +93,8 @@ impl ReportOptions {
             warn("--time has cut off the runs in progress; they are missing from the counts and the files");
         }
 
+        gaps::warn_of_unused_keys(&Vec::from_iter(results.rows.iter().map(|row| &row.tally)));
+
         // The warnings are about the measures, which the report of a failure leaves out.
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
             let settings = results.rows.iter().map(|row| &row.measured.runs).collect();

@@ -49,6 +49,8 @@ pub struct Finding {
     pub(crate) caveats: Caveats,
     names: Names,
     has_programs: bool,
+    /// The faults and edits at events that every run has, in words.
+    cues: Vec<String>,
 }
 
 /// The events that led to a violation.
@@ -68,6 +70,7 @@ impl Finding {
         // The violation may be that the scenario panics.
         let sim = caught(|| (experiment.scenario)(case.seed)).ok();
         let world = sim.as_ref().map(Engine::world);
+        let names = world.map(Names::of).unwrap_or_default();
         Finding {
             way,
             case,
@@ -78,7 +81,8 @@ impl Finding {
             trace: None,
             digest: None,
             caveats: Caveats::default(),
-            names: world.map(Names::of).unwrap_or_default(),
+            cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
+            names,
             has_programs: world.is_some_and(World::has_programs),
         }
     }

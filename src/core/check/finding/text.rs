@@ -61,7 +61,9 @@ impl Finding {
     /// Returns the smallest case, in indented lines.
     pub fn describe_case(&self) -> String {
         let case = self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case);
-        format!("    {}", case.describe(&self.names).join("\n    "))
+        let mut lines = case.describe(&self.names);
+        lines.extend(self.cues.iter().map(|cue| format!("in every run: {cue}")));
+        format!("    {}", lines.join("\n    "))
     }
 
     /// Returns where it was found, such as "under seed 7" or "by a random walk".

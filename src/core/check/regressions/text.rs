@@ -14,8 +14,9 @@
 use super::Kept;
 use super::ties::{Action, Event, Tie, quotable};
 use crate::base::node::NodeId;
-use crate::base::time::{Time, format_span, nanoseconds_of, parse_span};
+use crate::base::time::{Time, format_span, parse_span};
 use crate::check::shrink::{Case, ParseCaseError, read_line};
+use crate::faults::event::{EventText, Verb};
 use crate::world::World;
 use std::time::Duration;
 
@@ -24,8 +25,6 @@ const REMARKS: [&str; 5] = ["test", "sweep", "engine", "how", "digest"];
 
 const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 1.5s\", an edit such as \"drop `a`>`b`#4 \
                              (Accept)\", or a line that begins with `when`, `seed`, `delay of all`, `without` or `operations of`";
-const EXPECTED_TIE: &str =
-    "expected a tie such as \"when `a` sends `Accept` #3 to `b`\" or \"when `a` writes `log` #2, 5ms later\"";
 
 /// Returns a text as it is written in the rest of a line.
 pub(in crate::check) fn one_line(text: &str) -> String {
@@ -98,37 +97,18 @@ impl Tie {
 
     /// Reads the text after `when`.
     fn read(text: &str, world: &World) -> Result<Tie, String> {
-        let mut names = Vec::new();
-        let shape = replace_names(text, |name| {
-            names.push(name);
-            Ok("`".to_string())
-        })?;
-        let (event, offset) = shape.split_once(',').unwrap_or((&shape, "0s later"));
-        let offset = match offset.trim().rsplit_once(' ') {
-            Some((span, "later")) => parse_span(span).map(|span| nanoseconds_of(span) as i64),
-            Some((span, "earlier")) => parse_span(span).map(|span| -(nanoseconds_of(span) as i64)),
-            _ => return Err(EXPECTED_TIE.to_string()),
+        let EventText { node, verb, name, ordinal, peer, offset } = EventText::parse(text)?;
+        let peer =
+            || find(world, peer.ok_or("expected the other node of the message, after `to` or `from`")?);
+        let action = match verb {
+            Verb::Sends => Action::Sends(peer()?),
+            Verb::Receives => Action::Receives(peer()?),
+            Verb::Fires => Action::Fires,
+            Verb::Writes => Action::Writes,
         };
-        let words: Vec<&str> = event.split_whitespace().collect();
-        let (verb, name, ordinal, peer) = match &words[..] {
-            ["`", verb, "`", ordinal, peer @ ..] => (*verb, names[1], ordinal, peer),
-            ["`", verb, ordinal, peer @ ..] => (*verb, "", ordinal, peer),
-            _ => return Err(EXPECTED_TIE.to_string()),
-        };
-        let other = || find(world, names[names.len() - 1]);
-        let action = match (verb, peer) {
-            ("sends", ["to", "`"]) => Action::Sends(other()?),
-            ("receives", ["from", "`"]) => Action::Receives(other()?),
-            ("fires", []) => Action::Fires,
-            ("writes", []) => Action::Writes,
-            _ => return Err(EXPECTED_TIE.to_string()),
-        };
-        let ordinal = ordinal.strip_prefix('#').and_then(|digits| digits.parse().ok());
-        Ok(Tie {
-            event: Event { node: find(world, names[0])?, action, name: name.to_string() },
-            ordinal: ordinal.filter(|ordinal| *ordinal > 0).ok_or("expected an ordinal from #1 on")?,
-            offset: offset.map_err(|error| error.to_string())?,
-        })
+
+        let name = name.unwrap_or_default().to_string();
+        Ok(Tie { event: Event { node: find(world, node)?, action, name }, ordinal, offset })
     }
 }
 

@@ -12,7 +12,7 @@ use crate::base::time::Time;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS};
 use crate::check::shrink::{Base, Case};
 use crate::check::timed::{self, Obstacle};
-use crate::explorer::{Cause, Counterexample, Exploration, Explored, Verdict};
+use crate::explorer::{Cause, Counterexample, Exploration, Explored, Messages, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
@@ -198,7 +198,9 @@ impl Experiment<'_> {
         threads: usize,
         goes_on: GoesOn<'_>,
     ) -> Explored {
+        let messages = if sim.has_ordered_links() { Messages::Ordered } else { Messages::Multiset };
         Exploration::new((self.scenario)(0))
+            .messages(messages)
             .timers(timers)
             .crashes(crashes)
             .sparing(self.spared(sim))

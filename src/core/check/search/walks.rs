@@ -148,8 +148,9 @@ impl Sampler for Walks<'_> {
         let timeout = self.timeouts[place().max(place())];
         let length = Time::from_nanoseconds(timeout.saturating_mul(magnitude(stream, LENGTHS.0, LENGTHS.1)));
         let end = length.min(Time::ZERO + self.nemesis.end()).min(experiment.end_of_faults(&sim, healed));
-        let mut reactive = Reactive::new(self.nemesis, &nodes, timeout, stream);
-        let allowed = AllowedFaults::new(Some(self.nemesis), nodes.clone());
+        let nemesis = experiment.faults.nemesis_in(sim.world())?;
+        let mut reactive = Reactive::new(&nemesis, &nodes, timeout, stream);
+        let allowed = AllowedFaults::new(Some(&nemesis), nodes.clone());
         if (self.may_be_late || allowed.has_losses()) && stream.below(4) > 0 {
             sim.mishaps = Some(Box::new(Mishaps::new(allowed, self.may_be_late, timeout, stream)));
         }

@@ -97,21 +97,12 @@ pub(super) fn without_node(case: &Case, node: NodeId) -> Case {
     case.absent.insert(node);
     case.operations.remove(&node);
     case.edits.retain(|edit| edit.address.from != node && edit.address.to != node);
-    case.faults.retain(|spell| links_of(&spell.fault).is_some() || !spell.fault.nodes().contains(&node));
+    case.faults.retain(|spell| spell.fault.links().is_some() || !spell.fault.nodes().contains(&node));
     case
 }
 
-pub(super) fn links_of(fault: &Fault) -> Option<&Links> {
-    match fault {
-        Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
-            Some(links)
-        }
-        _ => None,
-    }
-}
-
 pub(super) fn set_links(fault: &mut Fault, to: Links) {
-    if let Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } = fault {
+    if let Some(links) = fault.links_mut() {
         *links = to;
     }
 }

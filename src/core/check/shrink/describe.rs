@@ -3,7 +3,7 @@
 use super::{Base, Case, Drawn, Redraw};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::{Time, format_span};
-use crate::faults::fault::{Change, Edit};
+use crate::faults::fault::Edit;
 
 /// The max number of entries that are printed of a list.
 const MAX_ENTRIES: usize = 6;
@@ -46,12 +46,7 @@ impl Edit {
     fn describe(&self) -> String {
         let kind = self.kind.as_ref().filter(|kind| !kind.is_empty());
         let kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
-        let fate = match self.change {
-            Change::Drop => "is dropped".to_string(),
-            Change::Delay(delay) => format!("takes {}", format_span(delay)),
-            Change::Duplicate(delay) => format!("has a duplicate that takes {}", format_span(delay)),
-        };
-        format!("{}{kind} {fate}", self.address.in_words())
+        format!("{}{kind} {}", self.address.in_words(), self.change.describe())
     }
 }
 

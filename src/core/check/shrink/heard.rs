@@ -111,8 +111,8 @@ impl Listener {
                 heard.unusual.push(edit(Change::Drop));
                 continue;
             }
-            let Fate::Arrives { after, copy_after } = sim.drawn_fate(*address) else { continue };
-            match copy_after.filter(|_| self.doubled.contains(address)) {
+            let Fate::Arrives { after, .. } = sim.drawn_fate(*address) else { continue };
+            match self.doubled.contains(address).then(|| sim.delay_of_copy(*address)) {
                 Some(copy) => heard.unusual.push(edit(Change::Duplicate(Duration::from_nanos(copy)))),
                 // The delay of a slow link belongs to its fault.
                 None if self.slowed.contains(address) => {}

@@ -4,8 +4,8 @@
 //! so the result does not depend on the number of threads. Only an interrupt depends on time.
 
 use super::candidates::{
-    links_of, median_delay, merged, round, set_links, smaller_links, subset_count, subsets, times_of,
-    with_items, without, without_node, without_operations, without_operations_and_messages,
+    median_delay, merged, round, set_links, smaller_links, subset_count, subsets, times_of, with_items,
+    without, without_node, without_operations, without_operations_and_messages,
 };
 use super::retime::retimed;
 use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
@@ -451,7 +451,7 @@ impl Minimizer<'_> {
                 case.faults[place].until = None;
                 self.first(&[case]);
             }
-            while let Some(links) = links_of(&self.best.faults[place].fault) {
+            while let Some(links) = self.best.faults[place].fault.links() {
                 let mut candidates = Vec::new();
                 for links in smaller_links(links) {
                     let mut case = self.best.clone();

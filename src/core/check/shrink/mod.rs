@@ -164,11 +164,8 @@ impl Spell {
                 continue;
             }
             let ends = |spell: &mut Spell| {
-                let links = matches!(
-                    spell.fault,
-                    Fault::Partition(_) | Fault::SlowLinks { .. } | Fault::Throttle { .. }
-                );
-                spell.fault.repair().as_ref() == Some(&fault) || fault == Fault::Heal && links
+                spell.fault.repair().as_ref() == Some(&fault)
+                    || fault == Fault::Heal && spell.fault.links().is_some()
             };
             let all = matches!(fault, Fault::Heal | Fault::SetClock(_));
             let ended = open.extract_if(.., ends).take(if all { usize::MAX } else { 1 });

@@ -4,7 +4,7 @@ use super::{Base, Case, Drawn, Redraw};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, DiskFault, Edit, Fault};
+use crate::faults::fault::{Change, DiskFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use std::time::Duration;
 
@@ -53,11 +53,12 @@ pub fn commands(case: &Case) -> Vec<String> {
 /// which the needed imports are derived.
 pub fn test(name: &str, how: &str, lines: &[String]) -> String {
     let are_used = |used: &[&str]| used.iter().any(|used| lines.iter().any(|line| line.contains(used)));
-    let paths: [(&str, &[&str]); 7] = [
+    let paths: [(&str, &[&str]); 8] = [
         ("clock::Offset", &["Offset::"]),
         ("fault::DiskFault", &["DiskFault::"]),
         ("fault::Edit", &["Edit::"]),
         ("fault::Fault", &["Fault::"]),
+        ("fault::LinkFault", &["LinkFault::"]),
         ("links::Links", &["Links {"]),
         ("network::Network", &["Network::"]),
         ("prelude::*", &["seconds(", "NodeId::"]),
@@ -125,7 +126,14 @@ fn fault(fault: &Fault) -> String {
     let throttle = |name: &str, slow: &Links, rate: &u32| {
         format!("Fault::{name} {{ links: {}, bytes_per_second: {rate} }}", links(slow))
     };
+    let link = |name: &str, faulty: &Links, fault: &LinkFault| {
+        let fault = format!("LinkFault::{}({:?})", fault.kind(), fault.probability());
+        format!("Fault::{name} {{ links: {}, fault: {fault} }}", links(faulty))
+    };
     match fault {
+        Fault::Link { links, fault } => link("Link", links, fault),
+        Fault::HealLink { links, fault } => link("HealLink", links, fault),
+        Fault::Wipe(id) => one("Wipe", id),
         Fault::Disk { node: id, fault } => disk("Disk", id, fault),
         Fault::RepairDisk { node: id, fault } => disk("RepairDisk", id, fault),
         Fault::Partition(cut) => format!("Fault::Partition({})", links(cut)),

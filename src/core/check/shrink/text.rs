@@ -4,7 +4,7 @@ use super::{Base, Case, Drawn, Redraw, Spell};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
-use crate::faults::fault::{Change, DiskFault, Edit, Fault};
+use crate::faults::fault::{Change, DiskFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use std::fmt;
 use std::str::FromStr;
@@ -192,6 +192,11 @@ fn read_fault(text: &str) -> Option<Fault> {
         "crash" => Fault::Crash(rest.parse().ok()?),
         "kill" => Fault::Kill(rest.parse().ok()?),
         "reset" => Fault::Reset(rest.parse().ok()?),
+        "wipe" => Fault::Wipe(rest.parse().ok()?),
+        "loss" | "duplication" => {
+            let (fault, sides) = text.split_once(" on ")?;
+            Fault::Link { links: links(sides)?, fault: LinkFault::parse(fault)? }
+        }
         "terminate" => {
             let (node, grace) = rest.split_once(" within ")?;
             Fault::Terminate { node: node.parse().ok()?, grace: parse_span(grace).ok()? }

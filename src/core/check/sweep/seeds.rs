@@ -111,7 +111,7 @@ impl Sweep<'_> {
             tally.add_drawn(&run.drawn, run.sim.observer(impact));
         }
         for (target, has_matched) in run.sim.targets() {
-            *tally.targets.entry(target.to_string()).or_default() |= has_matched;
+            *tally.targets.entry(target).or_default() |= has_matched;
         }
         Ok(Counted::new(seed, counted))
     }

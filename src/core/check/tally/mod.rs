@@ -44,6 +44,9 @@ pub struct Tally {
     pub caveats: Caveats,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Assertions::is_empty"))]
     pub assertions: Assertions,
+    /// For the keys of a scenario that may have no effect, the warning and whether they had one.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "BTreeMap::is_empty"))]
+    pub keys: BTreeMap<String, bool>,
     /// The targets of aimed faults in Rust, each with whether it has matched.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) targets: Map<String, bool>,
@@ -116,6 +119,9 @@ impl Tally {
             if let Some(counts) = self.faults.get_mut(kind) {
                 *counts = (counts.0 + occurred, counts.1 + had_effect);
             }
+        }
+        for (warning, had_effect) in &other.keys {
+            *self.keys.entry(warning.clone()).or_default() |= had_effect;
         }
         for (target, has_matched) in other.targets.iter() {
             *self.targets.entry(target.clone()).or_default() |= has_matched;

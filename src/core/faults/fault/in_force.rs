@@ -22,6 +22,7 @@ impl<T> InForce<T> {
             Fault::HealPartition(_)
                 | Fault::HealSlowLinks { .. }
                 | Fault::HealThrottle { .. }
+                | Fault::HealLink { .. }
                 | Fault::RepairDisk { .. }
         );
         let faults = self.faults.entry(fault.node()).or_default();
@@ -50,12 +51,7 @@ impl<T> InForce<T> {
     /// Returns all faults, for [`describe`](super::describe).
     pub(crate) fn lasting(&self) -> Vec<Lasting> {
         let lasting = |(fault, _): &(Fault, T)| {
-            let nodes = match fault {
-                Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
-                    smaller_side(links)
-                }
-                fault => fault.nodes(),
-            };
+            let nodes = fault.links().map_or_else(|| fault.nodes(), smaller_side);
             Some((fault.kind()?, nodes))
         };
         self.faults.values().flatten().filter_map(lasting).collect()
@@ -65,7 +61,7 @@ impl<T> InForce<T> {
 /// Returns true if `fault` ends `other`.
 fn ends(fault: &Fault, other: &Fault) -> bool {
     match (fault, other) {
-        (Fault::Heal, Fault::Partition(_) | Fault::SlowLinks { .. } | Fault::Throttle { .. }) => true,
+        (Fault::Heal, _) => other.links().is_some(),
         // A node without a process is no longer paused.
         (Fault::Crash(node) | Fault::Kill(node), Fault::Pause(paused)) => node == paused,
         // A new drift replaces the old one.

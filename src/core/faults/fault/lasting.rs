@@ -25,6 +25,7 @@ pub(crate) fn describe(mut faults: Vec<Lasting>, name: &dyn Fn(NodeId) -> String
             FaultKind::Disk => "disk fault".to_string(),
             FaultKind::SlowLinks => "slow links".to_string(),
             FaultKind::Terminate => "termination".to_string(),
+            FaultKind::Loss | FaultKind::Duplication => format!("{kind} on the links"),
             kind => kind.to_string(),
         };
         match nodes.len() {

@@ -4,11 +4,13 @@ mod disk;
 mod failures;
 mod in_force;
 mod lasting;
+mod link;
 
 pub use disk::DiskFault;
 pub use failures::Failures;
 pub(crate) use in_force::InForce;
 pub(crate) use lasting::{Lasting, describe, smaller_side};
+pub use link::LinkFault;
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;
@@ -27,7 +29,7 @@ use std::time::Duration;
 pub enum Fault {
     /// Cuts links until they heal.
     Partition(Links),
-    /// Ends all partitions and slow-link faults.
+    /// Ends all faults of links.
     Heal,
     /// Ends one partition of exactly these links.
     HealPartition(Links),
@@ -80,6 +82,12 @@ pub enum Fault {
     Throttle { links: Links, bytes_per_second: u32 },
     /// Ends one [`Throttle`](Self::Throttle) fault with exactly these values.
     HealThrottle { links: Links, bytes_per_second: u32 },
+    /// Loses or duplicates a fraction of the messages that are sent on these links, until they heal. A node may be on both sides.
+    Link { links: Links, fault: LinkFault },
+    /// Ends one [`Link`](Self::Link) fault with exactly these values.
+    HealLink { links: Links, fault: LinkFault },
+    /// Erases the disk of a node, so that it restarts without its data. A node that is up crashes and restarts at once.
+    Wipe(NodeId),
 }
 
 /// The kind of a fault.
@@ -106,6 +114,12 @@ pub enum FaultKind {
     Reset,
     /// Limited bandwidth.
     Throttle,
+    /// Links that lose messages.
+    Loss,
+    /// Links that duplicate messages.
+    Duplication,
+    /// An erased disk.
+    Wipe,
 }
 
 impl fmt::Display for FaultKind {
@@ -121,6 +135,9 @@ impl fmt::Display for FaultKind {
             FaultKind::Terminate => "terminate",
             FaultKind::Reset => "reset",
             FaultKind::Throttle => "throttle",
+            FaultKind::Loss => "loss",
+            FaultKind::Duplication => "duplication",
+            FaultKind::Wipe => "wipe",
         })
     }
 }
@@ -142,7 +159,9 @@ impl Fault {
             Fault::Terminate { .. } => Some(FaultKind::Terminate),
             Fault::Reset(_) => Some(FaultKind::Reset),
             Fault::Throttle { .. } => Some(FaultKind::Throttle),
-            Fault::HealThrottle { .. } => None,
+            Fault::Link { fault, .. } => Some(fault.kind()),
+            Fault::Wipe(_) => Some(FaultKind::Wipe),
+            Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
         }
@@ -162,7 +181,8 @@ impl Fault {
             &Fault::Throttle { ref links, bytes_per_second } => {
                 Some(Fault::HealThrottle { links: links.clone(), bytes_per_second })
             }
-            Fault::Reset(_) | Fault::HealThrottle { .. } => None,
+            Fault::Link { links, fault } => Some(Fault::HealLink { links: links.clone(), fault: *fault }),
+            Fault::Reset(_) | Fault::Wipe(_) | Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
         }
@@ -174,7 +194,8 @@ impl Fault {
             Fault::Partition(_) | Fault::HealPartition(_) | Fault::Heal => None,
             Fault::SlowLinks { .. } | Fault::HealSlowLinks { .. } => None,
             Fault::Throttle { .. } | Fault::HealThrottle { .. } => None,
-            Fault::Terminate { node, .. } | Fault::Reset(node) => Some(*node),
+            Fault::Link { .. } | Fault::HealLink { .. } => None,
+            Fault::Terminate { node, .. } | Fault::Reset(node) | Fault::Wipe(node) => Some(*node),
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => Some(*node),
             Fault::Pause(node) | Fault::Resume(node) => Some(*node),
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } => Some(*node),
@@ -183,15 +204,22 @@ impl Fault {
     }
 
     /// Returns the links that the fault hits or repairs, if it names some.
-    pub(crate) fn links(&self) -> Option<Links> {
-        self.clone().links_mut().cloned()
-    }
-
-    fn links_mut(&mut self) -> Option<&mut Links> {
+    pub(crate) fn links(&self) -> Option<&Links> {
         match self {
             Fault::Partition(links) | Fault::HealPartition(links) => Some(links),
             Fault::SlowLinks { links, .. } | Fault::HealSlowLinks { links, .. } => Some(links),
             Fault::Throttle { links, .. } | Fault::HealThrottle { links, .. } => Some(links),
+            Fault::Link { links, .. } | Fault::HealLink { links, .. } => Some(links),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn links_mut(&mut self) -> Option<&mut Links> {
+        match self {
+            Fault::Partition(links) | Fault::HealPartition(links) => Some(links),
+            Fault::SlowLinks { links, .. } | Fault::HealSlowLinks { links, .. } => Some(links),
+            Fault::Throttle { links, .. } | Fault::HealThrottle { links, .. } => Some(links),
+            Fault::Link { links, .. } | Fault::HealLink { links, .. } => Some(links),
             _ => None,
         }
     }
@@ -201,8 +229,9 @@ impl Fault {
             Fault::Partition(links) | Fault::HealPartition(links) => links.nodes_mut(),
             Fault::SlowLinks { links, .. } | Fault::HealSlowLinks { links, .. } => links.nodes_mut(),
             Fault::Throttle { links, .. } | Fault::HealThrottle { links, .. } => links.nodes_mut(),
+            Fault::Link { links, .. } | Fault::HealLink { links, .. } => links.nodes_mut(),
             Fault::Heal => Vec::new(),
-            Fault::Terminate { node, .. } | Fault::Reset(node) => vec![node],
+            Fault::Terminate { node, .. } | Fault::Reset(node) | Fault::Wipe(node) => vec![node],
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => vec![node],
             Fault::Pause(node) | Fault::Resume(node) => vec![node],
             Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => vec![node],
@@ -241,8 +270,11 @@ impl Fault {
                 Some("a slow disk must add more than 0s".to_string())
             }
             Fault::Throttle { bytes_per_second: 0, .. } => Some("a bandwidth must not be zero".to_string()),
+            Fault::Link { fault, .. } | Fault::HealLink { fault, .. } => {
+                (!fault.is_valid()).then(|| "a probability must be from 0 to 1".to_string())
+            }
             _ => {
-                let both = self.clone().links_mut()?.on_both_sides()?;
+                let both = self.links()?.on_both_sides()?;
                 Some(format!("{both} is on both sides"))
             }
         }
@@ -280,6 +312,9 @@ impl fmt::Display for Fault {
             Fault::RepairDisk { node, fault } => write!(f, "repair disk {node} {fault}"),
             Fault::Terminate { node, grace } => write!(f, "terminate {node} within {}", format_span(*grace)),
             Fault::Reset(node) => write!(f, "reset {node}"),
+            Fault::Wipe(node) => write!(f, "wipe {node}"),
+            Fault::Link { links, fault } => write!(f, "{fault} on {links}"),
+            Fault::HealLink { links, fault } => write!(f, "heal {fault} on {links}"),
             Fault::Throttle { links, bytes_per_second } => {
                 write!(f, "throttle {links} to {bytes_per_second}B/s")
             }
@@ -367,6 +402,17 @@ pub enum Change {
     Delay(Duration),
     /// In addition to the message, a copy arrives after this delay.
     Duplicate(Duration),
+}
+
+impl Change {
+    /// Returns what happens to the message, such as `is dropped`.
+    pub(crate) fn describe(&self) -> String {
+        match *self {
+            Change::Drop => "is dropped".to_string(),
+            Change::Delay(delay) => format!("takes {}", format_span(delay)),
+            Change::Duplicate(delay) => format!("has a duplicate that takes {}", format_span(delay)),
+        }
+    }
 }
 
 /// An override of the fate of one message, for example "this message is lost". The random numbers of all other

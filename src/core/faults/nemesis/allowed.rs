@@ -65,13 +65,13 @@ impl AllowedFaults {
             |fault: &Fault| matches!(fault, Fault::SlowLinks { links, .. } if links.contains(from, to));
 
         match change {
-            Change::Drop => from != to && self.short_partitions().any(reaches),
+            Change::Drop => from != to && self.losses().any(reaches),
             // Without a limit, `slow_links` says that the protocol relies on no bound of delays, not even for clients.
             Change::Delay(_) => {
                 self.of(Kind::SlowLinks).any(|action| action.victims.is_none() || reaches(action))
                     || self.planned.iter().any(slows)
             }
-            Change::Duplicate(_) => false,
+            Change::Duplicate(_) => from != to && self.of_any(AnyKind::Duplicates).any(reaches),
         }
     }
 
@@ -83,7 +83,7 @@ impl AllowedFaults {
 
     /// Returns whether the nemesis may lose single messages of some link.
     pub(crate) fn has_losses(&self) -> bool {
-        self.short_partitions().next().is_some()
+        self.losses().next().is_some()
     }
 
     /// Returns whether the nemesis may delay single messages of some link.
@@ -91,14 +91,19 @@ impl AllowedFaults {
         self.of(Kind::SlowLinks).next().is_some()
     }
 
-    /// Returns the partitions that can be so short and so narrow that they lose a single message.
-    fn short_partitions(&self) -> impl Iterator<Item = &Action> {
+    /// Returns the kinds that can lose a single message. Partitions can if they are short.
+    fn losses(&self) -> impl Iterator<Item = &Action> {
         self.of(Kind::Partitions)
             .filter(|action| action.spans(self.until).0 <= nanoseconds_of(milliseconds(1)))
+            .chain(self.of_any(AnyKind::Losses))
     }
 
     fn of(&self, kind: Kind) -> impl Iterator<Item = &Action> {
-        self.actions.iter().filter(move |action| action.kind == AnyKind::Listed(kind))
+        self.of_any(AnyKind::Listed(kind))
+    }
+
+    fn of_any(&self, kind: AnyKind) -> impl Iterator<Item = &Action> {
+        self.actions.iter().filter(move |action| action.kind == kind)
     }
 }
 
@@ -110,12 +115,9 @@ impl Action {
 
     pub(super) fn permits(&self, fault: &Fault, servers: &[NodeId]) -> bool {
         self.has_kind_of(fault)
-            && match fault {
-                Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Throttle { links, .. } => {
-                    let Links { from, to, .. } = links;
-                    self.reaches(from, to, servers)
-                }
-                _ => fault.node().is_some_and(|node| self.nodes(servers).contains(&node)),
+            && match fault.links() {
+                Some(Links { from, to, .. }) => self.reaches(from, to, servers),
+                None => fault.node().is_some_and(|node| self.nodes(servers).contains(&node)),
             }
     }
 

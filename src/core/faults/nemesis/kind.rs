@@ -3,7 +3,7 @@
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
-use crate::faults::fault::{DiskFault, Fault, FaultKind};
+use crate::faults::fault::{DiskFault, Fault, FaultKind, LinkFault};
 use crate::network::links::Links;
 use std::fmt::{self, Write};
 use std::time::Duration;
@@ -136,6 +136,9 @@ const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 /// The bandwidths of throttled links, in bytes per second.
 const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
 
+/// The percentages of messages that links lose or duplicate.
+const PERCENTAGES: [u32; 4] = [10, 25, 50, 90];
+
 /// A [`Kind`], or one that was added later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AnyKind {
@@ -147,6 +150,9 @@ pub(super) enum AnyKind {
     Terminations,
     Resets,
     Throttles,
+    Losses,
+    Duplicates,
+    Wipes,
 }
 
 impl fmt::Display for AnyKind {
@@ -160,6 +166,9 @@ impl fmt::Display for AnyKind {
             AnyKind::Terminations => "terminations",
             AnyKind::Resets => "resets",
             AnyKind::Throttles => "throttles",
+            AnyKind::Losses => "losses",
+            AnyKind::Duplicates => "duplicates",
+            AnyKind::Wipes => "wipes",
         })
     }
 }
@@ -176,6 +185,9 @@ impl AnyKind {
             AnyKind::Terminations => 17,
             AnyKind::Resets => 18,
             AnyKind::Throttles => 19,
+            AnyKind::Losses => 20,
+            AnyKind::Duplicates => 21,
+            AnyKind::Wipes => 22,
         }
     }
 
@@ -188,6 +200,9 @@ impl AnyKind {
             AnyKind::Terminations => FaultKind::Terminate,
             AnyKind::Resets => FaultKind::Reset,
             AnyKind::Throttles => FaultKind::Throttle,
+            AnyKind::Losses => FaultKind::Loss,
+            AnyKind::Duplicates => FaultKind::Duplication,
+            AnyKind::Wipes => FaultKind::Wipe,
         }
     }
 
@@ -202,11 +217,17 @@ impl AnyKind {
                 return vec![Fault::Terminate { node: one_of(nodes, stream), grace: Fault::GRACE }];
             }
             AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
-            AnyKind::Throttles if nodes.len() < 2 => return Vec::new(),
+            AnyKind::Wipes => return vec![Fault::Wipe(one_of(nodes, stream))],
+            AnyKind::Throttles | AnyKind::Losses | AnyKind::Duplicates if nodes.len() < 2 => {
+                return Vec::new();
+            }
+            AnyKind::Losses | AnyKind::Duplicates => {
+                let (links, percent) = (links_of_one(nodes, stream), one_of(&PERCENTAGES, stream));
+                let fault = if self == AnyKind::Losses { LinkFault::Loss } else { LinkFault::Duplication };
+                return vec![Fault::Link { links, fault: fault(percent * 10_000) }];
+            }
             AnyKind::Throttles => {
-                let node = one_of(nodes, stream);
-                let links =
-                    Links::between(vec![node], nodes.iter().copied().filter(|it| *it != node).collect());
+                let links = links_of_one(nodes, stream);
                 let bytes_per_second = magnitude(stream, BANDWIDTHS.0, BANDWIDTHS.1) as u32;
                 return vec![Fault::Throttle { links, bytes_per_second }];
             }
@@ -236,6 +257,12 @@ impl AnyKind {
         }
         phases
     }
+}
+
+/// Returns the links between a random node and all others.
+fn links_of_one(nodes: &[NodeId], stream: &mut Stream<'_>) -> Links {
+    let node = one_of(nodes, stream);
+    Links::between(vec![node], nodes.iter().copied().filter(|other| *other != node).collect())
 }
 
 /// Returns the links between the first and the second half of `nodes`.

@@ -32,7 +32,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A generator of random fault plans. Clients are spared, except by [`for_programs`] and [`Nemesis::among`].
+/// A generator of random fault plans. Clients are spared, except by [`losses`], [`duplicates`], [`for_programs`] and [`Nemesis::among`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
     actions: Vec<Action>,
@@ -71,7 +71,7 @@ struct Victims {
     all: Vec<NodeId>,
 }
 
-/// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
+/// Generates partitions, delays, all faults of processes and clocks, and slow disks. Start with this nemesis.
 ///
 /// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`crashes`], [`kills`], [`pauses`],
 /// [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. A sweep accepts that some of them have no effect.
@@ -164,6 +164,21 @@ pub fn clock_drifts() -> Nemesis {
 /// Repeatedly delays all messages to and from a random node by 1 ms to 500 ms.
 pub fn slow_links() -> Nemesis {
     Nemesis::of(Kind::SlowLinks)
+}
+
+/// Repeatedly loses 10 to 90 % of the messages to and from a random node, which may be a client.
+pub fn losses() -> Nemesis {
+    Nemesis::of_any(AnyKind::Losses)
+}
+
+/// Repeatedly duplicates 10 to 90 % of the messages to and from a random node, which may be a client.
+pub fn duplicates() -> Nemesis {
+    Nemesis::of_any(AnyKind::Duplicates)
+}
+
+/// Repeatedly restarts a random node with an empty disk. Few protocols tolerate this, so no other nemesis includes it.
+pub fn wipes() -> Nemesis {
+    Nemesis::of_any(AnyKind::Wipes)
 }
 
 /// Repeatedly makes each sync of a random node take 1 ms to 4 s longer.
@@ -429,6 +444,19 @@ impl Nemesis {
         self.actions.iter().any(|action| action.timeout.is_some())
     }
 
+    /// Returns whether some kind hits the links of clients, and does not know them yet.
+    pub(crate) fn lacks_clients(&self) -> bool {
+        self.actions.iter().any(Action::lacks_clients)
+    }
+
+    /// Extends those kinds to `all` nodes.
+    pub(crate) fn with_clients(mut self, all: &[NodeId]) -> Self {
+        for action in self.actions.iter_mut().filter(|action| action.lacks_clients()) {
+            action.victims = Some(Victims { name: String::new(), nodes: all.to_vec(), all: all.to_vec() });
+        }
+        self
+    }
+
     /// Fits the faults of [`all`] to the longest timeout of the nodes.
     pub(crate) fn fit(&mut self, longest: Duration) {
         self.actions.iter_mut().flat_map(|action| &mut action.timeout).for_each(|timeout| *timeout = longest);
@@ -485,6 +513,10 @@ const SHORTEST: u64 = 1_000;
 const MOST_FAULTS: u64 = 100_000;
 
 impl Action {
+    fn lacks_clients(&self) -> bool {
+        matches!(self.kind, AnyKind::Losses | AnyKind::Duplicates) && self.victims.is_none()
+    }
+
     /// Draws the time to the next fault.
     fn pause(&self, stream: &mut Stream<'_>, whole: u64) -> u64 {
         match self.every {

@@ -353,6 +353,11 @@ impl Metrics {
             Fault::Crash(node) => format!("crash {}", name(node)),
             Fault::Kill(node) => format!("kill {}", name(node)),
             Fault::Terminate { node, .. } => format!("terminate {}", name(node)),
+            Fault::Wipe(node) => format!("wipe {}", name(node)),
+            Fault::Link { links, fault } if links.from == links.to && links.to.len() == self.names.len() => {
+                fault.to_string()
+            }
+            Fault::Link { links, fault } => format!("{fault} on {}", self.groups(links)),
             Fault::Reset(node) => format!("reset {}", name(node)),
             Fault::Throttle { links, bytes_per_second } => {
                 format!("throttle {} to {bytes_per_second}B/s", self.groups(links))
@@ -377,7 +382,7 @@ impl Metrics {
 
     /// Returns the names of both sides, the smaller side first.
     fn groups(&self, Links { from, to, one_way }: &Links) -> String {
-        let everybody = from.len() + to.len() == self.names.len();
+        let everybody = from.len() + to.len() == self.names.len() && from != to;
         let (side, other) = if from.len() <= to.len() { (from, to) } else { (to, from) };
         match one_way {
             true => format!("{} > {}", self.names(from), self.names(to)),

@@ -81,6 +81,7 @@ impl Account<'_> {
             Fault::Terminate { node, .. } => {
                 (format!("SIGTERM; {}", lasting("restarts")), self.disconnected(*node, at, until))
             }
+            Fault::Wipe(_) => ("WIPE: all that it has written is erased".to_string(), Vec::new()),
             Fault::Reset(_) => ("RESET of all its connections".to_string(), Vec::new()),
             Fault::Pause(node) => {
                 let held =

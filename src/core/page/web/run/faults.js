@@ -2,7 +2,8 @@
 
 /** @import { Recording } from "./recording.js" */
 
-/** @typedef {"restart" | "resume" | "heal" | "healPartition" | "healDelay" | "setClock" | "repairDisk"} RepairKind */
+/** @typedef {"heal" | "healPartition" | "healDelay" | "healLink"} HealKind */
+/** @typedef {HealKind | "restart" | "resume" | "setClock" | "repairDisk"} RepairKind */
 
 /**
  * A fault or a repair.
@@ -10,7 +11,7 @@
  * @property {keyof typeof FAULT_KINDS | RepairKind} kind
  * @property {number[][]} sides the two sides of links, or one with the node
  * @property {boolean} oneWay
- * @property {string} amount a duration with its unit, parts per million, bytes per second, or empty
+ * @property {string} amount a duration with its unit, parts per million, bytes per second, a percentage, or empty
  */
 
 /** @typedef {Fault & {row: number, end: number}} RecordedFault `end` is the row of its repair, or -1 */
@@ -19,7 +20,7 @@
  * A fault with its repair.
  * @typedef {object} Spell
  * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
- *   process counts as crashed, and a throttled link as slow
+ *   process counts as crashed, and a throttled, lossy or duplicating link as slow
  * @property {string} label of its bar
  * @property {string} text as in a case, such as `crash n2`
  * @property {number} from the step of the fault
@@ -41,6 +42,9 @@ const FAULT_KINDS = /** @type {const} */ ({
   partition: ["partition", "cut off"],
   slow: ["slow", "slow links"],
   throttle: ["slow", "slow links"],
+  loss: ["slow", "message loss"],
+  duplication: ["slow", "duplicates"],
+  wipe: ["disk", "erased disk"],
   jump: ["clock", "clock jumps"],
   drift: ["clock", "clock drifts"],
   slowDisk: ["disk", "slow disk"],
@@ -103,6 +107,9 @@ const FAULT_SYNTAX = [
   ["partition", /^partition /],
   ["slow", /^slow .* \+(\S+)$/],
   ["throttle", /^throttle .* (\d+)B\/s$/],
+  ["loss", /^loss (\S+)% /],
+  ["duplication", /^duplication (\S+)% /],
+  ["wipe", /^wipe /],
   ["drift", /^clock \S+ (\S+)ppm$/],
   ["jump", /^clock \S+ (\S+)$/],
   ["slowDisk", /^disk \S+ slow \+(\S+)$/],

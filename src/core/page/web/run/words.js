@@ -236,7 +236,17 @@ export function faultInWords({ recording }, fault) {
     : isRest
       ? `to and from ${names(small)}`
       : `between ${names(one)} and ${names(other)}`;
+  const among = one.length === nodes.length ? "between all nodes" : `among ${names(one)}`;
+  const unreliable = String(one) === String(other) ? among : links;
   switch (kind) {
+    case "loss":
+      return `${amount} % of the messages ${unreliable} are lost`;
+    case "duplication":
+      return `${amount} % of the messages ${unreliable} arrive twice`;
+    case "healLink":
+      return `the ${amount} of messages ${unreliable} ends`;
+    case "wipe":
+      return `the disk of ${names(one)} is erased`;
     case "crash":
       return `${names(one)} crashes`;
     case "kill":

@@ -1,0 +1,289 @@
+//! Cues: faults and edits that wait for an event, such as the third `Vote` that a node receives.
+
+use super::Engine;
+use crate::base::node::NodeId;
+use crate::base::sorted::Set;
+use crate::base::time::{Duration, Time};
+use crate::faults::event::{EventText, Verb};
+use crate::faults::fault::{Change, Edit, Fault};
+use crate::network::Address;
+use crate::observe::record::{Observer, Record, kind_of};
+use crate::protocol::mail::Letter;
+use crate::world::World;
+use std::sync::Arc;
+
+/// The max number of names in an error.
+const MAX_NAMES: usize = 12;
+
+type FindFaults = dyn Fn(&World) -> Vec<Fault> + Send + Sync;
+
+/// The consequence of the event of a [`Cue`].
+#[derive(Clone)]
+pub enum Reaction {
+    /// Faults, which are repaired after `lasting`.
+    Faults { find: Arc<FindFaults>, lasting: Option<Duration> },
+    /// A change of the message that is sent.
+    Edit(Change),
+}
+
+/// An event with its reaction, and how often it has occurred.
+#[derive(Clone)]
+pub struct Cue {
+    text: String,
+    nodes: Set<NodeId>,
+    verb: Verb,
+    name: Option<String>,
+    peers: Option<Set<NodeId>>,
+    ordinal: usize,
+    delay: Duration,
+    reaction: Reaction,
+    /// Its faults happen only from this time on.
+    armed_from: Time,
+    count: usize,
+    /// The names that occurred in the place of `name`.
+    other_names: Set<String>,
+    /// The time of the reaction, once the event has occurred.
+    due: Option<Time>,
+}
+
+impl Cue {
+    /// Reads an event, and finds its nodes in `world`.
+    ///
+    /// # Errors
+    /// If the text is malformed, names an unknown node, or does not fit the reaction.
+    pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
+        let EventText { node, verb, name, ordinal, peer, offset } = EventText::parse(text)?;
+        let delay = u64::try_from(offset).map_err(|_| "a fault cannot come earlier than its event")?;
+        if matches!(reaction, Reaction::Edit(_)) && (verb, delay) != (Verb::Sends, 0) {
+            return Err("a message is altered when it is sent: expected `sends`, without `later`".to_string());
+        }
+
+        Ok(Cue {
+            text: text.trim().to_string(),
+            nodes: find(world, node)?,
+            verb,
+            name: name.map(str::to_string),
+            peers: peer.map(|peer| find(world, peer)).transpose()?,
+            ordinal,
+            // Not at the same instant: replayed from a plan, a fault would come before its event.
+            delay: Duration::from_nanos(delay.max(1)),
+            reaction,
+            armed_from: Time::ZERO,
+            count: 0,
+            other_names: Set::new(),
+            due: None,
+        })
+    }
+
+    /// Returns the time of the reaction.
+    ///
+    /// # Errors
+    /// Returns what has occurred instead of the event.
+    pub fn due(&self) -> Result<Time, String> {
+        self.due.ok_or_else(|| match self.count {
+            0 if self.other_names.is_empty() => "the event never occurs".to_string(),
+            0 => format!(
+                "the event never occurs, only with {}",
+                quoted(self.other_names.iter().map(String::as_str))
+            ),
+            1 => "the event occurs only once".to_string(),
+            count => format!("the event occurs only {count} times"),
+        })
+    }
+
+    fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
+        self.due.is_none()
+            && self.verb == verb
+            && self.nodes.contains(&node)
+            && self.peers.as_ref().is_none_or(|peers| peers.contains(&peer))
+    }
+
+    /// Counts an event that is known by these names. Returns whether it is the awaited one.
+    fn count(&mut self, names: &[String]) -> bool {
+        if self.name.as_ref().is_none_or(|name| names.contains(name)) {
+            self.count += 1;
+        } else if self.other_names.len() < MAX_NAMES {
+            self.other_names.extend(names.iter().filter(|name| !name.is_empty()).cloned());
+        }
+        self.count == self.ordinal
+    }
+}
+
+/// Returns the nodes of a role, or the node with this name.
+fn find(world: &World, name: &str) -> Result<Set<NodeId>, String> {
+    let nodes: Set<NodeId> = world.role(name).chain(world.find(name)).collect();
+    if nodes.is_empty() {
+        let roles: Set<&str> = world.ids().map(|node| world.role_of(node)).collect();
+        return Err(format!(
+            "no node or role is named `{name}`; the roles are {}",
+            quoted(roles.into_iter())
+        ));
+    }
+    Ok(nodes)
+}
+
+fn quoted<'n>(names: impl Iterator<Item = &'n str>) -> String {
+    Vec::from_iter(names.take(MAX_NAMES).map(|name| format!("`{name}`"))).join(", ")
+}
+
+/// The cues of a simulation.
+#[derive(Clone, Default)]
+pub(super) struct Cues {
+    all: Vec<Cue>,
+    /// The number of those that still wait for their event.
+    waiting: usize,
+    /// The time of their last fault or repair so far.
+    last: Option<Time>,
+}
+
+impl Cues {
+    #[inline(always)]
+    pub(super) fn are_waiting(&self) -> bool {
+        self.waiting > 0
+    }
+
+    /// Ignores all later events.
+    pub(super) fn close(&mut self) {
+        self.waiting = 0;
+    }
+
+    /// Returns the event of each cue, and whether it has occurred.
+    pub(super) fn targets(&self) -> impl Iterator<Item = (String, bool)> {
+        self.all.iter().map(|cue| (describe(&cue.text), cue.due.is_some()))
+    }
+}
+
+fn describe(event: &str) -> String {
+    format!("the event \"{event}\"")
+}
+
+/// Cues get events only while there is an observer, so that other runs pay nothing for them.
+struct Placeholder;
+
+impl Observer for Placeholder {
+    fn observe(&mut self, _: Record<'_>) {}
+}
+
+impl Engine {
+    /// Schedules a fault for right after an [event](crate::guide::faults#at-an-event). It is repaired after `lasting`, if that
+    /// is given.
+    ///
+    /// `sim.schedule_at_event("coordinator receives Vote #3", Some(seconds(2)), Fault::Crash(coordinator))`
+    ///
+    /// # Panics
+    /// Panics if the event is malformed, or if it or the fault names a node that does not exist.
+    #[track_caller]
+    pub fn schedule_at_event(&mut self, event: &str, lasting: Option<Duration>, fault: Fault) {
+        self.check_fault(&fault);
+        self.react_to(event, Reaction::Faults { find: Arc::new(move |_| vec![fault.clone()]), lasting });
+    }
+
+    /// Drops, delays or duplicates the message of an [event](crate::guide::faults#at-an-event).
+    ///
+    /// `sim.edit_at_event("proposer sends Accept #2", Change::Drop)`
+    ///
+    /// # Panics
+    /// Panics if the event is malformed, names a node that does not exist, or is not the sending of a message.
+    #[track_caller]
+    pub fn edit_at_event(&mut self, event: &str, change: Change) {
+        self.react_to(event, Reaction::Edit(change));
+    }
+
+    #[track_caller]
+    fn react_to(&mut self, event: &str, reaction: Reaction) {
+        match Cue::new(event, reaction, &self.world) {
+            Ok(cue) => self.add_cue(cue),
+            Err(problem) => panic!("\"{event}\": {problem}"),
+        }
+    }
+
+    /// Adds a cue whose faults happen only in the runs of seeds. A plan or a case has them already, so they shrink like others.
+    #[doc(hidden)]
+    pub fn declare_cue(&mut self, cue: &Cue) {
+        self.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
+    }
+
+    fn add_cue(&mut self, cue: Cue) {
+        self.cues.all.push(cue);
+        self.cues.waiting += 1;
+        self.keep_cues_informed();
+    }
+
+    /// Lets the faults of declared cues happen from this time on.
+    pub(crate) fn arm_cues(&mut self, from: Time) {
+        self.cues.all.iter_mut().for_each(|cue| cue.armed_from = cue.armed_from.min(from));
+    }
+
+    /// Returns the cues, in the order in which they were added.
+    #[doc(hidden)]
+    pub fn cues(&self) -> &[Cue] {
+        &self.cues.all
+    }
+
+    /// Describes the cues that act in every run, and so are in no case.
+    pub(crate) fn describe_cues(&self) -> Vec<String> {
+        let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
+            Reaction::Edit(change) => Some(format!("when {text}, the message {}", change.describe())),
+            Reaction::Faults { find, .. } if *armed_from == Time::ZERO => {
+                Some(format!("{} when {text}", find(&self.world).first()?))
+            }
+            Reaction::Faults { .. } => None,
+        };
+        self.cues.all.iter().filter_map(describe).collect()
+    }
+
+    /// Returns the time of the last fault or repair of the cues whose events have occurred.
+    #[inline]
+    pub(crate) fn last_cued(&self) -> Option<Time> {
+        self.cues.last
+    }
+
+    pub(super) fn keep_cues_informed(&mut self) {
+        if self.cues.are_waiting() && self.observers.is_empty() {
+            self.observers.push(Box::new(Placeholder));
+        }
+    }
+
+    /// Tells the cues that a message is sent or received.
+    #[cold]
+    pub(super) fn cue_message(&mut self, verb: Verb, address: Address, letter: Letter) {
+        let Address { from, to, .. } = address;
+        let (node, peer) = if verb == Verb::Sends { (from, to) } else { (to, from) };
+        let message = self.mail.message(letter);
+        let kinds = [kind_of(message), kind_of(message.unlabelled())];
+
+        if let Some(change) = self.cue(node, verb, peer, &kinds) {
+            self.replace_edit(Edit { address, kind: None, change });
+        }
+    }
+
+    /// Tells the cues that a timer fires or a record is written.
+    #[cold]
+    pub(super) fn cue_local(&mut self, verb: Verb, node: NodeId, name: String) {
+        self.cue(node, verb, node, &[name]);
+    }
+
+    /// Counts an event, and schedules the faults that wait for it. Returns the change that waits for it.
+    fn cue(&mut self, node: NodeId, verb: Verb, peer: NodeId, names: &[String]) -> Option<Change> {
+        let mut change = None;
+        for index in 0..self.cues.all.len() {
+            let cue = &mut self.cues.all[index];
+            if !cue.watches(node, verb, peer) || !cue.count(names) {
+                continue;
+            }
+
+            let due = *cue.due.insert(self.now + cue.delay);
+            self.cues.waiting -= 1;
+            match cue.reaction.clone() {
+                Reaction::Edit(own) => change = Some(own),
+                Reaction::Faults { find, lasting } if due >= cue.armed_from => {
+                    let (target, delay) = (describe(&cue.text), cue.delay);
+                    self.aim(target, delay, lasting, Box::new(move |world| find(world)));
+                    self.cues.last = self.cues.last.max(Some(due + lasting.unwrap_or_default()));
+                }
+                Reaction::Faults { .. } => {}
+            }
+        }
+        change
+    }
+}

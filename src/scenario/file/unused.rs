@@ -1,0 +1,106 @@
+//! Finds the keys of a scenario that have no effect on a run.
+
+use super::Scenario;
+use super::faults::FileFault;
+use netsplit::check::tally::Tally;
+use netsplit::fault::Fault;
+use netsplit::node::NodeId;
+use netsplit::record::{Observer, Record, What};
+use netsplit::time::Time;
+use netsplit::world::World;
+use std::collections::BTreeSet;
+
+/// The event through which a key has its effect.
+#[derive(Clone)]
+enum Need {
+    /// `from` is `None` for any sender.
+    Message {
+        from: Option<BTreeSet<NodeId>>,
+        to: BTreeSet<NodeId>,
+    },
+    Sync,
+    /// No event can give it an effect.
+    Nothing,
+}
+
+/// An observer that crosses off the keys that have had an effect.
+#[derive(Clone)]
+pub(crate) struct UnusedKeys {
+    /// Each has a warning, and its need until that is met.
+    keys: Vec<(String, Option<Need>)>,
+    /// The repairs that had something to repair.
+    repairs: Vec<(Time, Fault)>,
+}
+
+impl UnusedKeys {
+    /// Returns `None` if the scenario has no key to watch.
+    pub(crate) fn of(scenario: &Scenario, world: &World, runs_programs: bool) -> Option<UnusedKeys> {
+        let content = &scenario.content;
+        let nodes = |role: &str| world.role(role).collect();
+        let mut keys = Vec::new();
+        let mut add = |key: &str, why: &str, need| keys.push((warning(key, why), Some(need)));
+
+        for links in &content.links {
+            let (from, to) = (links.from.get_ref(), links.to.get_ref());
+            let need = Need::Message { from: Some(nodes(from)), to: nodes(to) };
+            add(&format!("[[links]] from {from} to {to}"), "no message takes these links", need);
+        }
+        for role in content.processing.keys() {
+            let need = Need::Message { from: None, to: nodes(role.get_ref()) };
+            add(&format!("processing.{role}"), "no message is sent to these nodes", need);
+        }
+        if !runs_programs && content.storage.sync_latency.is_some() {
+            add("storage.sync_latency", "no node waits for a sync", Need::Sync);
+        }
+        if !runs_programs && !content.files.is_empty() {
+            add("[[files]]", "only programs have files", Need::Nothing);
+        }
+
+        let faults = || content.faults.iter().map(|entry| entry.get_ref());
+        for entry in faults().filter(|entry| entry.partial && entry.partition.is_none()) {
+            add(&format!("`partial` of {}", entry.label()), "it is no partition", Need::Nothing);
+        }
+        for entry in faults().filter(|entry| entry.when.is_some() && entry.at.is_some()) {
+            add(&format!("`when` of {}", entry.label()), "`at` takes precedence", Need::Nothing);
+        }
+
+        let is_needed = !keys.is_empty() || faults().any(|entry| entry.is_repair());
+        is_needed.then_some(UnusedKeys { keys, repairs: Vec::new() })
+    }
+
+    /// Adds the keys to the tally of the run, which has had these entries of `[[faults]]`.
+    pub(crate) fn add_to(&self, tally: &mut Tally, entries: &[FileFault]) {
+        tally.keys.extend(self.keys.iter().map(|(warning, need)| (warning.clone(), need.is_none())));
+
+        for entry in entries.iter().filter(|entry| entry.kind.is_none()) {
+            let why =
+                entry.missed.as_ref().map_or("there is nothing to repair", |_| "its event does not occur");
+            let has_effect = self.repairs.iter().any(|(at, repair)| entry.includes(*at, repair));
+            tally.keys.insert(warning(&entry.label, why), has_effect);
+        }
+    }
+
+    fn meet(&mut self, is_met: impl Fn(&mut Need) -> bool) {
+        self.keys.iter_mut().for_each(|(_, need)| _ = need.take_if(&is_met));
+    }
+}
+
+fn warning(key: &str, why: &str) -> String {
+    format!("{key} has no effect: {why}")
+}
+
+impl Observer for UnusedKeys {
+    fn observe(&mut self, record: Record<'_>) {
+        match record.what {
+            What::Sent { address, .. } => self.meet(|need| {
+                let Need::Message { from, to } = need else { return false };
+                to.contains(&address.to) && from.as_ref().is_none_or(|from| from.contains(&address.from))
+            }),
+            What::Syncing { .. } => self.meet(|need| matches!(need, Need::Sync)),
+            What::Fault { fault, .. } if fault.kind().is_none() => {
+                self.repairs.push((record.time, fault.clone()))
+            }
+            _ => {}
+        }
+    }
+}
