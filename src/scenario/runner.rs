@@ -280,9 +280,7 @@ impl Runner {
         let entries = place(&self.file_faults, ready, sim.cues());
         unused.iter().for_each(|unused| sim.observer(*unused).add_to(&mut tally, &entries));
         tally.add_drawn(&drawn, &impact);
-        for entry in &entries {
-            entry.counted_as.iter().for_each(|kind| tally.add_fault(kind, entry.effect(&plan, &impact)));
-        }
+        let inert = self.count_entries(&entries, &plan, &impact, &mut tally);
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
         let mut finished = Finished {
             digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
@@ -298,7 +296,7 @@ impl Runner {
             printed: self.model.printed(sim.world()),
             ending: self.model.ending(sim.world()),
             unsynced,
-            inert: self.inert(&entries, &plan, &impact),
+            inert,
             entries,
             impact,
             plan,
@@ -338,17 +336,38 @@ impl Runner {
             Some(end) => format!("{}, {} to {end}", band.label, band.from),
             None => format!("{}, {} to the end", band.label, band.from),
         };
-        metrics.bands().iter().zip(ends).map(span).collect()
+        metrics
+            .bands()
+            .iter()
+            .zip(ends)
+            .map(span)
+            .chain(finished.entries.iter().filter_map(FileFault::describe_edit))
+            .collect()
     }
 
-    /// Returns [`Finished::inert`].
-    fn inert(&self, entries: &[FileFault], plan: &FaultPlan, impact: &Impact) -> Vec<String> {
+    /// Adds the effects of the file's faults to the tally of their run. Returns [`Finished::inert`].
+    fn count_entries(
+        &self,
+        entries: &[FileFault],
+        plan: &FaultPlan,
+        impact: &Impact,
+        tally: &mut Tally,
+    ) -> Vec<String> {
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
-        let judged = entries.iter().filter(|entry| !is_allowed && !entry.may_be_inert && !entry.is_empty());
-        let inert = judged.filter(|entry| !entry.effect(plan, impact).1);
-        let why =
-            |entry: &FileFault| entry.missed.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
-        inert.map(|entry| format!("{}{}", entry.label, why(entry))).collect()
+        let mut inert = Vec::new();
+        for entry in entries {
+            let Some(name) = &entry.counted_as else { continue };
+            let (has_occurred, had_effect) = entry.effect(plan, impact);
+            // Unlike a kind of the nemesis, an event has its chance under every seed.
+            tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
+
+            if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
+                let why = entry.missed.as_deref().unwrap_or("it touches nothing");
+                tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
+                inert.extend((!had_effect).then(|| entry.label.clone()));
+            }
+        }
+        inert
     }
 }
 

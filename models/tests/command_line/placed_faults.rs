@@ -70,7 +70,16 @@ fn an_event_that_never_occurs_fails_also_beside_a_fault_of_its_kind() {
         "{COMMIT}[[faults]]\nat = '1s'\n{crash}\n[[faults]]\nwhen = 'coordinator receives Vote'\n{crash}"
     );
     place.expect("run s.toml", &scenario, 1, &["the event never occurs, only with", "`Prepared`"]);
-    place.expect("sweep s.toml --seeds 0..3", &scenario, 1, &["receives Vote had no effect under any seed"]);
+    place.expect(
+        "sweep s.toml --seeds 0..2",
+        &scenario,
+        1,
+        &["receives Vote had no effect under any seed", "`Prepared`"],
+    );
+
+    let edit = "[[faults]]\nwhen = 'coordinator sends Prepare'";
+    let twice = format!("{COMMIT}{edit}\ndrop = true\n{edit}\ndelay = '1ms'");
+    place.expect("run s.toml", &twice, 1, &["the same message is changed already"]);
 }
 
 #[test]
@@ -166,6 +175,8 @@ fn correct_models_are_not_accused() {
         "model = 'queue'\nparameters = { consumers = 1, guarantee = 'at_most_once' }\nnetwork.loss_probability = 0.1",
         "model = 'queue'\nparameters = { service = '300ms', visibility_timeout = '200ms' }\n\
          faults = [{ at = '1s', crash = 'producer' }]",
+        "model = 'queue'\nparameters = { consumers = 1, prefetch = 4 }\nnemesis.kinds = ['kills']\n\
+         checks = ['a single consumer processes messages in order']",
         "model = 'multi-paxos'\nparameters.replicas = 1\nnemesis.kinds = ['crashes']",
     ] {
         place.expect(

@@ -3,6 +3,7 @@
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::watch_seed;
+use crate::results::gaps;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say_fitted, say_heading};
 use crate::system::{interrupt, progress};
@@ -74,6 +75,10 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
     for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
+    }
+    gaps::warn_of_unused_keys(&[&finished.tally]);
+    for cue in (runner.experiment.scenario)(seed).describe_cues() {
+        say_fitted(&format!("  {cue}"));
     }
     say_fitted(&runner.names.show(&explanation));
     if !options.against.is_empty() {

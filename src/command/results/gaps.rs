@@ -2,7 +2,6 @@
 
 use crate::system::terminal::{say_fitted, warn};
 use netsplit::check::tally::{Gap, Status, Tally};
-use std::collections::BTreeSet;
 
 /// Returns the gap, and the way to allow it.
 pub(crate) fn describe(gap: &Gap<'_>) -> String {
@@ -32,8 +31,9 @@ pub(crate) fn undecided(gaps: &[Gap<'_>]) -> Vec<String> {
 
 /// Warns of the keys that have had no effect in any of these runs.
 pub(crate) fn warn_of_unused_keys(tallies: &[&Tally]) {
-    let keys = || tallies.iter().flat_map(|tally| &tally.keys);
-    let is_unused = |warning: &&String| keys().all(|(other, had_effect)| other != *warning || !had_effect);
-    let warnings: BTreeSet<&String> = keys().map(|(warning, _)| warning).collect();
-    warnings.into_iter().filter(is_unused).for_each(|warning| warn(warning));
+    let mut all = Tally::default();
+    tallies.iter().flat_map(|tally| &tally.keys).for_each(|(key, why)| all.add_key(key, why.clone()));
+    for (key, why) in &all.keys {
+        why.iter().for_each(|why| warn(&format!("{key} has no effect: {why}")));
+    }
 }

@@ -9,6 +9,7 @@ use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, kind_of};
 use crate::protocol::mail::Letter;
+use crate::protocol::process::Style;
 use crate::world::World;
 use std::sync::Arc;
 
@@ -44,6 +45,8 @@ pub struct Cue {
     other_names: Set<String>,
     /// The time of the reaction, once the event has occurred.
     due: Option<Time>,
+    /// Whether an earlier cue has changed the same message.
+    is_shadowed: bool,
 }
 
 impl Cue {
@@ -54,8 +57,14 @@ impl Cue {
     pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
         let EventText { node, verb, name, ordinal, peer, offset } = EventText::parse(text)?;
         let delay = u64::try_from(offset).map_err(|_| "a fault cannot come earlier than its event")?;
-        if matches!(reaction, Reaction::Edit(_)) && (verb, delay) != (Verb::Sends, 0) {
+        let is_edit = matches!(reaction, Reaction::Edit(_));
+        if is_edit && (verb, delay) != (Verb::Sends, 0) {
             return Err("a message is altered when it is sent: expected `sends`, without `later`".to_string());
+        }
+        if matches!(verb, Verb::Writes | Verb::Fires) && world.styles().all(Style::is_program) {
+            return Err(
+                "the writes and timers of programs are no events: expected `sends` or `receives`".to_string()
+            );
         }
 
         Ok(Cue {
@@ -66,12 +75,13 @@ impl Cue {
             peers: peer.map(|peer| find(world, peer)).transpose()?,
             ordinal,
             // Not at the same instant: replayed from a plan, a fault would come before its event.
-            delay: Duration::from_nanos(delay.max(1)),
+            delay: Duration::from_nanos(if is_edit { 0 } else { delay.max(1) }),
             reaction,
             armed_from: Time::ZERO,
             count: 0,
             other_names: Set::new(),
             due: None,
+            is_shadowed: false,
         })
     }
 
@@ -80,6 +90,9 @@ impl Cue {
     /// # Errors
     /// Returns what has occurred instead of the event.
     pub fn due(&self) -> Result<Time, String> {
+        if self.is_shadowed {
+            return Err("the same message is changed already".to_string());
+        }
         self.due.ok_or_else(|| match self.count {
             0 if self.other_names.is_empty() => "the event never occurs".to_string(),
             0 => format!(
@@ -149,7 +162,7 @@ impl Cues {
 
     /// Returns the event of each cue, and whether it has occurred.
     pub(super) fn targets(&self) -> impl Iterator<Item = (String, bool)> {
-        self.all.iter().map(|cue| (describe(&cue.text), cue.due.is_some()))
+        self.all.iter().map(|cue| (describe(&cue.text), cue.due().is_ok()))
     }
 }
 
@@ -221,7 +234,8 @@ impl Engine {
     }
 
     /// Describes the cues that act in every run, and so are in no case.
-    pub(crate) fn describe_cues(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn describe_cues(&self) -> Vec<String> {
         let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
             Reaction::Edit(change) => Some(format!("when {text}, the message {}", change.describe())),
             Reaction::Faults { find, .. } if *armed_from == Time::ZERO => {
@@ -229,7 +243,7 @@ impl Engine {
             }
             Reaction::Faults { .. } => None,
         };
-        self.cues.all.iter().filter_map(describe).collect()
+        self.cues.all.iter().filter_map(describe).map(|cue| format!("in every run: {cue}")).collect()
     }
 
     /// Returns the time of the last fault or repair of the cues whose events have occurred.
@@ -275,6 +289,7 @@ impl Engine {
             let due = *cue.due.insert(self.now + cue.delay);
             self.cues.waiting -= 1;
             match cue.reaction.clone() {
+                Reaction::Edit(_) if change.is_some() => cue.is_shadowed = true,
                 Reaction::Edit(own) => change = Some(own),
                 Reaction::Faults { find, lasting } if due >= cue.armed_from => {
                     let (target, delay) = (describe(&cue.text), cue.delay);

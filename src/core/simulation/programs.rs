@@ -55,11 +55,11 @@ pub enum Reach {
     Isolated,
     Connecting,
     NotConnected,
-    /// It has traffic that needs no answer: a port probe, a datagram, or a connection from another node.
+    /// It has traffic that needs no answer: a port probe, or a connection from another node.
     Connected,
     Waiting,
     Failed,
-    /// It has an answer, or has turned out to speak a one-way protocol.
+    /// It has an answer, or has closed a connection without waiting for one.
     Answered,
 }
 

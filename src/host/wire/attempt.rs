@@ -5,15 +5,11 @@
 use super::dialogue::Derived;
 use netsplit::simulation::programs::{Contact, Reach};
 
-/// A client that sends so many times without a reply expects none. Two could be the head and the body of a request.
-const ONE_WAY_SENDS: u32 = 3;
-
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {
     /// The name and the port of the server.
     peer: String,
     pub(super) contact: Contact,
-    sends: u32,
     /// The client has closed the connection without waiting on it.
     is_probe: bool,
 }
@@ -21,7 +17,7 @@ pub(super) struct Attempt {
 impl Attempt {
     pub(super) fn new(peer: String) -> Attempt {
         let contact = Contact::new(Reach::Connecting, format!("{peer} does not accept the connection"));
-        Attempt { peer, contact, sends: 0, is_probe: false }
+        Attempt { peer, contact, is_probe: false }
     }
 
     pub(super) fn reach(&mut self, reach: Reach, why: &str) {
@@ -49,12 +45,8 @@ impl Attempt {
     }
 
     /// Notes that the client is idle while the connection is established.
-    pub(super) fn rest(&mut self, has_sent_undecoded: bool) {
-        self.sends = self.sends.saturating_add(has_sent_undecoded.into());
-        match self.sends {
-            ONE_WAY_SENDS.. => self.reach(Reach::Answered, ""),
-            _ => self.reach(Reach::Waiting, "connected, but no response"),
-        }
+    pub(super) fn rest(&mut self) {
+        self.reach(Reach::Waiting, "connected, but no response");
     }
 
     /// Notes that the program closes the connection.

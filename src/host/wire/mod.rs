@@ -65,7 +65,7 @@ struct Connection {
 impl Wire {
     /// Follows a packet that arrives.
     pub(crate) fn receive(&mut self, Packet { from, to, payload }: &Packet) {
-        self.follow_datagram(payload);
+        self.follow_datagram(payload, Reach::Answered, "");
         if let (Payload::Tcp(segment), Some(connection)) = (payload, self.connections.get_mut(&(*to, *from)))
         {
             connection.receive(segment);
@@ -76,7 +76,7 @@ impl Wire {
 
     /// Follows a packet that leaves. Returns its label, unless the packet speaks for itself. `name` returns the name of the receiver.
     pub(crate) fn send(&mut self, packet: &Packet, name: impl FnOnce() -> String) -> Option<Label> {
-        self.follow_datagram(&packet.payload);
+        self.follow_datagram(&packet.payload, Reach::Waiting, "it sends UDP datagrams, but gets none");
         let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else { return None };
         if segment.syn && self.connections.get(&key).is_none_or(|old| !old.outgoing.began_with(segment)) {
             self.close(Closed { local: key.0, remote: key.1, by_program: false });
@@ -87,7 +87,7 @@ impl Wire {
                 connection.dialogue.connect(format!("connect {peer}"));
                 connection.attempt = Some(Attempt::new(peer));
             } else {
-                self.note_traffic();
+                self.reach(Reach::Connected, "");
             }
             self.connections.insert(key, connection);
         }
@@ -98,16 +98,15 @@ impl Wire {
         label
     }
 
-    fn follow_datagram(&mut self, payload: &Payload) {
+    fn follow_datagram(&mut self, payload: &Payload, reach: Reach, why: &str) {
         if matches!(payload, Payload::Udp(_)) {
-            self.note_traffic();
+            self.reach(reach, why);
         }
     }
 
-    /// Notes traffic that needs no answer.
-    fn note_traffic(&mut self) {
-        if self.contact.reach < Reach::Connected {
-            self.contact = Contact::new(Reach::Connected, "");
+    fn reach(&mut self, reach: Reach, why: &str) {
+        if reach > self.contact.reach {
+            self.contact = Contact::new(reach, why);
         }
     }
 
@@ -146,7 +145,7 @@ impl Wire {
                 connection.dialogue.settle();
             }
             if let (Some(attempt), Some(_)) = (&mut connection.attempt, &connection.incoming) {
-                attempt.rest(connection.has_sent && connection.decoder.is_undecoded());
+                attempt.rest();
             }
             (connection.has_sent, connection.has_received) = (false, false);
             connection.drain_into(&mut self.derived, &mut self.contact);

@@ -26,7 +26,7 @@ section! {
         /// Nodes whose process ends. Their writes survive.
         kill: Option<Names>,
         /// `true` also erases the disks of the nodes of `crash` or `kill`.
-        #[serde(default)]
+        #[serde(default, deserialize_with = "wipe_flag")]
         pub wipe: bool,
         /// Programs that get `SIGTERM`. They are killed after `grace`, or at their restart.
         terminate: Option<Names>,
@@ -60,9 +60,9 @@ section! {
         #[serde(default, deserialize_with = "number_or_table")]
         duplication: Option<UnreliableEntry>,
         /// `true` drops the message of `when`.
-        #[serde(default)]
+        #[serde(default, deserialize_with = "drop_flag")]
         drop: bool,
-        /// The time that the message of `when` takes.
+        /// The time that the message of `when` takes, in place of its own delay.
         delay: Option<Spanned<String>>,
         /// The time that a copy of the message of `when` takes.
         duplicate: Option<Spanned<String>>,
@@ -141,6 +141,16 @@ section! {
         /// The probability for each message. Required.
         probability: Probability,
     }
+}
+
+fn drop_flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    let expected = "drop: expected true, with the message in `when`; for a probability, use `loss`";
+    bool::deserialize(deserializer).map_err(|_| de::Error::custom(expected))
+}
+
+fn wipe_flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    bool::deserialize(deserializer)
+        .map_err(|_| de::Error::custom("wipe: expected true, with the nodes in `crash`"))
 }
 
 /// Deserializes a probability or a table. An untagged enum would lose the spans and the errors of the table.

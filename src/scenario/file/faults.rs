@@ -60,7 +60,7 @@ pub struct FileFault {
 pub(crate) fn place(entries: &[FileFault], ready: Time, cues: &[Cue]) -> Vec<FileFault> {
     let (mut entries, mut cues) = (entries.to_vec(), cues.iter().rev());
     for entry in entries.iter_mut().rev() {
-        match entry.cue.take().and_then(|_| cues.next()).map_or(Ok(ready), Cue::due) {
+        match entry.cue.as_ref().and_then(|_| cues.next()).map_or(Ok(ready), Cue::due) {
             Ok(start) => {
                 let later = |at: Time| start + (at - Time::ZERO);
                 (entry.at, entry.until) = (later(entry.at), entry.until.map(later));
@@ -75,6 +75,11 @@ impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
     pub fn is_empty(&self) -> bool {
         self.aimed.is_none() && self.faults.is_empty() && !self.is_edit
+    }
+
+    /// Returns `drop when a sends Accept, at 0.02s`, if the entry has changed a message.
+    pub(crate) fn describe_edit(&self) -> Option<String> {
+        (self.is_edit && self.missed.is_none()).then(|| format!("{}, at {}", self.label, self.at))
     }
 
     /// Returns whether a fault or a repair of a run can be one of this entry.
@@ -273,7 +278,7 @@ impl Scenario {
                     | Action::Unreliable(UnreliableEntry { between: Some(_), .. }, _)
             )
         {
-            let problem = "`one_way` needs a partition, or slow with `between`";
+            let problem = "`one_way` needs a partition, or a fault of links with `between`";
             return Err(self.error(entry.span(), problem));
         }
         let mut is_aimed = false;

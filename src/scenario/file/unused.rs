@@ -26,8 +26,8 @@ enum Need {
 /// An observer that crosses off the keys that have had an effect.
 #[derive(Clone)]
 pub(crate) struct UnusedKeys {
-    /// Each has a warning, and its need until that is met.
-    keys: Vec<(String, Option<Need>)>,
+    /// Each key with the reason why it may have no effect, and its need until that is met.
+    keys: Vec<(String, &'static str, Option<Need>)>,
     /// The repairs that had something to repair.
     repairs: Vec<(Time, Fault)>,
 }
@@ -38,7 +38,7 @@ impl UnusedKeys {
         let content = &scenario.content;
         let nodes = |role: &str| world.role(role).collect();
         let mut keys = Vec::new();
-        let mut add = |key: &str, why: &str, need| keys.push((warning(key, why), Some(need)));
+        let mut add = |key: &str, why, need| keys.push((key.to_string(), why, Some(need)));
 
         for links in &content.links {
             let (from, to) = (links.from.get_ref(), links.to.get_ref());
@@ -70,23 +70,20 @@ impl UnusedKeys {
 
     /// Adds the keys to the tally of the run, which has had these entries of `[[faults]]`.
     pub(crate) fn add_to(&self, tally: &mut Tally, entries: &[FileFault]) {
-        tally.keys.extend(self.keys.iter().map(|(warning, need)| (warning.clone(), need.is_none())));
+        for (key, why, need) in &self.keys {
+            tally.add_key(key, need.as_ref().map(|_| why.to_string()));
+        }
 
         for entry in entries.iter().filter(|entry| entry.kind.is_none()) {
-            let why =
-                entry.missed.as_ref().map_or("there is nothing to repair", |_| "its event does not occur");
+            let why = entry.missed.as_deref().unwrap_or("there is nothing to repair");
             let has_effect = self.repairs.iter().any(|(at, repair)| entry.includes(*at, repair));
-            tally.keys.insert(warning(&entry.label, why), has_effect);
+            tally.add_key(&entry.label, (!has_effect).then(|| why.to_string()));
         }
     }
 
     fn meet(&mut self, is_met: impl Fn(&mut Need) -> bool) {
-        self.keys.iter_mut().for_each(|(_, need)| _ = need.take_if(&is_met));
+        self.keys.iter_mut().for_each(|(.., need)| _ = need.take_if(&is_met));
     }
-}
-
-fn warning(key: &str, why: &str) -> String {
-    format!("{key} has no effect: {why}")
 }
 
 impl Observer for UnusedKeys {

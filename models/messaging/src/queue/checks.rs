@@ -140,19 +140,25 @@ pub struct Order {
     places: BTreeMap<MessageId, usize>,
     /// The number of messages, from the first, that are all processed, or lost under at most once.
     done: usize,
+    /// Whether the prefetch is above one. Remembered for the time in which the broker is down.
+    prefetches: bool,
 }
 
 /// Messages are processed in the order in which the broker has accepted them. Says nothing about several consumers or a
 /// larger prefetch than one.
 pub fn processed_in_order(order: &mut Order, world: &World) -> Result<(), String> {
     let Some(broker) = world.nodes_of::<Broker>().next() else { return Ok(()) };
-    // A crash can lose what is written but not synced.
-    let can_tell = |broker: &Broker| broker.options().prefetch == 1 && !broker.syncs_soon();
-    let Some(consumer) = world.each::<Consumer>().next() else { return Ok(()) };
-    if world.nodes_of::<Consumer>().count() != 1 || !world.get::<Broker>(broker).is_none_or(can_tell) {
+    if world.nodes_of::<Consumer>().count() != 1 {
         return Ok(());
     }
-    let Order { processed, read, accepted, places, done } = order;
+
+    let running = world.get::<Broker>(broker);
+    order.prefetches |= running.is_some_and(|broker| broker.options().prefetch != 1);
+    // A crash can lose what is written but not synced.
+    let can_tell = !order.prefetches && !running.is_some_and(Broker::syncs_soon);
+    let Some(consumer) = world.each::<Consumer>().next().filter(|_| can_tell) else { return Ok(()) };
+
+    let Order { processed, read, accepted, places, done, .. } = order;
     for entry in world.log_from(broker, read).flatten() {
         if let LogEntry::Accepted(item) = entry {
             let place = accepted.len();

@@ -77,10 +77,11 @@ fn a_history_is_empty_or_has_a_malformed_event() {
     assert_undecided(&place, &printing(""), "no finished operation", "inconclusive");
 
     let read = "{\"type\": \"invoke\", \"f\": \"read\"}\n{\"type\": \"ok\", \"f\": \"read\"}";
-    for (line, reason) in
-        [("{\"type\": \"inv", "expected valid JSON"), ("{'type': 'ok', 'f': 'read'}", "double quotes")]
-    {
-        assert_undecided(&place, &printing(&format!("{read}\n{line}")), reason, "unreadable");
+    for (line, reason, allowed) in [
+        ("{\"type\": \"inv", "expected valid JSON", "inconclusive"),
+        ("{'type': 'ok', 'f': 'read'}", "double quotes", "unreadable"),
+    ] {
+        assert_undecided(&place, &printing(&format!("{read}\n{line}")), reason, allowed);
     }
 }
 

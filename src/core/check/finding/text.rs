@@ -62,7 +62,7 @@ impl Finding {
     pub fn describe_case(&self) -> String {
         let case = self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case);
         let mut lines = case.describe(&self.names);
-        lines.extend(self.cues.iter().map(|cue| format!("in every run: {cue}")));
+        lines.extend_from_slice(&self.cues);
         format!("    {}", lines.join("\n    "))
     }
 

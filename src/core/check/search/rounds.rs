@@ -61,11 +61,10 @@ pub struct Rounds<'e> {
 }
 
 impl<'e> Rounds<'e> {
-    /// Plans the rounds of `seeds`. The first exhaustive search visits at most `states` states. With zero states, there is one
-    /// round, which has only seeds.
+    /// Plans the rounds of `seeds`. The first exhaustive search visits at most `states` states.
     pub fn new(
         experiment: &'e Experiment<'e>,
-        states: usize,
+        #[cfg_attr(not(feature = "explorer"), allow(unused_variables))] states: usize,
         seeds: Range<u64>,
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),

@@ -44,9 +44,9 @@ pub struct Tally {
     pub caveats: Caveats,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Assertions::is_empty"))]
     pub assertions: Assertions,
-    /// For the keys of a scenario that may have no effect, the warning and whether they had one.
+    /// For the keys of a scenario that may have no effect, the reason if they had none.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "BTreeMap::is_empty"))]
-    pub keys: BTreeMap<String, bool>,
+    pub keys: BTreeMap<String, Option<String>>,
     /// The targets of aimed faults in Rust, each with whether it has matched.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) targets: Map<String, bool>,
@@ -120,9 +120,7 @@ impl Tally {
                 *counts = (counts.0 + occurred, counts.1 + had_effect);
             }
         }
-        for (warning, had_effect) in &other.keys {
-            *self.keys.entry(warning.clone()).or_default() |= had_effect;
-        }
+        other.keys.iter().for_each(|(key, why)| self.add_key(key, why.clone()));
         for (target, has_matched) in other.targets.iter() {
             *self.targets.entry(target.clone()).or_default() |= has_matched;
         }
@@ -131,6 +129,12 @@ impl Tally {
         self.caveats.merge(&other.caveats);
         self.assertions.merge(&other.assertions);
         self.absent_types.extend(other.absent_types.iter().copied());
+    }
+
+    /// Adds a key of a scenario, with the reason if it had no effect. One run with an effect is enough.
+    pub fn add_key(&mut self, key: &str, why: Option<String>) {
+        let known = self.keys.entry(key.to_string()).or_insert_with(|| why.clone());
+        *known = known.take().min(why);
     }
 
     /// Adds a violation that a search strategy has found.

@@ -1,6 +1,6 @@
 //! From a tally to the verdicts of a sweep, for Rust and for every command.
 
-use super::{CheckTally, Lack, Tally, Unjudged};
+use super::{CheckTally, Tally, Unjudged};
 use crate::judging::assertions;
 use std::fmt;
 
@@ -204,9 +204,6 @@ impl Gap<'_> {
     /// Returns the way to accept it, if there is one.
     pub fn allowed_by(&self) -> Option<Allowed> {
         match self {
-            Gap::Inconclusive { unjudged: Unjudged { lack: Lack::Readable, .. }, .. } => {
-                Some(Allowed::Unreadable)
-            }
             Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } => Some(Allowed::Inconclusive),
             Gap::Unanswered { .. } => Some(Allowed::Unanswered),
             Gap::Unreadable { .. } => Some(Allowed::Unreadable),

@@ -46,6 +46,8 @@ fn a_client_without_an_answer_is_told_why() {
         ("s = connect(80); sleep(1); s.send(GET); s.recv(9)", silence),
         ("connect(80).close(); s = connect(80); s.send(GET); s.recv(9)", silence),
         ("s = connect(80); s.send(b'get a key'); s.settimeout(1); s.recv(9)", "the client gave up"),
+        ("s = connect(80)\nwhile True: s.send(b'get a key'); sleep(1)", "server:80"),
+        ("socket.socket(type=socket.SOCK_DGRAM).sendto(b'get a key', ('server', 80))", "gets none"),
         ("s = connect(84); sleep(1); s.send(GET); s.recv(99)", "503"),
     ] {
         let report = panic_of(|| with_client(script).run());
@@ -64,8 +66,6 @@ fn a_client_passes_if_it_gets_an_answer_or_needs_none() {
         "connect(80).close(); connect(81)",
         "connect(80).send(b'a message')",
         "s = connect(80); sleep(1); s.send(b'a message'); s.close()",
-        "s = connect(80)\nwhile True: s.send(b'a message'); sleep(1)",
-        "socket.socket(type=socket.SOCK_DGRAM).sendto(b'a message', ('server', 80))",
     ] {
         let report = with_client(script).report();
         assert!(
@@ -102,8 +102,8 @@ fn a_malformed_event_is_neither_dropped_nor_a_violation() {
     ] {
         let lines = [READ, r#"{"type": "ok", "f": "read"}"#, READ, line];
         let report = panic_of(|| printing(&lines).run());
-        assert!(report.contains(flaw) && report.contains("allow_unreadable()"), "{line}: {report}");
-        printing(&lines).allow_unreadable().run();
+        assert!(report.contains(flaw) && report.contains("call allow_"), "{line}: {report}");
+        printing(&lines).allow_unreadable().allow_inconclusive().run();
     }
 }
 
