@@ -57,7 +57,7 @@ fn page(subject: &Subject, check: &Sweep<'_>, violation: &Violation) -> String {
     let first = first.to_uppercase();
     let Violation { seed, scene, small, .. } = violation;
     let (case, scene) = match small {
-        Some(small) => (small.shrunk.case.to_string(), &small.scene),
+        Some(small) => (check.with_names(*seed, &small.shrunk.case), &small.scene),
         None => (format!("seed {seed}"), scene),
     };
     let mut page = format!(
@@ -66,7 +66,7 @@ fn page(subject: &Subject, check: &Sweep<'_>, violation: &Violation) -> String {
     );
     // An explanation repeats the run thousands of times, which takes hours for a flood of messages.
     if subject.name != "foca" {
-        let explanation = check.explain(*seed);
+        let explanation = check.with_names(*seed, check.explain(*seed));
         page += &format!("\n`Sweep::explain` says what caused it:\n\n```text\n{explanation}\n```\n");
     }
     page
@@ -87,6 +87,8 @@ fn main() -> ExitCode {
         }
         let (check, version, started) =
             ((subject.check)().seeds(seeds.clone()), version(name), Instant::now());
+        // `shrink` and `explain` take a seed, so a failure must not come from a search.
+        let check = if cfg!(feature = "fixed") { check } else { check.search_states(0) };
         let violation = check.report().violation;
         let took = started.elapsed().as_secs_f64();
         // At an old version, the failing seed can be in another part.

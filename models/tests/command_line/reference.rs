@@ -69,11 +69,7 @@ fn scenarios() {
     }
     assert_current("scenarios", &text);
     let tables = sources(&root().join("src/scenario/file")).matches("section! {").count();
-    assert_eq!(
-        SECTIONS.len(),
-        tables + 2,
-        "SECTIONS needs an entry for each `section!`, one for the network and one for plots"
-    );
+    assert_eq!(SECTIONS.len(), tables + 1, "SECTIONS needs an entry for each `section!`, and one for plots");
 }
 
 /// Returns the Rust code below a directory, without tests and links.

@@ -68,6 +68,11 @@ impl Sweep<'_> {
         explained.unwrap_or_else(|| panic!("explain: seed {seed} is not reproduced by its faults"))
     }
 
+    /// Returns the text of a value, such as an explanation, with the names of the nodes of `seed` in place of their ids.
+    pub fn with_names(&self, seed: u64, value: impl fmt::Display) -> String {
+        Names::of((self.experiment.scenario)(seed).world()).show(value)
+    }
+
     /// Runs a seed with the same faults and delays on another version of the system, and returns the difference. If the
     /// seed fails, compares its smallest failing case. The scenario of `other` must have the same nodes.
     ///

@@ -6,7 +6,7 @@
 use super::remark::{Remark, Untimed};
 use super::runs::{GoesOn, Seen};
 use crate::base::caught::caught;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS};
@@ -226,7 +226,7 @@ impl Experiment<'_> {
     fn possible(&self, (case, violated): Seen, sim: &Engine, goes_on: GoesOn<'_>) -> Result<Seen, Untimed> {
         let allowed = self.faults.allowed(sim.world());
         if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
-            return Err(Untimed::NeedsFault(spell.fault.to_string()));
+            return Err(Untimed::NeedsFault(Names::of(sim.world()).show(&spell.fault)));
         }
 
         let nearest_delay = |from, to, delay| {
