@@ -210,7 +210,7 @@ const BAD: [(&str, &str, &str); 20] = [
     ("heal = true\n[nemesis]\nuntil = \"5s\"\nkinds = [\"floods\"]", ":8:", "\"majorities_ring\""),
     ("heal = true\n[processing]\nbroker = \"1ms\"", ":7:", "unknown role \"broker\""),
     ("heal = true\n[[links]]\nfrom = \"replica\"\nto = \"broker\"\ndelay = \"1ms\"", ":8:", "unknown role"),
-    ("heal = true\n[[links]]\nfrom = \"replica\"\nto = \"client\"", ":6:", "missing key \"delay\""),
+    ("heal = true\n[[links]]\nfrom = \"replica\"\nto = \"client\"", ":7:", "missing key \"delay\""),
 ];
 
 #[test]
