@@ -21,6 +21,7 @@ mod kills;
 mod link_faults;
 mod measures;
 mod names;
+mod nesting;
 mod outbox;
 mod plots;
 mod processing_time;

@@ -187,3 +187,17 @@ fn correct_models_are_not_accused() {
         );
     }
 }
+
+#[test]
+fn a_node_is_down_until_its_last_crash_ends_or_an_entry_restarts_it() {
+    let place = Place(folder("nested"));
+    let crash = |keys| format!("[[faults]]\ncrash = 'coordinator'\n{keys}\n");
+    let restart = "[[faults]]\nat = '2s'\nrestart = 'coordinator'";
+    for (faults, band) in [
+        (crash("at = '1s'\nfor = '0.5s'") + &crash("at = '1.2s'\nfor = '0.8s'"), "1s to 2s"),
+        (crash("at = '1s'") + &crash("at = '1.2s'\ninert = 'allowed'") + restart, "1s to 2s"),
+        (crash("at = '0s'") + "[nemesis]\nkinds = ['crashes@coordinator']", "0s to the end"),
+    ] {
+        place.expect("run s.toml", &format!("{COMMIT}{faults}"), 0, &[&format!("crash coordinator, {band}")]);
+    }
+}

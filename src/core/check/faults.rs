@@ -8,7 +8,6 @@ use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
 use crate::simulation::{Engine, Target};
 use crate::world::World;
-use std::borrow::Cow;
 use std::sync::Arc;
 
 /// The faults of every run of a scenario.
@@ -44,17 +43,13 @@ pub(super) fn servers(world: &World) -> Vec<NodeId> {
 
 impl FaultSchedule {
     /// Returns the nemesis for the nodes of `world`, which can differ from seed to seed.
-    pub(super) fn nemesis_in(&self, world: &World) -> Option<Cow<'_, Nemesis>> {
-        let nemesis = self.nemesis.as_ref()?;
-        Some(match nemesis.lacks_clients() {
-            true => Cow::Owned(nemesis.clone().with_clients(&Vec::from_iter(world.ids()))),
-            false => Cow::Borrowed(nemesis),
-        })
+    pub(super) fn nemesis_in(&self, world: &World) -> Option<Nemesis> {
+        Some(self.nemesis.as_ref()?.with_clients(world.ids(), servers(world).len()))
     }
 
     /// Returns the faults and edits that the nemesis and the plan allow.
     pub(super) fn allowed(&self, world: &World) -> AllowedFaults {
-        AllowedFaults::new(self.nemesis_in(world).as_deref(), servers(world)).with_plan(&self.plan)
+        AllowedFaults::new(self.nemesis_in(world).as_ref(), servers(world)).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.
@@ -75,25 +70,12 @@ impl FaultSchedule {
         spells
     }
 
-    /// Samples the independent failures of a seed, without the repairs that would end a planned fault of a node early.
-    fn failures(&self, sim: &mut Engine, seed: u64) -> FaultPlan {
-        let mut failures = sim.sample_failures(seed);
-        if failures.is_empty() {
-            return failures;
-        }
-        for spell in Spell::of(&self.plan).iter().filter(|spell| spell.fault.node().is_some()) {
-            let (during, repair) = (spell.at..spell.until.unwrap_or(Time::MAX), spell.fault.repair());
-            failures.retain(|it| !during.contains(&it.at) || Some(&it.fault) != repair.as_ref());
-        }
-        failures
-    }
-
     /// Schedules all faults that begin at `from` or later, and draws those of the nemesis from `seed`. Returns the plan
     /// without aimed faults.
     pub(super) fn schedule(&self, sim: &mut Engine, from: Time, seed: u64) -> (FaultPlan, Drawn) {
         let mut drawn = self.draw(sim.world(), seed);
         let mut plan = self.plan.clone();
-        plan.extend(&self.failures(sim, seed));
+        plan.extend(&sim.sample_failures(seed));
         if sim.world().ready_at().is_none() && from == Time::ZERO {
             sim.postpone(&std::mem::take(&mut plan));
             if !drawn.strike_start_up(seed) {

@@ -1,10 +1,11 @@
 //! Runs cases that are to show a known violation again, for the shrinker and for explanations.
 
-use super::experiment::{Experiment, Stop, Trial};
+use super::experiment::{End, Experiment, Stop, Trial};
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::judging::judge::Checked;
+use crate::judging::promise::Promise;
 use crate::judging::property::When;
 
 impl Experiment<'_> {
@@ -69,7 +70,10 @@ impl Experiment<'_> {
         let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
         let allowed = allowed.with_targets_of(self.faults.nemesis.as_ref(), &case.plan());
         let permits = |fault: &_| allowed.permits(fault);
-        let subject = Subject { run: &run, is_eventual, permits: &permits };
+        let waits = |promise: &Promise<'_>| promise.name() == violated.name && !promise.watch().is_zero();
+        let needs_recovery = matches!(self.end, End::At(_))
+            && (violated.must_hold(When::EventuallyAfterHeal) || self.promises.iter().any(waits));
+        let subject = Subject { run: &run, is_eventual, needs_recovery, permits: &permits };
         let shrunk = shrink(&subject, case, options, progress, is_stopped)?;
 
         let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(&shrunk.case, violated) };

@@ -127,11 +127,13 @@ impl Engine {
 
     /// Applies aimed faults when their time has come, or their repairs.
     pub(super) fn apply_aimed(&mut self, number: usize) {
-        let AimedFaults { resolve, resolved, .. } = &mut self.aimed[number];
+        let AimedFaults { at, until, resolve, resolved, .. } = &mut self.aimed[number];
         let faults: Vec<Fault> = match resolve.take() {
             Some(resolve) => {
                 *resolved = resolve(&self.world);
-                resolved.clone()
+                let is_new =
+                    |fault: &&Fault| until.is_some() || !self.unrepaired.contains(&(*at, fault.normalized()));
+                resolved.iter().filter(is_new).cloned().collect()
             }
             None => resolved.iter().filter_map(Fault::repair).collect(),
         };

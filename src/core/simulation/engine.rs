@@ -15,7 +15,7 @@ use crate::base::distribution::Distribution;
 use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::random::Random;
 use crate::base::time::Time;
-use crate::faults::fault::{Edit, Fault};
+use crate::faults::fault::{Edit, Fault, Nesting};
 use crate::faults::nemesis::Mishaps;
 use crate::network::{Address, Counters, Link, Network, Probability};
 use crate::observe::record::Observer;
@@ -53,6 +53,9 @@ pub struct Engine {
     pub(super) aimed: Vec<AimedFaults>,
     pub(super) triggers: Vec<Trigger>,
     pub(super) cues: Cues,
+    pub(super) nesting: Nesting,
+    /// The faults of a case that have no repair. An aimed fault may be the same one, and must not count twice.
+    pub(crate) unrepaired: Vec<(Time, Fault)>,
     pub(super) order: Order,
     /// Whether some links keep order, or a fault alters their messages.
     pub(super) has_unusual_links: bool,
@@ -104,6 +107,8 @@ impl Engine {
             aimed: Vec::new(),
             triggers: Vec::new(),
             cues: Cues::default(),
+            nesting: Nesting::default(),
+            unrepaired: Vec::new(),
             order: Order::default(),
             has_unusual_links: false,
             graces: BTreeMap::new(),

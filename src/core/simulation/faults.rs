@@ -6,7 +6,7 @@ use crate::base::clock::Offset;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::random::{Domain, scale};
 use crate::base::time::Time;
-use crate::faults::fault::{Fault, FaultPlan, LinkFault};
+use crate::faults::fault::{Fault, FaultPlan, LinkFault, Nesting};
 use crate::network::links::Links;
 use crate::observe::record::{DropReason, What};
 use crate::protocol::process::Notice;
@@ -176,13 +176,13 @@ impl Engine {
         for id in nodes.ids() {
             self.assert_exists(id);
             assert!(can(self, id), "{}: {id} ({}) is {otherwise}", fault(id), self.world.name(id));
-            self.apply(&fault(id));
+            (0..self.nesting.depth(&fault(id)).max(1)).for_each(|_| self.apply(&fault(id)));
         }
     }
 
     /// Schedules `fault` to happen `after` from now, before all other events at that instant.
     ///
-    /// A fault that has nothing to do by then, such as a crash of a crashed node, is ignored.
+    /// Faults of one node nest: after two crashes, it is down until the second restart. A repair without a fault is ignored.
     ///
     /// # Panics
     /// Panics if the fault names a node that does not exist, or a drift that is out of range.
@@ -205,13 +205,17 @@ impl Engine {
         }
     }
 
-    /// Applies a fault now. A fault that has nothing to do, such as a crash of a crashed node, is ignored.
+    /// Applies a fault now. Faults nest as under [`schedule`](Self::schedule).
     ///
     /// # Panics
     /// Panics if the fault names a node that does not exist, or a drift that is out of range.
     #[track_caller]
     pub fn apply(&mut self, fault: &Fault) {
         self.check_fault(fault);
+        if !self.nesting.admit(fault) {
+            return;
+        }
+
         if let Fault::Restart(node) = *fault
             && self.world.is_terminating(node)
         {
@@ -308,6 +312,7 @@ impl Engine {
     /// Schedules repairs of all links, clocks, disks and nodes at the current time. The loss rate of the network stays.
     pub(crate) fn schedule_repairs(&mut self) {
         self.cues.close();
+        self.nesting = Nesting::default();
         self.schedule(Duration::ZERO, Fault::Heal);
         for node in self.world.wrong_clocks().collect::<Vec<_>>() {
             self.schedule(Duration::ZERO, Fault::SetClock(node));

@@ -33,6 +33,8 @@ impl Engine {
             aimed,
             triggers: Vec::new(),
             cues: self.cues.clone(),
+            nesting: self.nesting.clone(),
+            unrepaired: self.unrepaired.clone(),
             order: self.order.clone(),
             has_unusual_links: self.has_unusual_links,
             graces: self.graces.clone(),

@@ -146,8 +146,8 @@ impl World {
         self.roster.role(role)
     }
 
-    /// Returns whether the node is a client. Clients are not part of the system under test, and no nemesis
-    /// touches them.
+    /// Returns whether the node is a client. Clients are not part of the system under test, so a nemesis hits at
+    /// most their links.
     #[track_caller]
     pub fn is_client(&self, node: impl Into<NodeId>) -> bool {
         self.roster.is_client(self.index(node.into()))

@@ -15,7 +15,7 @@ use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::experiment::{Faults, Trial};
 use netsplit::check::shrink::{Case, Failure};
-use netsplit::fault::FaultPlan;
+use netsplit::fault::{FaultPlan, NESTS_FROM_ENGINE};
 use netsplit::judge::{Checked, first_violated};
 use netsplit::page::Run;
 use netsplit::time::Time;
@@ -128,6 +128,8 @@ impl FailureFile {
     }
 
     pub(super) fn set_shrunk(&mut self, case: &Case, digest: &str, violated: &Checked) {
+        // The engine says how to read the case.
+        self.engine = netsplit::ENGINE;
         let case = case.to_string().lines().map(str::to_string).collect();
         self.shrunk =
             Some(SavedCase { case, digest: digest.to_string(), violation: SavedViolation::of(violated) });
@@ -278,7 +280,12 @@ impl Saved {
         let parse = |lines: String| {
             lines.parse::<Case>().or_else(|_| crate::names::with_ids(&lines, &runner.names).parse())
         };
-        let case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
+        let mut case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
+        if file.engine < NESTS_FROM_ENGINE {
+            file.plan = file.plan.unnested();
+            case = case.as_ref().map(Case::unnested);
+        }
+
         runner.model.check_saved(&runner.scenario)?;
         check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;
         Ok(Saved { name, file, runner, case })

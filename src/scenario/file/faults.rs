@@ -82,6 +82,25 @@ impl FileFault {
         (self.is_edit && self.missed.is_none()).then(|| format!("{}, at {}", self.label, self.at))
     }
 
+    /// Faults nest, but a `restart` or `resume` ends all earlier entries without `for`. So this repeats it for each of them.
+    fn ending_all(&self, entries: &[FileFault]) -> FileFault {
+        let may_need = |other: &FileFault, repair: &Fault| {
+            let has_kind = matches!(
+                (repair, other.kind),
+                (Fault::Restart(_), Some(FaultKind::Crash | FaultKind::Kill | FaultKind::Terminate))
+                    | (Fault::Resume(_), Some(FaultKind::Pause))
+            );
+            has_kind
+                && (other.aimed.is_some()
+                    || other.faults.iter().any(|it| it.repair().as_ref() == Some(repair)))
+        };
+
+        let open = || entries.iter().filter(|other| other.until.is_none() && other.at <= self.at);
+        let repeated =
+            |fault: &Fault| vec![fault.clone(); open().filter(|it| may_need(it, fault)).count().max(1)];
+        FileFault { faults: self.faults.iter().flat_map(repeated).collect(), ..self.clone() }
+    }
+
     /// Returns whether a fault or a repair of a run can be one of this entry.
     pub(crate) fn includes(&self, at: Time, fault: &Fault) -> bool {
         at == self.at && (self.aimed.is_some() || self.faults.contains(fault))
@@ -108,12 +127,25 @@ impl FileFault {
         self.faults.iter().chain(aimed)
     }
 
+    /// Returns whether a fault has found its node down or paused, and has kept it so beyond the repair of another fault.
+    fn prolongs(&self, fault: &Fault, plan: &FaultPlan, impact: &Impact) -> bool {
+        let Some(repair @ (Fault::Restart(_) | Fault::Resume(_))) = fault.repair() else { return false };
+        let during = self.at..self.until.unwrap_or(Time::MAX);
+        let mut alike = impact.applied().iter().filter(|it| it.fault.repair().as_ref() == Some(&repair));
+
+        alike.rfind(|it| it.at <= self.at).is_some_and(|it| it.touched)
+            && plan.iter().any(|planned| planned.fault == repair && during.contains(&planned.at))
+    }
+
     /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
     pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
         if self.is_edit {
             return (self.missed.is_none(), self.missed.is_none());
         }
         self.in_run(plan).fold((false, false), |(happened, touched), fault| {
+            if self.prolongs(fault, plan, impact) {
+                return (true, true);
+            }
             (happened || impact.took_place(self.at, fault), touched || impact.touched(self.at, fault))
         })
     }
@@ -143,7 +175,9 @@ pub fn ends(entries: &[FileFault], plan: &FaultPlan, metrics: &Metrics) -> Vec<O
 impl Scenario {
     /// Returns the entries of `[[faults]]`.
     pub fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
-        self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets)).collect()
+        let entries = self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets));
+        let entries = entries.collect::<Result<Vec<_>>>()?;
+        Ok(entries.iter().map(|entry| entry.ending_all(&entries)).collect())
     }
 
     fn file_fault(&self, entry: &Spanned<FaultEntry>, world: &World, targets: &Targets) -> Result<FileFault> {

@@ -75,7 +75,8 @@ impl UnusedKeys {
         }
 
         for entry in entries.iter().filter(|entry| entry.kind.is_none()) {
-            let why = entry.missed.as_deref().unwrap_or("there is nothing to repair");
+            let why =
+                entry.missed.as_deref().unwrap_or("there is nothing to repair, or another fault outlasts it");
             let has_effect = self.repairs.iter().any(|(at, repair)| entry.includes(*at, repair));
             tally.add_key(&entry.label, (!has_effect).then(|| why.to_string()));
         }

@@ -21,8 +21,18 @@ const NETWORK: &str = r#"network={ delay = { uniform = ["1ms", "10ms"] }, loss_p
 /// The number of seeds of the sweep of a correct model.
 const CORRECT_SEEDS: u64 = 200;
 /// The parts of the nemesis "all".
-const KINDS: [&str; 8] =
-    ["partitions", "crashes", "kills", "slow_links", "pauses", "slow_disks", "clock_drifts", "clock_jumps"];
+const KINDS: [&str; 10] = [
+    "partitions",
+    "crashes",
+    "kills",
+    "slow_links",
+    "losses",
+    "duplicates",
+    "pauses",
+    "slow_disks",
+    "clock_drifts",
+    "clock_jumps",
+];
 
 const HEAD: &str = "\
 | bug | CPU seconds | found | without |

@@ -16,6 +16,7 @@ use crate::check::harness::test;
 use crate::check::report::{Document, terminal};
 use crate::check::shrink::{Case, Failure, Shrunk};
 use crate::check::tally::Extent;
+use crate::faults::fault::NESTS_FROM_ENGINE;
 use crate::simulation::Engine;
 use std::cell::Cell;
 use std::panic::Location;
@@ -182,6 +183,10 @@ impl Sweep<'_> {
         let seed = field(text, "seed").and_then(|seed| seed.parse().ok()).unwrap_or_default();
         let sim = self.experiment.set_up(seed).map_err(|problem| (1, problem))?;
         let mut kept = Kept::read(text, sim.world()).map_err(|error| (error.line, error.problem))?;
+        if field(text, "engine").and_then(|it| it.parse().ok()).is_some_and(|it: u32| it < NESTS_FROM_ENGINE)
+        {
+            kept.case = kept.case.unnested();
+        }
         if is_old(text) {
             kept = self.experiment.keep(&kept.case, &kept.property).map_err(|misfit| locate(text, misfit))?;
         }

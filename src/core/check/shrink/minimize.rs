@@ -28,6 +28,8 @@ pub(crate) struct Subject<'s> {
     pub(crate) run: &'s RunCase<'s>,
     /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
     pub(crate) is_eventual: bool,
+    /// Whether the check needs time to recover, before a fixed end of the run.
+    pub(crate) needs_recovery: bool,
     /// Returns whether a fault may take the place of others.
     pub(crate) permits: &'s (dyn Fn(&Fault) -> bool + Sync),
 }
@@ -52,6 +54,8 @@ struct Minimizer<'a> {
     stopped: bool,
     order: RemovalOrder,
     best: Case,
+    /// The [last times](Case::last_times) of the original run. With later ones, a correct system may have no time to recover.
+    latest: Option<[Option<Time>; 2]>,
     /// Cases that do not fail in the same way.
     rejected: BTreeSet<String>,
 }
@@ -83,6 +87,7 @@ pub(crate) fn shrink(
         stopped: false,
         order: RemovalOrder::Back,
         best: case.clone(),
+        latest: None,
         rejected: BTreeSet::new(),
     };
     let operations = search.operations(&heard);
@@ -95,6 +100,10 @@ pub(crate) fn shrink(
     let mut explicit = case.clone();
     explicit.faults.retain(|spell| spell.at <= target.time || subject.is_eventual);
     explicit.operations = operations;
+    search.latest = subject.needs_recovery.then(|| {
+        let ([faults, heard], [_, listed]) = (explicit.last_times(), case.last_times());
+        [faults, heard.max(listed)]
+    });
     let with = |base: Base, edits: &[&[Edit]]| Case { base, edits: edits.concat(), ..explicit.clone() };
     let usual = median_delay(&heard.delays);
     let mut starts = Vec::new();
@@ -252,6 +261,10 @@ impl Minimizer<'_> {
         false
     }
 
+    fn shortens_recovery(&self, case: &Case) -> bool {
+        self.latest.is_some_and(|latest| case.last_times().iter().zip(&latest).any(|(new, old)| new > old))
+    }
+
     fn is_rejected(&self, case: &Case) -> bool {
         case.edits.len() <= MAX_REMEMBERED && self.rejected.contains(&case.to_string())
     }
@@ -264,7 +277,10 @@ impl Minimizer<'_> {
             return None;
         }
         let batch = &batch[..batch.len().min(usize::try_from(left).unwrap_or(usize::MAX))];
-        let fails = |case: &Case| self.subject.run(case).is_some_and(|found| found.is_like(self.target));
+        let fails = |case: &Case| {
+            !self.shortens_recovery(case)
+                && self.subject.run(case).is_some_and(|found| found.is_like(self.target))
+        };
         let failing: Vec<bool> = match batch {
             [one] => vec![fails(one)],
             _ => thread::scope(|scope| {

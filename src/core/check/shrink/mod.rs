@@ -194,6 +194,27 @@ impl Case {
         plan
     }
 
+    /// Like [`FaultPlan::unnested`]. The faults keep their places.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unnested(&self) -> Case {
+        let mut case = self.clone();
+        for (place, spell) in case.faults.iter_mut().enumerate() {
+            let repair @ Some(Fault::Restart(_) | Fault::Resume(_)) = spell.fault.repair() else { continue };
+            let alike = self.faults.iter().zip(0..).filter(|(other, _)| other.fault.repair() == repair);
+            // At equal times, the order of the faults decides.
+            let ends = alike.filter_map(|(other, index)| Some((other.until?, index)));
+            spell.until = ends.filter(|end| *end >= (spell.at, place)).min().map(|(until, _)| until);
+        }
+        case
+    }
+
+    /// Returns the time of the last fault or repair, and that of the last operation that it lists.
+    fn last_times(&self) -> [Option<Time>; 2] {
+        let faults = self.faults.iter().map(|spell| spell.until.unwrap_or(spell.at));
+        [faults.max(), self.operations.values().flatten().map(|(_, at)| *at).max()]
+    }
+
     /// Returns the case with its faults sorted by when they begin.
     fn in_order(mut self) -> Case {
         self.faults.sort_by_key(|spell| spell.at);
@@ -232,6 +253,8 @@ impl Case {
             sim.schedule(Duration::ZERO, Fault::Crash(node));
         }
         sim.schedule_plan(&self.plan());
+        let unrepaired = self.faults.iter().filter(|spell| spell.until.is_none());
+        sim.unrepaired.extend(unrepaired.map(|spell| (spell.at, spell.fault.normalized())));
         self.edits.iter().for_each(|edit| sim.edit(edit.clone()));
         for (&client, operations) in &self.operations {
             let spans: Vec<(u64, Duration)> =

@@ -131,7 +131,7 @@ fn shrunk(
 ) -> Option<Shrunk> {
     let run = |case: &Case, _| (fails(case), Heard::default());
     shrink(
-        &Subject { run: &run, is_eventual: false, permits: &|_| true },
+        &Subject { run: &run, is_eventual: false, needs_recovery: false, permits: &|_| true },
         case,
         options,
         &|_| {},
@@ -205,4 +205,20 @@ fn a_search_ends_with_its_budget_or_an_interrupt_and_keeps_the_best_so_far() {
     assert_eq!(result(10_000, &|| true).case.items(), 80);
     let subject = Needs { faults: vec![0], ..subject };
     assert!(shrunk(&|case| subject.run(case), &Case::default(), options(9), &|| false).is_none());
+}
+
+#[test]
+fn a_repair_is_never_rounded_into_the_time_for_recovery() {
+    let case: Case = "seed 1\ncrash n0 at 0.1s until 0.96s".parse().expect("a case");
+    let end = |case: &Case| case.faults.first()?.until;
+    let run = |other: &Case, _| {
+        let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(1)) };
+        ((end(other) >= end(&case)).then_some(failure), Heard::default())
+    };
+
+    let shrunk_end = |needs_recovery| {
+        let subject = Subject { run: &run, is_eventual: true, needs_recovery, permits: &|_| true };
+        end(&shrink(&subject, &case, Options::default(), &|_| {}, &|| false)?.case)
+    };
+    assert_eq!([shrunk_end(true), shrunk_end(false)], [end(&case), Some(at(seconds(1)))]);
 }

@@ -5,12 +5,16 @@ mod failures;
 mod in_force;
 mod lasting;
 mod link;
+mod nesting;
 
 pub use disk::DiskFault;
 pub use failures::Failures;
 pub(crate) use in_force::InForce;
 pub(crate) use lasting::{Lasting, describe, smaller_side};
 pub use link::LinkFault;
+#[doc(hidden)]
+pub use nesting::NESTS_FROM_ENGINE;
+pub(crate) use nesting::Nesting;
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;
@@ -36,11 +40,11 @@ pub enum Fault {
     /// Crashes a node, as if its machine lost power: it loses its state in memory and possibly unsynced writes, and nobody is
     /// told.
     Crash(NodeId),
-    /// Restarts a node that has crashed, or whose process was killed, from its storage.
+    /// Ends one crash, kill or termination of a node. After the last one, the node restarts from its storage.
     Restart(NodeId),
     /// Pauses a node. Its messages and timers are buffered.
     Pause(NodeId),
-    /// Resumes a paused node, which then handles its buffered events.
+    /// Ends one pause of a node. After the last one, the node handles its buffered events.
     Resume(NodeId),
     /// Makes the wall clock of a node jump. Timers are not affected. At the start of a run, this gives clock skew.
     JumpClock { node: NodeId, by: Offset },
@@ -360,11 +364,6 @@ impl FaultPlan {
     pub fn extend(&mut self, other: &FaultPlan) {
         self.faults.extend_from_slice(&other.faults);
         self.faults.sort_by_key(|planned| planned.at);
-    }
-
-    /// Removes the faults for which `keep` returns false.
-    pub(crate) fn retain(&mut self, keep: impl FnMut(&PlannedFault) -> bool) {
-        self.faults.retain(keep);
     }
 
     /// Returns the plan with each time replaced.

@@ -27,12 +27,13 @@ use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
 use kind::{AnyKind, DRIFTS, one_of};
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A generator of random fault plans. Clients are spared, except by [`losses`], [`duplicates`], [`for_programs`] and [`Nemesis::among`].
+/// A generator of random fault plans. Clients are spared, except by [`all`], [`losses`], [`duplicates`], [`for_programs`] and [`Nemesis::among`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
     actions: Vec<Action>,
@@ -71,17 +72,19 @@ struct Victims {
     all: Vec<NodeId>,
 }
 
-/// Generates partitions, delays, all faults of processes and clocks, and slow disks. Start with this nemesis.
+/// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
 ///
-/// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`crashes`], [`kills`], [`pauses`],
-/// [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. A sweep accepts that some of them have no effect.
+/// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`losses`], [`duplicates`], [`crashes`],
+/// [`kills`], [`pauses`], [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. A sweep accepts that some of them have no effect.
+/// Delays, losses and duplicates also hit the links of clients, and so do partitions if there is only one other node.
 /// Errors of disks are left out, since a correct program may exit on them. [`Nemesis::without`] removes the faults that a protocol
 /// does not claim to tolerate.
 ///
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
 /// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
 pub fn all() -> Nemesis {
-    let links = [partitions(), bridges(), majorities_ring(), flapping(), slow_links()];
+    let links =
+        [partitions(), bridges(), majorities_ring(), flapping(), slow_links(), losses(), duplicates()];
     let nodes = [kills(), pauses(), clock_jumps(), clock_drifts(), slow_disks()];
     let mut all = links.into_iter().chain(nodes).fold(crashes(), Nemesis::and);
     all.actions.iter_mut().for_each(|action| action.timeout = Some(Duration::ZERO));
@@ -101,7 +104,7 @@ pub fn partitions() -> Nemesis {
 
 /// Repeatedly crashes a random node and restarts it.
 ///
-/// Two such nemeses may choose the same node at the same time. A crash of a crashed node has no effect.
+/// Two such nemeses may choose the same node at the same time. It is then down until the later restart.
 pub fn crashes() -> Nemesis {
     Nemesis::of(Kind::Crashes)
 }
@@ -444,17 +447,15 @@ impl Nemesis {
         self.actions.iter().any(|action| action.timeout.is_some())
     }
 
-    /// Returns whether some kind hits the links of clients, and does not know them yet.
-    pub(crate) fn lacks_clients(&self) -> bool {
-        self.actions.iter().any(Action::lacks_clients)
-    }
-
-    /// Extends those kinds to `all` nodes.
-    pub(crate) fn with_clients(mut self, all: &[NodeId]) -> Self {
-        for action in self.actions.iter_mut().filter(|action| action.lacks_clients()) {
-            action.victims = Some(Victims { name: String::new(), nodes: all.to_vec(), all: all.to_vec() });
+    /// Extends the kinds that hit the links of clients to `all` nodes, of which so many are `servers`.
+    pub(crate) fn with_clients(&self, all: impl Iterator<Item = NodeId>, servers: usize) -> Self {
+        let all = LazyCell::new(|| Vec::from_iter(all));
+        let mut nemesis = self.clone();
+        for action in nemesis.actions.iter_mut().filter(|it| it.victims.is_none() && it.hits_clients(servers))
+        {
+            action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
         }
-        self
+        nemesis
     }
 
     /// Fits the faults of [`all`] to the longest timeout of the nodes.
@@ -513,8 +514,15 @@ const SHORTEST: u64 = 1_000;
 const MOST_FAULTS: u64 = 100_000;
 
 impl Action {
-    fn lacks_clients(&self) -> bool {
-        matches!(self.kind, AnyKind::Losses | AnyKind::Duplicates) && self.victims.is_none()
+    fn hits_clients(&self, servers: usize) -> bool {
+        let is_of_all = self.timeout.is_some();
+        match self.kind.fault() {
+            FaultKind::Loss | FaultKind::Duplication => true,
+            FaultKind::SlowLinks => is_of_all,
+            // With more servers, the shapes of partitions are about their quorums.
+            FaultKind::Partition => is_of_all && servers < 2,
+            _ => false,
+        }
     }
 
     /// Draws the time to the next fault.
