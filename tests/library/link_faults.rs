@@ -153,6 +153,13 @@ fn the_nemesis_reaches_clients_and_its_fault_shrinks_to_one_message() {
 }
 
 #[test]
+fn all_network_faults_reach_the_client_of_a_single_server() {
+    let sweep = netsplit::check(|seed| line(seed, 100)).faults(nemesis::all().until(milliseconds(100)));
+    let inert = sweep.seeds(0..20).search_states(0).report().inert;
+    assert_eq!(inert, ["bridges", "clock_drifts", "clock_jumps", "majorities_ring", "slow_disks"]);
+}
+
+#[test]
 fn cases_keep_these_faults() {
     let text = "seed 1\nloss 0.07% on {n0 n1} | {n0 n1} at 1s until 2s\nduplication 100% on {n0} > {n1} at 1s\nwipe n0 at 3s";
     assert_eq!(text.parse::<Case>().unwrap().to_string(), text);

@@ -131,8 +131,9 @@ fn a_nemesis_can_do_without_some_kinds() {
         nemesis::all().without(nemesis::partitions().and(nemesis::clock_jumps()).and(nemesis::kills()));
     assert_eq!(
         Vec::from_iter(rest.kinds()),
-        ["clock_drifts", "crashes", "pauses", "slow_disks", "slow_links"]
+        ["clock_drifts", "crashes", "duplicates", "pauses", "slow_disks", "slow_links"]
     );
+    assert_eq!(rest.clone().without(nemesis::losses()), rest);
     assert!(mover(false).faults(nemesis::all()).report().violation.is_some());
     assert_eq!(mover(false).faults(nemesis::all().without(nemesis::crashes())).report().violation, None);
 }

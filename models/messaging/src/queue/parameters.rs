@@ -196,10 +196,6 @@ impl Model for Queue {
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
-        let may_repeat = |world: &World| {
-            // All have the same options. While all are down, the check waits for a restart.
-            world.each::<Consumer>().next().is_none_or(|it| it.guarantee() == Guarantee::AtLeastOnce)
-        };
         let may_lose = |world: &World| {
             world.each::<Broker>().map(Broker::options).any(|options| {
                 options.guarantee == Guarantee::AtMostOnce || options.durability == Durability::Volatile
@@ -208,10 +204,15 @@ impl Model for Queue {
         vec![
             Property::always_remembering(
                 "no message is processed twice, unless at_least_once allows it",
-                Processed::default(),
-                move |processed, world| match may_repeat(world) {
-                    true => Ok(()),
-                    false => nothing_is_processed_twice(processed, world),
+                (None::<Guarantee>, Processed::default()),
+                |(guarantee, processed), world| {
+                    // All producers have the same options. Remembered for the time in which all are down.
+                    *guarantee =
+                        guarantee.or_else(|| Some(world.each::<Producer>().next()?.options().guarantee));
+                    match guarantee {
+                        Some(Guarantee::AtLeastOnce) => Ok(()),
+                        _ => nothing_is_processed_twice(processed, world),
+                    }
                 },
             )
             .exercised_if(logs_effects),

@@ -303,7 +303,8 @@ impl Nemesis {
         self
     }
 
-    /// Removes the kinds of faults that `other` has. [`partitions`] stands for all kinds of partitions.
+    /// Removes the kinds of faults that `other` has. [`partitions`] stands for all kinds of partitions, and for the losses of
+    /// [`all`].
     ///
     /// `nemesis::all().without(nemesis::pauses().and(nemesis::clock_jumps()))`
     ///
@@ -322,11 +323,17 @@ impl Nemesis {
     #[doc(hidden)]
     pub fn try_without(mut self, other: &Nemesis) -> Result<Self, String> {
         let covers = |unwanted: &Action, action: &Action| match unwanted.kind {
-            AnyKind::Listed(Kind::Partitions) => action.kind.fault() == FaultKind::Partition,
+            AnyKind::Listed(Kind::Partitions) => {
+                action.kind.fault() == FaultKind::Partition
+                    || action.kind == AnyKind::Losses && action.timeout.is_some()
+            }
             kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
         };
-        if let Some(absent) = other.actions.iter().find(|it| !self.actions.iter().any(|own| covers(it, own)))
-        {
+        // The losses may have gone with the partitions.
+        let has = |it: &Action| {
+            it.kind == AnyKind::Losses && self.has_all() || self.actions.iter().any(|own| covers(it, own))
+        };
+        if let Some(absent) = other.actions.iter().find(|it| !has(it)) {
             return Err(format!("the nemesis has no {absent}"));
         }
         self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
