@@ -2,7 +2,7 @@
 
 use crate::did_you_mean::unknown;
 use crate::executables::Ending;
-use crate::file::faults::{FileFault, ends, place};
+use crate::file::file_fault::{FileFault, ends, place};
 use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, roles_of};
 use crate::model::Count;

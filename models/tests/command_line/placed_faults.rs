@@ -196,6 +196,7 @@ fn a_node_is_down_until_its_last_crash_ends_or_an_entry_restarts_it() {
     for (faults, band) in [
         (crash("at = '1s'\nfor = '0.5s'") + &crash("at = '1.2s'\nfor = '0.8s'"), "1s to 2s"),
         (crash("at = '1s'") + &crash("at = '1.2s'\ninert = 'allowed'") + restart, "1s to 2s"),
+        (crash("at = '1s'\nfor = '1.3s'") + &crash("at = '2.1s'\nfor = '0.4s'") + restart, "2.1s to 2.5s"),
         (crash("at = '0s'") + "[nemesis]\nkinds = ['crashes@coordinator']", "0s to the end"),
     ] {
         place.expect("run s.toml", &format!("{COMMIT}{faults}"), 0, &[&format!("crash coordinator, {band}")]);

@@ -96,7 +96,10 @@ fn an_interrupted_sweep_goes_on() {
 #[test]
 fn failures_are_reproduced_to_the_digest() {
     let folder = copy("failures");
-    for file in ["whole-run.json", "shrunk.json", "62bd7ea/whole-run.json", "62bd7ea/shrunk.json"] {
+    let overlapping = "62bd7ea/overlapping.json --whole";
+    for file in
+        ["whole-run.json", "shrunk.json", "62bd7ea/whole-run.json", "62bd7ea/shrunk.json", overlapping]
+    {
         let replayed = netsplit(&folder, &format!("replay {file}"));
         let text = String::from_utf8_lossy(&replayed.stdout);
         assert_eq!(replayed.status.code(), Some(0), "{replayed:?}");
@@ -120,4 +123,36 @@ fn a_renamed_key_can_be_set_by_either_name() {
     let checked =
         netsplit_command::Portable { name: "old".to_string(), text, matrix: None }.check(&models, &[]);
     assert!(checked.is_err_and(|error| error.to_string().contains("/no/such/file: no such file")));
+}
+
+#[test]
+fn a_violation_that_only_an_earlier_engine_has_is_no_nondeterminism() {
+    let folder = copy("other-engine");
+    netsplit(
+        &folder,
+        "sweep zoo/bully_skips_halt --seeds 0..8 --search-states 0 --no-shrink --part 1/1 --out new",
+    );
+    let passes = |seed: &u64| {
+        netsplit(&folder, &format!("run zoo/bully_skips_halt --seed {seed} --no-shrink")).status.success()
+    };
+    let seed = (0..8).find(passes).expect("a seed that passes");
+
+    let path = folder.join("new/part-1-of-1.jsonl");
+    let text = fs::read_to_string(&path)
+        .unwrap()
+        .replace(&format!("\"engine\":{}", netsplit::ENGINE), "\"engine\":6");
+    let failing = (0..8).map(|seed| format!("\"lowest_failing\":{seed}"));
+    fs::write(
+        path,
+        failing.fold(text, |text, old| text.replace(&old, &format!("\"lowest_failing\":{seed}"))),
+    )
+    .unwrap();
+
+    let merged = netsplit(&folder, "merge new --search-states 0");
+    let text = String::from_utf8_lossy(&merged.stdout);
+    assert_eq!(merged.status.code(), Some(1), "{merged:?}");
+    assert!(
+        text.contains("beside that part") && !text.contains("determinis") && !text.contains("--seed"),
+        "{text}"
+    );
 }

@@ -239,6 +239,9 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     let (promises, at_end): (Vec<_>, Vec<_>) = checks.promises.into_iter().partition(Promise::holds_before);
     let mut left_out: Vec<String> = at_end.iter().map(|promise| promise.name().to_string()).collect();
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();
+    if options.network.is_none() && !scenario.is_ordered() && (checks.scenario)(0).has_ordered_links() {
+        warn("the search ignores `ordered` in [[links]]; --network ordered makes all links keep order");
+    }
     let mut search = netsplit::explore(|_| sim)
         .messages(match options.network {
             None if scenario.is_ordered() => Messages::Ordered,

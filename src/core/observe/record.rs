@@ -259,7 +259,10 @@ pub(crate) fn write_kind(message: &(impl Debug + ?Sized), kind: &mut String) {
     struct FirstWord<'a>(&'a mut String);
     impl Write for FirstWord<'_> {
         fn write_str(&mut self, text: &str) -> fmt::Result {
-            let end = text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
+            // Random walks call this for every event, and nearly all names are ASCII letters.
+            let letters = text.bytes().take_while(u8::is_ascii_alphabetic).count();
+            let rest = text[letters..].find(|c: char| !c.is_alphanumeric() && c != '_');
+            let end = rest.map_or(text.len(), |rest| letters + rest);
             self.0.push_str(&text[..end]);
             if end < text.len() { Err(fmt::Error) } else { Ok(()) }
         }

@@ -2,6 +2,7 @@
 
 use super::Engine;
 use super::pending::{AimedFaults, Pending, Resolve, Target, Trigger};
+use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::AimedFault;
 use crate::world::World;
@@ -115,7 +116,8 @@ impl Engine {
     pub fn resolved(&self) -> FaultPlan {
         let mut plan = self.postponed();
         for AimedFaults { at, until, resolved, .. } in &self.aimed {
-            for fault in resolved {
+            for fault in resolved.iter().filter(|it| !self.replayed.contains(&(*at, *until, it.normalized())))
+            {
                 plan.add(*at, fault.clone());
                 if let (Some(until), Some(repair)) = (until, fault.repair()) {
                     plan.add(*until, repair);
@@ -125,18 +127,20 @@ impl Engine {
         plan
     }
 
+    /// Notes the faults of a case. Those that the set-up aims are in the case, too.
+    pub(crate) fn set_replayed(&mut self, faults: impl Iterator<Item = (Time, Option<Time>, Fault)>) {
+        if self.targets().next().is_some() {
+            self.replayed = faults.collect();
+        }
+    }
+
     /// Applies aimed faults when their time has come, or their repairs.
     pub(super) fn apply_aimed(&mut self, number: usize) {
         let AimedFaults { at, until, resolve, resolved, .. } = &mut self.aimed[number];
-        let faults: Vec<Fault> = match resolve.take() {
-            Some(resolve) => {
-                *resolved = resolve(&self.world);
-                let is_new =
-                    |fault: &&Fault| until.is_some() || !self.unrepaired.contains(&(*at, fault.normalized()));
-                resolved.iter().filter(is_new).cloned().collect()
-            }
-            None => resolved.iter().filter_map(Fault::repair).collect(),
-        };
+        let begins = resolve.take().map(|resolve| *resolved = resolve(&self.world)).is_some();
+        let own = resolved.iter().filter(|fault| !self.replayed.contains(&(*at, *until, fault.normalized())));
+        let faults: Vec<Fault> =
+            if begins { own.cloned().collect() } else { own.filter_map(Fault::repair).collect() };
         for fault in &faults {
             self.apply(fault);
         }

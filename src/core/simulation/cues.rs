@@ -45,8 +45,8 @@ pub struct Cue {
     other_names: Set<String>,
     /// The time of the reaction, once the event has occurred.
     due: Option<Time>,
-    /// Whether an earlier cue has changed the same message.
-    is_shadowed: bool,
+    /// Why the message of the event could not be changed.
+    obstacle: Option<&'static str>,
 }
 
 impl Cue {
@@ -81,7 +81,7 @@ impl Cue {
             count: 0,
             other_names: Set::new(),
             due: None,
-            is_shadowed: false,
+            obstacle: None,
         })
     }
 
@@ -90,8 +90,8 @@ impl Cue {
     /// # Errors
     /// Returns what has occurred instead of the event.
     pub fn due(&self) -> Result<Time, String> {
-        if self.is_shadowed {
-            return Err("the same message is changed already".to_string());
+        if let Some(obstacle) = self.obstacle {
+            return Err(obstacle.to_string());
         }
         self.due.ok_or_else(|| match self.count {
             0 if self.other_names.is_empty() => "the event never occurs".to_string(),
@@ -289,7 +289,12 @@ impl Engine {
             let due = *cue.due.insert(self.now + cue.delay);
             self.cues.waiting -= 1;
             match cue.reaction.clone() {
-                Reaction::Edit(_) if change.is_some() => cue.is_shadowed = true,
+                Reaction::Edit(_) if change.is_some() => {
+                    cue.obstacle = Some("the same message is changed already")
+                }
+                Reaction::Edit(_) if !self.world.connected(node, peer) => {
+                    cue.obstacle = Some("a partition drops the message anyway")
+                }
                 Reaction::Edit(own) => change = Some(own),
                 Reaction::Faults { find, lasting } if due >= cue.armed_from => {
                     let (target, delay) = (describe(&cue.text), cue.delay);

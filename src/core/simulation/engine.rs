@@ -54,8 +54,8 @@ pub struct Engine {
     pub(super) triggers: Vec<Trigger>,
     pub(super) cues: Cues,
     pub(super) nesting: Nesting,
-    /// The faults of a case that have no repair. An aimed fault may be the same one, and must not count twice.
-    pub(crate) unrepaired: Vec<(Time, Fault)>,
+    /// The faults of a case, each with its beginning and end. An aimed fault may be one of them, and must not happen twice.
+    pub(super) replayed: Vec<(Time, Option<Time>, Fault)>,
     pub(super) order: Order,
     /// Whether some links keep order, or a fault alters their messages.
     pub(super) has_unusual_links: bool,
@@ -108,7 +108,7 @@ impl Engine {
             triggers: Vec::new(),
             cues: Cues::default(),
             nesting: Nesting::default(),
-            unrepaired: Vec::new(),
+            replayed: Vec::new(),
             order: Order::default(),
             has_unusual_links: false,
             graces: BTreeMap::new(),

@@ -34,7 +34,7 @@ impl Engine {
             triggers: Vec::new(),
             cues: self.cues.clone(),
             nesting: self.nesting.clone(),
-            unrepaired: self.unrepaired.clone(),
+            replayed: self.replayed.clone(),
             order: self.order.clone(),
             has_unusual_links: self.has_unusual_links,
             graces: self.graces.clone(),

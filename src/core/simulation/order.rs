@@ -44,7 +44,8 @@ impl Engine {
         self.has_unusual_links = true;
     }
 
-    pub(crate) fn has_ordered_links(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_ordered_links(&self) -> bool {
         self.order.is_everywhere || !self.order.links.is_empty()
     }
 }

@@ -374,7 +374,7 @@ section! {
         /// The kinds of fault, such as `["partitions", "crashes@leader"]`. `netsplit template` lists all. Required for models;
         /// programs have `["default"]`.
         pub kinds: Option<Vec<Spanned<DrawnKind>>>,
-        /// The kinds to leave out of `"all"` or `"default"`, such as `["pauses"]`. `"partitions"` stands for all kinds of partitions.
+        /// The kinds to leave out of `"all"` or `"default"`, such as `["pauses"]`. `"partitions"` stands for all their kinds, and for `"losses"`.
         #[serde(default)]
         pub without: Vec<Spanned<DrawnKind>>,
         /// The time by which all faults are repaired. Default: half of `duration`.

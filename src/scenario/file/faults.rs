@@ -3,14 +3,12 @@
 use super::entries::{
     Action, ClockEntry, DiskEntry, FaultEntry, Names, SlowEntry, ThrottleEntry, UnreliableEntry,
 };
+use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
-use netsplit::check::faults::{Aimed, FaultSchedule};
-use netsplit::fault::{DiskFault, Fault, FaultKind, FaultPlan, PlannedFault};
-use netsplit::impact::Impact;
+use netsplit::fault::{DiskFault, Fault, FaultKind};
 use netsplit::links::Links;
-use netsplit::metrics::{Band, Metrics};
 use netsplit::node::NodeId;
 use netsplit::simulation::Target;
 use netsplit::simulation::cues::{Cue, Reaction};
@@ -27,157 +25,14 @@ pub(super) type Targets = [(&'static str, Target)];
 /// Finds the named nodes, or returns `None` if a target does not exist at the moment.
 type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
 
-/// Makes the faults of an entry, given the state of the world at that time.
-type MakeFaults = Arc<dyn Fn(&World) -> Vec<Fault> + Send + Sync>;
-
 const ONE_OF: &str = "expected either `node` or `between`";
-
-/// An entry of `[[faults]]` with its nodes and times.
-#[derive(Clone)]
-pub struct FileFault {
-    pub label: String,
-    /// `None` for a repair.
-    pub kind: Option<FaultKind>,
-    /// See [`FaultEntry::counted_as`].
-    pub(crate) counted_as: Option<String>,
-    pub may_be_inert: bool,
-    /// Zero for an entry with an event, until it is [placed](place) in a run.
-    at: Time,
-    until: Option<Time>,
-    /// Empty if the entry is aimed at a target.
-    faults: Vec<Fault>,
-    /// Makes the faults when they happen, if the entry is aimed at a target.
-    aimed: Option<MakeFaults>,
-    /// The event of `when`.
-    pub(crate) cue: Option<Cue>,
-    /// Why a run has not had that event.
-    pub(crate) missed: Option<String>,
-    /// Whether it changes one message, and has no faults.
-    is_edit: bool,
-}
-
-/// Returns the entries as they have happened in a run whose start-up has ended at `ready`. Theirs are the last of its `cues`.
-pub(crate) fn place(entries: &[FileFault], ready: Time, cues: &[Cue]) -> Vec<FileFault> {
-    let (mut entries, mut cues) = (entries.to_vec(), cues.iter().rev());
-    for entry in entries.iter_mut().rev() {
-        match entry.cue.as_ref().and_then(|_| cues.next()).map_or(Ok(ready), Cue::due) {
-            Ok(start) => {
-                let later = |at: Time| start + (at - Time::ZERO);
-                (entry.at, entry.until) = (later(entry.at), entry.until.map(later));
-            }
-            Err(why) => (entry.at, entry.missed) = (Time::MAX, Some(why)),
-        }
-    }
-    entries
-}
-
-impl FileFault {
-    /// Returns whether the entry has no faults, because no node fits it.
-    pub fn is_empty(&self) -> bool {
-        self.aimed.is_none() && self.faults.is_empty() && !self.is_edit
-    }
-
-    /// Returns `drop when a sends Accept, at 0.02s`, if the entry has changed a message.
-    pub(crate) fn describe_edit(&self) -> Option<String> {
-        (self.is_edit && self.missed.is_none()).then(|| format!("{}, at {}", self.label, self.at))
-    }
-
-    /// Faults nest, but a `restart` or `resume` ends all earlier entries without `for`. So this repeats it for each of them.
-    fn ending_all(&self, entries: &[FileFault]) -> FileFault {
-        let may_need = |other: &FileFault, repair: &Fault| {
-            let has_kind = matches!(
-                (repair, other.kind),
-                (Fault::Restart(_), Some(FaultKind::Crash | FaultKind::Kill | FaultKind::Terminate))
-                    | (Fault::Resume(_), Some(FaultKind::Pause))
-            );
-            has_kind
-                && (other.aimed.is_some()
-                    || other.faults.iter().any(|it| it.repair().as_ref() == Some(repair)))
-        };
-
-        let open = || entries.iter().filter(|other| other.until.is_none() && other.at <= self.at);
-        let repeated =
-            |fault: &Fault| vec![fault.clone(); open().filter(|it| may_need(it, fault)).count().max(1)];
-        FileFault { faults: self.faults.iter().flat_map(repeated).collect(), ..self.clone() }
-    }
-
-    /// Returns whether a fault or a repair of a run can be one of this entry.
-    pub(crate) fn includes(&self, at: Time, fault: &Fault) -> bool {
-        at == self.at && (self.aimed.is_some() || self.faults.contains(fault))
-    }
-
-    /// Adds the faults and their repairs to `schedule`, unless they wait for an event.
-    pub fn add_to(&self, schedule: &mut FaultSchedule) {
-        if self.cue.is_some() {
-            return;
-        }
-
-        let &FileFault { at, until, .. } = self;
-        self.faults.iter().for_each(|fault| schedule.plan.add(at, fault.clone()));
-        if let Some(until) = until {
-            self.faults.iter().filter_map(Fault::repair).for_each(|repair| schedule.plan.add(until, repair));
-        }
-        schedule.aimed.extend(self.aimed.clone().map(|find| Aimed { at, until, find }));
-    }
-
-    /// Returns the faults of the entry in a run. `plan` has all faults of the run.
-    fn in_run<'f>(&'f self, plan: &'f FaultPlan) -> impl Iterator<Item = &'f Fault> {
-        let is_it = |planned: &&PlannedFault| planned.at == self.at && planned.fault.kind() == self.kind;
-        let aimed = plan.iter().filter(|_| self.aimed.is_some()).filter(is_it).map(|planned| &planned.fault);
-        self.faults.iter().chain(aimed)
-    }
-
-    /// Returns whether a fault has found its node down or paused, and has kept it so beyond the repair of another fault.
-    fn prolongs(&self, fault: &Fault, plan: &FaultPlan, impact: &Impact) -> bool {
-        let Some(repair @ (Fault::Restart(_) | Fault::Resume(_))) = fault.repair() else { return false };
-        let during = self.at..self.until.unwrap_or(Time::MAX);
-        let mut alike = impact.applied().iter().filter(|it| it.fault.repair().as_ref() == Some(&repair));
-
-        alike.rfind(|it| it.at <= self.at).is_some_and(|it| it.touched)
-            && plan.iter().any(|planned| planned.fault == repair && during.contains(&planned.at))
-    }
-
-    /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
-    pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
-        if self.is_edit {
-            return (self.missed.is_none(), self.missed.is_none());
-        }
-        self.in_run(plan).fold((false, false), |(happened, touched), fault| {
-            if self.prolongs(fault, plan, impact) {
-                return (true, true);
-            }
-            (happened || impact.took_place(self.at, fault), touched || impact.touched(self.at, fault))
-        })
-    }
-}
-
-/// Returns the end of each of the [bands](Metrics::bands) of a run, or `None` if it lasts to the end.
-///
-/// The metrics take a repair for that of the oldest fault on the same links, but the file says which one it repairs.
-pub fn ends(entries: &[FileFault], plan: &FaultPlan, metrics: &Metrics) -> Vec<Option<Time>> {
-    let bands = metrics.bands();
-    let mut ends: Vec<Option<Time>> = bands.iter().map(|band| band.to).collect();
-    for (index, band) in bands.iter().enumerate() {
-        let is_it = |entry: &&FileFault| {
-            entry.at == band.from && entry.in_run(plan).any(|fault| metrics.named(fault) == band.label)
-        };
-        let Some(entry) = entries.iter().find(is_it) else { continue };
-        let was_in_force = |other: &Band| ends[index].is_none_or(|end| other.from < end);
-        let other = (index..bands.len()).find(|other| {
-            let is_equal = bands[*other].label == band.label && was_in_force(&bands[*other]);
-            is_equal && ends[*other] == entry.until
-        });
-        ends.swap(index, other.unwrap_or(index));
-    }
-    ends
-}
 
 impl Scenario {
     /// Returns the entries of `[[faults]]`.
     pub fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
         let entries = self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets));
         let entries = entries.collect::<Result<Vec<_>>>()?;
-        Ok(entries.iter().map(|entry| entry.ending_all(&entries)).collect())
+        Ok(entries.iter().map(|entry| entry.among(&entries)).collect())
     }
 
     fn file_fault(&self, entry: &Spanned<FaultEntry>, world: &World, targets: &Targets) -> Result<FileFault> {
@@ -254,6 +109,7 @@ impl Scenario {
             at,
             until,
             faults: Vec::new(),
+            repairs: Vec::new(),
             aimed: None,
             cue: None,
             missed: None,

@@ -7,6 +7,7 @@ mod errors;
 mod failures;
 pub mod faults;
 mod figures;
+pub mod file_fault;
 pub mod grade;
 mod input;
 mod keys;

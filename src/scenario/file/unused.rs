@@ -1,7 +1,7 @@
 //! Finds the keys of a scenario that have no effect on a run.
 
 use super::Scenario;
-use super::faults::FileFault;
+use super::file_fault::FileFault;
 use netsplit::check::tally::Tally;
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;

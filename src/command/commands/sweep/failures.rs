@@ -54,7 +54,10 @@ impl Examination<'_> {
         let has_page = || self.has_page && !interrupt::happened() && !interrupt::is_cancelled();
         let again =
             progress::during("repeating the failure", || all[0].rerun(runner, has_page() && seed.is_some()))?;
-        if interrupt::is_cancelled() {
+        if seed.is_some() && self.shared.lock().rows[self.row].has_other_engine {
+            all.retain(|found| again.violation_of(found.finding.check()).is_some());
+        }
+        if interrupt::is_cancelled() || all.is_empty() {
             return Ok(());
         }
         all.iter_mut().for_each(|found| found.confirm(runner, &again));

@@ -167,6 +167,7 @@ impl Progress {
             }
 
             let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
+            row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             row.merge(&tally, &parse(path, &line)?);
         }
         Ok(())

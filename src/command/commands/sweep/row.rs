@@ -39,6 +39,8 @@ pub(crate) struct Row {
     pub(super) shown: Vec<page::Run>,
     /// Whether there was no exhaustive search, because a process reads its clock.
     pub(super) is_timed_only: bool,
+    /// Whether some runs come from another engine, whose seeds may not repeat.
+    pub(super) has_other_engine: bool,
 }
 
 #[derive(Clone)]
@@ -95,6 +97,7 @@ impl Plan {
                 pending: BTreeMap::new(),
                 shown: Vec::new(),
                 is_timed_only: false,
+                has_other_engine: false,
             })
         };
         self.combinations()?.into_iter().map(row).collect()
@@ -154,7 +157,7 @@ impl Row {
         for check in &tally.checks {
             let Some(seed) = check.lowest_failing else { continue };
             let how =
-                "a part has this violation, which another version of netsplit may have saved".to_string();
+                "a part has this violation; if another engine ran it, replay the failure file beside that part".to_string();
             let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
@@ -222,7 +225,8 @@ impl Row {
 impl Failure {
     /// Returns the command that shows it again: from its file, or else from its seed.
     pub(super) fn replay(&self, plan: &Plan, row: &Row) -> Option<String> {
-        let of_seed = || Some(plan.run_line(self.found.finding.seed()?, &row.values));
+        let of_seed =
+            || Some(plan.run_line(self.found.finding.seed().filter(|_| !row.has_other_engine)?, &row.values));
         self.file.as_deref().map(replay_line).or_else(of_seed)
     }
 }

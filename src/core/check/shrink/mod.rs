@@ -253,8 +253,7 @@ impl Case {
             sim.schedule(Duration::ZERO, Fault::Crash(node));
         }
         sim.schedule_plan(&self.plan());
-        let unrepaired = self.faults.iter().filter(|spell| spell.until.is_none());
-        sim.unrepaired.extend(unrepaired.map(|spell| (spell.at, spell.fault.normalized())));
+        sim.set_replayed(self.faults.iter().map(|spell| (spell.at, spell.until, spell.fault.normalized())));
         self.edits.iter().for_each(|edit| sim.edit(edit.clone()));
         for (&client, operations) in &self.operations {
             let spans: Vec<(u64, Duration)> =

@@ -35,17 +35,20 @@ export function withFault(text, fault, at) {
 }
 
 /**
- * Repairs the last fault of a kind that has begun and is not over at a time.
+ * Repairs all faults of a kind that have begun and are not over at a time. A restart ends crashes and kills alike.
  * @param {string} text the case
  * @param {string} fault such as `crash n2`
  * @param {number} at in nanoseconds
  */
 export function withRepair(text, fault, at) {
-  const lines = linesOf(text);
-  const place = lines.findLastIndex((line) => line.startsWith(`${fault} at `));
-  return lines
-    .map((line, index) => (index === place ? `${line.split(" until ")[0]} until ${exact(at)}` : line))
-    .join("\n");
+  const kindOf = (/** @type {string} */ it) => it.replace(/^(?:kill|terminate) (\S+).*/, "crash $1");
+  const nanoseconds = (/** @type {string} */ seconds) => Math.round(parseFloat(seconds) * 1e9);
+  const repaired = (/** @type {string} */ line) => {
+    const [other, begin = "", end = "Infinity"] = line.split(/ at | until /);
+    const isInForce = kindOf(other) === kindOf(fault) && nanoseconds(begin) <= at && at < nanoseconds(end);
+    return isInForce ? `${other} at ${begin} until ${exact(at)}` : line;
+  };
+  return linesOf(text).map(repaired).join("\n");
 }
 
 /** @param {string} text */
