@@ -137,7 +137,7 @@ fn a_violation_that_only_an_earlier_engine_has_is_no_nondeterminism() {
     };
     let seed = (0..8).find(passes).expect("a seed that passes");
 
-    let path = folder.join("new/part-1-of-1.jsonl");
+    let path = folder.join("new/part.jsonl");
     let text = fs::read_to_string(&path)
         .unwrap()
         .replace(&format!("\"engine\":{}", netsplit::ENGINE), "\"engine\":6");

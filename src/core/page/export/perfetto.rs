@@ -117,7 +117,7 @@ pub(super) fn write(recording: &Recording) -> String {
         let (name, row) = (recording.fault_at(*row), &recording.rows[*row]);
         let end = recorded.end.map_or(recording.end, |end| recording.rows[end].time).max(row.time);
         let links = recorded.fault.links();
-        for node in links.map_or(vec![row.node], |links| smaller_side(&links)) {
+        for node in links.map_or(vec![row.node], smaller_side) {
             let thread = match faults.take(node, row.time, end) {
                 0 => FAULTS,
                 lane => MORE_FAULTS + lane,
