@@ -67,6 +67,10 @@ fn intolerable(models: &Models, bug: &KnownBug) -> Result<Vec<&'static str>> {
     }
     let mut without = KINDS.to_vec();
     for kind in KINDS {
+        // Leaving out partitions leaves out losses, too.
+        if kind == "losses" && without.contains(&"partitions") {
+            continue;
+        }
         let fewer: Vec<&str> = without.iter().copied().filter(|other| *other != kind).collect();
         if holds(&fewer)? {
             without = fewer;
