@@ -139,6 +139,15 @@ fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
 }
 
 #[test]
+fn only_a_named_scenario_without_a_check_for_a_soak_is_undecided() {
+    let folder = folder("soak-default");
+    for (scenarios, status) in [(&[][..], 0), (&["cache_nemesis"], 3)] {
+        let output = run(&folder, &[&["soak", "--seeds", "0..4"], scenarios].concat());
+        assert_eq!(output.status.code(), Some(status), "{}", text(&output.stdout));
+    }
+}
+
+#[test]
 fn a_long_soak_also_searches_and_saves_what_it_finds() {
     let folder = folder("soak-search");
     let output = run(&folder, &["soak", "zoo/handshake_omits_name", "--seeds", "64..2000", "--jobs", "1"]);

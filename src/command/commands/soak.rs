@@ -106,7 +106,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
         }
     }
     bar.finish_and_clear();
-    Ok(conclude(&runners, &tallies).into())
+    Ok(conclude(&runners, &tallies, !options.scenarios.is_empty()).into())
 }
 
 /// Returns the runner of a scenario, with only the checks that must hold at every moment.
@@ -143,8 +143,8 @@ fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) 
     Ok(Exit::Violated)
 }
 
-/// Reports a soak without a violation.
-fn conclude(runners: &[Runner], tallies: &[Tally]) -> Status {
+/// Reports a soak without a violation. The user has asked for the checks of the scenarios only if these `are_named`.
+fn conclude(runners: &[Runner], tallies: &[Tally], are_named: bool) -> Status {
     let mut status = Status::Passed;
     for (runner, tally) in runners.iter().zip(tallies) {
         // An interrupt is the usual end of a soak, so the runs until then must be evidence.
@@ -156,7 +156,8 @@ fn conclude(runners: &[Runner], tallies: &[Tally]) -> Status {
             .for_each(|gap| say_fitted(&format!("  undecided {name}: {}", gaps::describe(gap))));
         if verdicts.gaps.is_empty() && verdicts.checks.iter().all(|(_, verdict)| *verdict != Verdict::Holds) {
             let content = &runner.scenario.content;
-            let is_asked = content.checks.iter().flatten().next().is_some()
+            let is_asked = are_named
+                && content.checks.iter().flatten().next().is_some()
                 && !content.allow.contains(&Allowed::Inconclusive);
             let (word, own) =
                 if is_asked { ("undecided", Status::Undecided) } else { ("note", Status::Passed) };
