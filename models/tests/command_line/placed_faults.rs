@@ -183,7 +183,7 @@ fn correct_models_are_not_accused() {
             "sweep s.toml --seeds 0..30 --search-states 0",
             &format!("duration = '4s'\n{scenario}"),
             0,
-            &[],
+            &["30 finished, 0 failing", "holds     always"],
         );
     }
 }

@@ -82,7 +82,7 @@ pub(crate) fn set_best(result: &str, replay: Option<&str>) {
 
 /// Ends an interrupted command with its best result.
 pub(crate) fn give_up() -> ! {
-    // Nobody may be reading stderr.
+    // Printing blocks if stderr is a full pipe.
     thread::spawn(|| {
         thread::sleep(UNTIL_REPORTED);
         leave(Exit::Interrupted)

@@ -24,7 +24,7 @@ use crate::observe::record::{DropReason, Observer, Record, What};
 use crate::protocol::disk::DiskEvent;
 use std::collections::BTreeMap;
 
-/// A fault that happened. Faults that had nothing to do, such as a crash of a crashed node, are left out.
+/// A fault that happened. Faults that changed nothing at their time, such as a crash of a crashed node, are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
     /// When it happened.

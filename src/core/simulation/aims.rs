@@ -137,7 +137,11 @@ impl Engine {
     /// Applies aimed faults when their time has come, or their repairs.
     pub(super) fn apply_aimed(&mut self, number: usize) {
         let AimedFaults { at, until, resolve, resolved, .. } = &mut self.aimed[number];
-        let begins = resolve.take().map(|resolve| *resolved = resolve(&self.world)).is_some();
+        let begins = resolve.is_some();
+        if let Some(resolve) = resolve.take() {
+            *resolved = resolve(&self.world);
+        }
+
         let own = resolved.iter().filter(|fault| !self.replayed.contains(&(*at, *until, fault.normalized())));
         let faults: Vec<Fault> =
             if begins { own.cloned().collect() } else { own.filter_map(Fault::repair).collect() };

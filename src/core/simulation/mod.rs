@@ -132,7 +132,7 @@ impl<M: Value> Simulation<M> {
     /// Adds a client without a process: the test sends for it with [`send`](Simulation::send), and reads its messages with
     /// [`received`](Simulation::received).
     ///
-    /// Clients are not part of the system under test: no nemesis touches them.
+    /// Clients are not part of the system under test: by default, a nemesis hits at most their links.
     pub fn add_mailbox(&mut self, name: &str) -> Handle<Mailbox<M>> {
         self.add_single(name, true, Mailbox { received: Vec::new() })
     }

@@ -141,12 +141,11 @@ impl FileFault {
         if self.is_edit {
             return (self.missed.is_none(), self.missed.is_none());
         }
-        self.in_run(plan).fold((false, false), |(happened, touched), fault| {
-            if self.prolongs(fault, plan, impact) {
-                return (true, true);
-            }
-            (happened || impact.took_place(self.at, fault), touched || impact.touched(self.at, fault))
-        })
+
+        // `prolongs` reads the whole run for each node, so it comes last.
+        let has_effect = self.in_run(plan).any(|fault| impact.touched(self.at, fault))
+            || self.in_run(plan).any(|fault| self.prolongs(fault, plan, impact));
+        (has_effect || self.in_run(plan).any(|fault| impact.took_place(self.at, fault)), has_effect)
     }
 }
 

@@ -63,16 +63,13 @@ fn find(world: &World, name: &str) -> Result<NodeId, String> {
     })
 }
 
-/// Replaces each name in backticks.
-fn replace_names<'t>(
-    text: &'t str,
-    mut replace: impl FnMut(&'t str) -> Result<String, String>,
-) -> Result<String, String> {
+/// Replaces each name in backticks by the id of its node.
+fn with_ids(text: &str, world: &World) -> Result<String, String> {
     if text.matches('`').count() % 2 == 1 {
         return Err("a name lacks its closing backtick".to_string());
     }
-    let piece = |(index, piece): (usize, &'t str)| {
-        if index % 2 == 1 { replace(piece) } else { Ok(piece.to_string()) }
+    let piece = |(index, piece): (usize, &str)| {
+        if index % 2 == 1 { find(world, piece).map(|node| node.to_string()) } else { Ok(piece.to_string()) }
     };
     text.split('`').enumerate().map(piece).collect()
 }
@@ -157,7 +154,7 @@ impl Kept {
             "when" => self.add_tie(before, Tie::read(rest, world)?)?,
             _ if REMARKS.contains(&word) => {}
             _ => {
-                let rest = replace_names(rest, |name| Ok(find(world, name)?.to_string()))?;
+                let rest = with_ids(rest, world)?;
                 let words: Vec<&str> = [word].into_iter().chain(rest.split_whitespace()).collect();
                 read_line(&mut self.case, &words.join(" ")).ok_or(EXPECTED_LINE)?;
                 if self

@@ -97,7 +97,7 @@ pub(crate) const LONGEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// Repeatedly partitions the nodes into two groups, or isolates a node, and heals them. Some partitions cut only
 /// one direction.
 ///
-/// Has no effect on a single node, because links to clients are never cut.
+/// Has no effect on a single node, because it cuts the links to clients only as a part of [`all`].
 pub fn partitions() -> Nemesis {
     Nemesis::of(Kind::Partitions)
 }
