@@ -76,6 +76,7 @@ pub struct Sweep<'a> {
     within: Option<Duration>,
     threads: usize,
     allowed: Vec<Allowed>,
+    allows_escapes: bool,
     twice: bool,
     shrinking: Search,
     regression_events: u64,
@@ -124,7 +125,7 @@ pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sw
 impl<'a> Sweep<'a> {
     fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
         // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets } =
+        let Checks { properties, promises, targets, .. } =
             caught(|| scenario(0).checks_with_defaults()).unwrap_or_default();
         let experiment = Experiment {
             scenario,
@@ -142,6 +143,7 @@ impl<'a> Sweep<'a> {
             within: None,
             threads: thread::available_parallelism().map_or(1, usize::from),
             allowed: Vec::new(),
+            allows_escapes: false,
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
             regression_events: regressions::EVENTS,
@@ -169,17 +171,22 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Draws random faults from `nemesis` for each seed. The first phase lasts until its end, or for a longer
-    /// [`duration`](Self::duration).
+    /// Generates random faults from `nemesis` for each seed, in place of an earlier one: [`Nemesis::and`] combines them.
+    ///
+    /// The first phase lasts until its end, or for the [`duration`](Self::duration). Only a longer [`Nemesis::until`] extends that.
     #[must_use]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
+        let has_end = nemesis.has_end();
+
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
         self.experiment.end = End::At(Time::ZERO + nemesis.end());
         self.experiment.faults.nemesis = Some(nemesis);
         self.experiment.fit_nemesis();
 
         let end = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
-        self.duration = if self.has_duration { self.duration.max(end) } else { end };
+        if !self.has_duration || has_end && end > self.duration {
+            self.duration = end;
+        }
         self.ending()
     }
 
@@ -214,7 +221,7 @@ impl<'a> Sweep<'a> {
         self.duration(duration)
     }
 
-    /// Sets how soon after healing the eventual properties must hold. By default, the limit
+    /// Sets how long each eventual property may take, from the start of its [phase](crate::guide::liveness). By default, the limit
     /// [adapts](crate::guide::liveness#how-long-a-check-waits) to the system, and is one minute for `eventually_after_heal`.
     #[must_use]
     pub fn within(mut self, span: Duration) -> Self {
@@ -258,6 +265,14 @@ impl<'a> Sweep<'a> {
         self
     }
 
+    /// Accepts async nodes that [escape the simulation](crate::guide::services#escapes), such as one whose memory is meant to survive
+    /// crashes. By default, a sweep repeats some seeds, and fails if it finds such a node.
+    #[must_use]
+    pub fn allow_escapes(mut self) -> Self {
+        self.allows_escapes = true;
+        self
+    }
+
     /// Ends the sweep after this much real time, or at its first failure as always. Without [`seeds`](Self::seeds), it runs until then.
     ///
     /// How far the sweep gets depends on the machine, but a failure replays anywhere. Runs in progress and shrinking may exceed
@@ -272,7 +287,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Runs every seed twice, and fails if the two runs differ: then a process reads the system's clock or randomness, or
-    /// the order of a `HashMap`. Without this, only failures are compared.
+    /// the order of a `HashMap`. Without this, only failures and a few seeds of async nodes are compared.
     #[must_use]
     pub fn twice(mut self) -> Self {
         self.twice = true;

@@ -18,6 +18,7 @@ use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
 use crate::protocol::process::Value;
 use std::any::{Any, type_name};
+use std::sync::Arc;
 
 impl<'a> Promise<'a> {
     /// Promises that the history is linearizable. Only operations of the specification's type are considered.
@@ -106,7 +107,7 @@ impl<'a> Promise<'a> {
     ) -> Self {
         Promise {
             needs: "printed event of the type \"ok\"".to_string(),
-            has_enough: has_response::<O, R>,
+            has_enough: Arc::new(has_response::<O, R>),
             ..Self::of_named(name, None, move |history, _, _| judge(history))
         }
     }
@@ -120,6 +121,7 @@ impl<'a> Promise<'a> {
         let judges = judges.unwrap_or("todo!(\"as in the check\")");
         Promise {
             name: name.to_string(),
+            part: None,
             call: format!("promises([netsplit::promise::Promise::of({name:?}, {judges})])"),
             holds_before: false,
             watch: Duration::MAX,
@@ -136,9 +138,9 @@ impl<'a> Promise<'a> {
                 breach(verdict.map_err(|why| Lack::Readable.because(why))?, ended.now)
             }),
             needs: format!("operation of type `{}`", type_name::<O>()),
-            has_enough: |seen| {
+            has_enough: Arc::new(|seen| {
                 seen.downcast_ref::<History<O, R>>().is_some_and(|history| !history.is_empty())
-            },
+            }),
             may_be_empty: false,
         }
     }
@@ -158,7 +160,7 @@ impl<'a> Promise<'a> {
             holds_before: true,
             watch: Duration::ZERO,
             needs,
-            has_enough: has_response::<O, R>,
+            has_enough: Arc::new(has_response::<O, R>),
             ..Self::of(name, judge)
         }
     }

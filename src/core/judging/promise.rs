@@ -7,8 +7,10 @@ use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
 use crate::world::World;
 use std::any::Any;
+use std::sync::Arc;
 
 type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Decision + Send + Sync + 'a>;
+type HasEnough = Arc<dyn Fn(&dyn Any) -> bool + Send + Sync>;
 
 /// The violation of a promise, if there is one, or why the checker cannot tell.
 pub(super) type Decision = Result<Option<Breach>, Inconclusive>;
@@ -24,7 +26,9 @@ pub(crate) struct Ended<'e> {
 
 /// A condition on the history of a run, judged when the run is over.
 pub struct Promise<'a> {
-    pub(super) name: String,
+    pub(crate) name: String,
+    /// The name of the part that brings it.
+    pub(crate) part: Option<String>,
     /// The call that adds the promise to a check, as source code.
     pub(crate) call: String,
     /// Whether it must hold for every prefix of the run, and not only at the end.
@@ -40,7 +44,7 @@ pub struct Promise<'a> {
     /// The kind of operation that a history needs for the promise to check anything, such as "completed read".
     pub(crate) needs: String,
     /// Returns whether the observer has seen that.
-    pub(super) has_enough: fn(&dyn Any) -> bool,
+    pub(super) has_enough: HasEnough,
     pub(super) may_be_empty: bool,
 }
 
@@ -66,6 +70,7 @@ impl Promise<'_> {
         let observer = |_| Box::new(Staleness::default()) as Box<dyn Observer>;
         Promise {
             name: "no read is stale".to_string(),
+            part: None,
             call: "promises([netsplit::promise::Promise::no_read_is_stale()])".to_string(),
             holds_before: false,
             watch: Duration::ZERO,
@@ -74,7 +79,9 @@ impl Promise<'_> {
             copy: copy_of::<Staleness>,
             verdict: Box::new(move |seen, ended| Ok(breach(seen, ended))),
             needs: "completed read of a key-value store".to_string(),
-            has_enough: |seen| seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty()),
+            has_enough: Arc::new(|seen| {
+                seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty())
+            }),
             may_be_empty: false,
         }
     }
@@ -83,14 +90,21 @@ impl Promise<'_> {
     /// default, a history has them only if the simulation has no clients.
     #[must_use]
     pub fn with_server_calls(self) -> Self {
+        Promise { call: self.call_with("with_server_calls()"), keeps_server_calls: true, ..self }
+    }
+
+    /// Replaces the name that reports have for it.
+    #[must_use]
+    pub fn named(self, name: &str) -> Self {
+        Promise { call: self.call_with(&format!("named({name:?})")), name: name.to_string(), ..self }
+    }
+
+    /// Returns its source code with one more method call.
+    fn call_with(&self, method: &str) -> String {
         let listed = self.call.strip_prefix("promises([").and_then(|rest| rest.strip_suffix("])"));
         let promise =
             listed.map_or_else(|| format!("netsplit::promise::Promise::{}", self.call), str::to_string);
-        Promise {
-            call: format!("promises([{promise}.with_server_calls()])"),
-            keeps_server_calls: true,
-            ..self
-        }
+        format!("promises([{promise}.{method}])")
     }
 
     /// Returns whether the records of `replay` have an operation to check if the calls of servers count.
@@ -136,7 +150,8 @@ impl Promise<'_> {
     pub(crate) fn borrowed(&self) -> Promise<'_> {
         let verdict = Box::new(|seen: &dyn Any, ended: &Ended<'_>| (self.verdict)(seen, ended));
         let (name, call, needs) = (self.name.clone(), self.call.clone(), self.needs.clone());
-        Promise { name, call, needs, verdict, may_be_empty: true, ..*self }
+        let (part, has_enough) = (self.part.clone(), self.has_enough.clone());
+        Promise { name, part, call, needs, has_enough, verdict, may_be_empty: true, ..*self }
     }
 
     /// Returns a copy of its observer.

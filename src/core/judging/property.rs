@@ -83,6 +83,8 @@ pub struct Property<'a> {
     pub name: String,
     /// When it must hold.
     pub when: When,
+    /// The name of the part that brings it.
+    pub(crate) part: Option<String>,
     /// The path of the condition's function. For a closure it ends with `{{closure}}`.
     pub(crate) condition: &'static str,
     start: Memory,
@@ -140,6 +142,7 @@ impl<'a> Property<'a> {
         Property {
             name: name.to_string(),
             when,
+            part: None,
             condition,
             start,
             is_cache: false,
@@ -323,9 +326,9 @@ impl<'a> Property<'a> {
     /// Returns a property with the same condition, which it borrows.
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Property<'_> {
-        let (name, start) = (self.name.clone(), self.start.clone());
+        let (name, part, start) = (self.name.clone(), self.part.clone(), self.start.clone());
         let holds = Box::new(|memory: &mut Memory, world: &World| self.ask(memory, world));
-        Property { name, start, holds, needs_types: false, precondition: None, liveness: None, ..*self }
+        Property { name, part, start, holds, needs_types: false, precondition: None, liveness: None, ..*self }
     }
 
     /// Returns whether the condition reads the time of `world`, which has none.

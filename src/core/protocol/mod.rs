@@ -2,6 +2,7 @@
 
 pub(crate) mod calls;
 pub mod client;
+mod delegate;
 pub(crate) mod disk;
 pub mod driver;
 pub(crate) mod effect;

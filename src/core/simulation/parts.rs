@@ -1,16 +1,21 @@
 //! Simulations that are made of parts with message types of their own, and async clients of tests.
 
 use super::{Engine, Simulation, Target};
+use crate::base::node::{NodeId, Nodes};
 use crate::judging::promise::Promise;
 use crate::judging::property::Property;
 use crate::protocol::mail::Mail;
 use crate::protocol::process::Value;
 use crate::protocol::service::{Async, Node};
+use crate::world::World;
 use std::any::TypeId;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The checks that a part brings into a simulation. See [`Engine::add_checks`].
+/// A [`Target`] that can capture.
+pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
+
+/// The checks that a part brings into a simulation. See [`Engine::declare_part`].
 #[derive(Default)]
 #[non_exhaustive]
 pub struct Checks {
@@ -18,14 +23,32 @@ pub struct Checks {
     pub properties: Vec<Property<'static>>,
     /// The guarantees for the history of calls to it.
     pub promises: Vec<Promise<'static>>,
-    /// The targets of faults. The target `leader` of the part `store` is called `store-leader`.
+    /// Replaced by [`add_target`](Self::add_target).
+    #[doc(hidden)]
     pub targets: Vec<(String, Target)>,
+    pub(crate) finders: Vec<(String, Finder)>,
+}
+
+impl Checks {
+    /// Adds a target of faults. The target `leader` of the part `store` is called `store-leader`.
+    pub fn add_target(
+        &mut self,
+        name: &str,
+        find: impl Fn(&World) -> Option<NodeId> + Send + Sync + 'static,
+    ) {
+        self.finders.push((name.to_string(), Arc::new(find)));
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.properties.iter().any(|it| it.name == name) || self.promises.iter().any(|it| it.name == name)
+    }
 }
 
 /// A part with checks.
 #[derive(Clone)]
 pub(super) struct CheckedPart {
     name: String,
+    nodes: Vec<NodeId>,
     kind: TypeId,
     checks: Arc<dyn Fn() -> Checks>,
 }
@@ -45,11 +68,28 @@ impl Engine {
         added
     }
 
-    /// Adds the checks of the part called `name`. [Sweeps](crate::check()) and exhaustive searches take them from the simulation of
-    /// seed 0, in addition to their own.
+    /// Declares that `nodes` form the part `name`, and adds its checks, which must look only at these nodes. [Sweeps](crate::check())
+    /// and exhaustive searches take them from the simulation of seed 0, in addition to their own.
+    ///
+    /// If several parts have a check of the same name, each gets the name of its part as a prefix: `store: ..`.
+    ///
+    /// # Panics
+    /// Panics if other nodes form a part of this name.
+    #[track_caller]
+    pub fn declare_part<F: Fn() -> Checks + 'static>(&mut self, name: &str, nodes: impl Nodes, checks: F) {
+        let nodes = nodes.ids();
+        let is_free = nodes.is_empty() || self.parts().all(|(other, _)| other != name);
+        assert!(is_free, "there is a part `{name}` already: expected another name");
+
+        let (name, kind) = (name.to_string(), TypeId::of::<F>());
+        self.parts.push(CheckedPart { name, nodes, kind, checks: Arc::new(checks) });
+    }
+
+    /// Like [`declare_part`](Self::declare_part), for checks that look at all nodes of a type.
     ///
     /// # Panics
     /// Panics if another part has the same function `checks`: properties find nodes by their type, and would mix up the two parts.
+    #[doc(hidden)]
     #[track_caller]
     pub fn add_checks<F: Fn() -> Checks + 'static>(&mut self, name: &str, checks: F) {
         if let Some(other) = self.parts.iter().find(|other| other.kind == TypeId::of::<F>()) {
@@ -58,21 +98,34 @@ impl Engine {
                 other.name
             );
         }
-        self.parts.push(CheckedPart {
-            name: name.to_string(),
-            kind: TypeId::of::<F>(),
-            checks: Arc::new(checks),
-        });
+        self.declare_part(name, Vec::<NodeId>::new(), checks);
+    }
+
+    /// Returns the name and the nodes of each part that has declared them.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, &[NodeId])> {
+        self.parts.iter().filter(|part| !part.nodes.is_empty()).map(|part| (&*part.name, &*part.nodes))
     }
 
     /// Returns the checks of all parts.
     pub(crate) fn checks(&self) -> Checks {
+        let unprefixed: Vec<Checks> = self.parts.iter().map(|part| (part.checks)()).collect();
+        let is_shared = |check: &str| unprefixed.iter().filter(|checks| checks.has(check)).count() > 1;
+
         let mut all = Checks::default();
         for CheckedPart { name, checks, .. } in &self.parts {
-            let Checks { properties, promises, targets } = checks();
+            let Checks { mut properties, mut promises, targets, finders } = checks();
+            let labels = properties.iter_mut().map(|it| (&mut it.name, &mut it.part));
+            for (check, part) in labels.chain(promises.iter_mut().map(|it| (&mut it.name, &mut it.part))) {
+                *part = Some(name.clone());
+                if is_shared(check) {
+                    *check = format!("{name}: {check}");
+                }
+            }
+
             all.properties.extend(properties);
             all.promises.extend(promises);
             all.targets.extend(targets.into_iter().map(|(target, find)| (format!("{name}-{target}"), find)));
+            all.finders.extend(finders.into_iter().map(|(target, find)| (format!("{name}-{target}"), find)));
         }
         all
     }
