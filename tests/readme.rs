@@ -14,7 +14,7 @@ struct Counter {
 }
 
 async fn counter(node: Node<Counter>) {
-    node.serve(async move |Add| node.state(|counter| counter.total += 1)).await
+    node.server(async move |Add| node.state(|counter| counter.total += 1)).await
 }
 
 fn cluster(seed: u64) -> Simulation {

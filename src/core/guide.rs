@@ -38,6 +38,7 @@ pages! {
     limits "limits",
     maelstrom "maelstrom",
     measures "measures",
+    parts "parts",
     programs "programs",
     protocol "protocol",
     replay "replay",

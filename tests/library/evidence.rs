@@ -34,13 +34,13 @@ impl Request for Put {
 fn store(seed: u64, spawns: bool) -> Simulation {
     let mut sim: Simulation = Simulation::new(seed);
     let server = Async::with_state(0_u64, async move |node| {
-        let gets = node.serve(async |Get| ());
+        let gets = node.server(async |Get| ());
         if spawns {
             _ = node.spawn(gets)
         } else {
             gets.await
         }
-        node.serve(async move |Put| node.state(|puts| *puts += 1)).await;
+        node.server(async move |Put| node.state(|puts| *puts += 1)).await;
     });
     let server = sim.add("server", server).id();
 

@@ -68,7 +68,7 @@ impl Shop {
     }
 
     async fn serve(self, node: Node<Jobs>) {
-        node.serve(async move |job| match job {
+        node.server(async move |job| match job {
             Job::Get => {}
             Job::Put(job) if job >= self.hangs_from => std::future::pending().await,
             Job::Put(job) => {

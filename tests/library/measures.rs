@@ -24,7 +24,7 @@ impl Request for Work {
 fn server(sim: &mut Simulation) -> NodeId {
     sim.set_delay(milliseconds(5));
     let serve = |node: Node| {
-        node.serve(async move |(Work::Read(time) | Work::Write(time))| node.sleep(milliseconds(time)).await)
+        node.server(async move |(Work::Read(time) | Work::Write(time))| node.sleep(milliseconds(time)).await)
     };
     sim.add("server", Async::new(serve)).id()
 }
@@ -106,7 +106,8 @@ fn a_client_that_has_crashed_has_no_outage() {
 fn calls_between_servers_count_only_on_request() {
     let tiers = |(), sim: &mut Simulation| {
         let server = server(sim);
-        let forward = move |node: Node| node.serve(async move |work: Work| _ = node.call(server, work).await);
+        let forward =
+            move |node: Node| node.server(async move |work: Work| _ = node.call(server, work).await);
         let gateway = sim.add("gateway", Async::new(forward)).id();
         client(sim, gateway, Work::Read(0), open(), seconds(1));
     };

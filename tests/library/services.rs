@@ -3,9 +3,14 @@
 mod calls;
 mod checks;
 mod endings;
+mod escapes;
 mod histories;
+mod logs;
+mod maps;
 mod parts;
 mod peers;
+mod servers;
+mod small;
 mod syncs;
 mod tasks;
 
@@ -34,7 +39,7 @@ impl Counter {
 fn counter() -> Async<Counter> {
     Async::with_state(Counter::default(), async |node: Node<Counter>| {
         node.checkpoint();
-        node.serve(async move |Add| node.state(Counter::add)).await;
+        node.server(async move |Add| node.state(Counter::add)).await;
     })
 }
 

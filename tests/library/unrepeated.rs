@@ -98,7 +98,7 @@ fn a_sweep_fails_if_a_static_counter_has_violated_its_property() {
     let pair = |seed| {
         let mut sim: Simulation = Simulation::new(seed);
         let server = Async::with_state(0, |node| {
-            node.serve(async move |Ask| node.state(|id| *id = NEXT.fetch_add(1, Relaxed)))
+            node.server(async move |Ask| node.state(|id| *id = NEXT.fetch_add(1, Relaxed)))
         });
         let server = sim.add("server", server).id();
         let client = Async::new(async move |node| {

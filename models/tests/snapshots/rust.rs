@@ -19,7 +19,7 @@ impl Request for Charge {
 fn shop(seed: u64) -> Simulation {
     let mut sim: Simulation = Simulation::new(seed);
     let charge =
-        Async::with_state(0_u64, |node| node.serve(async move |Charge| node.state(|count| *count += 1)));
+        Async::with_state(0_u64, |node| node.server(async move |Charge| node.state(|count| *count += 1)));
     let billing = sim.add("billing", charge).id();
     let buy = Async::new(async move |node| {
         node.sleep(seconds(1)).await;

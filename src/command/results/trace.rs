@@ -62,6 +62,10 @@ impl Trace {
 }
 
 impl Observer for Trace {
+    fn wants_logs(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, record: Record<'_>) {
         let mut inner = self.0.borrow_mut();
         let line = line(record, inner.names.as_ref());

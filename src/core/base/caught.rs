@@ -5,7 +5,7 @@
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
-use std::panic::{self, AssertUnwindSafe};
+use std::panic::{self, AssertUnwindSafe, Location};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Mutex, Once, PoisonError};
 
@@ -70,6 +70,16 @@ pub(crate) fn caught_with_limit<R>(body: impl FnOnce() -> R) -> Result<R, (Strin
 /// Returns true if the current panic of this thread will be caught and reported.
 pub(crate) fn is_catching() -> bool {
     if IS_ABORTING.get() { ABORT_CATCHERS.load(SeqCst) > 0 } else { CATCHING.get() }
+}
+
+/// Panics for the user's code at `at`, which is no longer on the stack.
+pub(crate) fn panic_at(at: &Location<'_>, message: std::fmt::Arguments<'_>) -> ! {
+    let message = format!("{message} at {at}");
+    assert!(CATCHING.get(), "{message}");
+
+    // This skips the hook, which would add the location of this line.
+    CAUGHT.set(message.clone());
+    panic::resume_unwind(Box::new(message))
 }
 
 /// Panics with a failure of the simulator itself.

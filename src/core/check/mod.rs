@@ -30,6 +30,7 @@ pub mod scene;
 pub mod search;
 #[doc(hidden)]
 pub mod seeds;
+mod services;
 pub mod shrink;
 #[cfg(feature = "proptest")]
 pub mod strategies;
@@ -38,6 +39,7 @@ mod sweep;
 pub mod tally;
 #[cfg(feature = "explorer")]
 pub mod timed;
+mod triggers;
 pub mod twice;
 
 #[doc(hidden)]
@@ -50,17 +52,19 @@ pub use released::{opening, spread};
 pub use scene::Scene;
 
 use crate::base::caught::caught;
+use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
 use crate::judging::property::{Answer, Property};
 use crate::protocol::process::{Process, Value};
-use crate::simulation::{Checks, Engine, Target};
+use crate::simulation::{Checks, Engine};
 use crate::world::World;
 use experiment::{End, Experiment};
 use faults::FaultSchedule;
 use shrink::Options as Search;
 use std::ops::Range;
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 use tally::Allowed;
@@ -125,7 +129,7 @@ pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sw
 impl<'a> Sweep<'a> {
     fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
         // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets, .. } =
+        let Checks { properties, promises, targets, finders } =
             caught(|| scenario(0).checks_with_defaults()).unwrap_or_default();
         let experiment = Experiment {
             scenario,
@@ -151,7 +155,9 @@ impl<'a> Sweep<'a> {
             has_seeds: false,
             time_limit: None,
         };
-        sweep.ending()
+        finders
+            .into_iter()
+            .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
     }
 
     /// Updates when runs end.
@@ -202,8 +208,17 @@ impl<'a> Sweep<'a> {
 
     /// Names a target for the [aimed faults](Nemesis::at) of a nemesis: `.target("leader", leader)`.
     #[must_use]
-    pub fn target(mut self, name: &str, find: Target) -> Self {
-        self.experiment.faults.targets.push((name.to_string(), find));
+    pub fn target(
+        mut self,
+        name: &str,
+        find: impl Fn(&World) -> Option<NodeId> + Send + Sync + 'static,
+    ) -> Self {
+        let (scenario, name, find) = (self.experiment.scenario, name.to_string(), Arc::new(find));
+        self.experiment.scenario = Box::new(move |seed| {
+            let mut sim = scenario(seed);
+            sim.add_target(&name, find.clone());
+            sim
+        });
         self
     }
 

@@ -21,14 +21,14 @@ impl<'a> Experiment<'a> {
     }
 
     /// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,
-    /// and if the check holds this time.
+    /// beside async nodes, which only a diagram shows, and if the check holds this time.
     pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
         self.try_account(trial, check).unwrap_or_default()
     }
 
     fn try_account(&self, trial: &Trial<'_>, name: &str) -> Option<Vec<Entry>> {
         let unstarted = caught(|| (self.scenario)(trial.seed)).ok()?;
-        let programs = Programs::of(unstarted.world())?;
+        let programs = Programs::of(unstarted.world()).filter(|_| !unstarted.world().has_async_nodes())?;
         let mut observer = Some((programs.observer)(unstarted.world())?);
 
         let mut attached = None;

@@ -13,7 +13,7 @@ use std::fmt;
 
 /// The usual sources of nondeterminism, and their remedies.
 const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
-     of a HashMap or of an unbiased select!; use ctx.now(), ctx.choose() and BTreeMap";
+     of a HashMap or of an unbiased select!; use now() and choose() of its ctx or node, and BTreeMap";
 /// The same for programs, whose clocks, random numbers and threads follow the seed.
 const SOURCES_IN_PROGRAMS: &str = "a program must not read a mounted file that changes, use the CPU's random numbers, or \
      compute for seconds without a system call; see `netsplit guide limits`";
@@ -86,14 +86,20 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns a failed check if the scenario cannot be set up.
     pub fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
-        let Some(difference) = self.first_difference(trial, false)? else { return Ok(None) };
+        let Some(difference) = self.first_difference(trial, false, &|_| {})? else { return Ok(None) };
         // Details only locate a difference. If nothing else differs, they do not count.
-        Ok(self.first_difference(trial, true)?.or(Some(difference)))
+        Ok(self.first_difference(trial, true, &|_| {})?.or(Some(difference)))
     }
 
-    fn first_difference(&self, trial: &Trial<'_>, in_detail: bool) -> Result<Option<Difference>, Checked> {
-        let (one, sim) = self.transcript(trial, in_detail)?;
-        let (other, _) = self.transcript(trial, in_detail)?;
+    /// `change` prepares the second run.
+    pub(super) fn first_difference(
+        &self,
+        trial: &Trial<'_>,
+        in_detail: bool,
+        change: &dyn Fn(&mut Engine),
+    ) -> Result<Option<Difference>, Checked> {
+        let (one, sim) = self.transcript(trial, in_detail, &|_| {})?;
+        let (other, _) = self.transcript(trial, in_detail, change)?;
         let differs = |place: &usize| one.get(*place) != other.get(*place);
         let Some(place) = (0..one.len().max(other.len())).find(differs) else { return Ok(None) };
         let found = [one.get(place), other.get(place)];
@@ -115,8 +121,14 @@ impl Experiment<'_> {
         Ok(Some(Difference { node, handler: before.map(|entry| (entry.text.clone(), entry.time)), runs }))
     }
 
-    fn transcript(&self, trial: &Trial<'_>, in_detail: bool) -> Result<(Vec<Entry>, Engine), Checked> {
+    fn transcript(
+        &self,
+        trial: &Trial<'_>,
+        in_detail: bool,
+        change: &dyn Fn(&mut Engine),
+    ) -> Result<(Vec<Entry>, Engine), Checked> {
         let (mut sim, _, _, healed) = self.start(trial, &mut Engine::detach_all)?;
+        change(&mut sim);
         sim.is_compared = in_detail;
         // The first comparison is the verdict, which names must not affect.
         let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
@@ -145,15 +157,19 @@ impl Experiment<'_> {
 /// Describes the first difference, if it is known, and the usual sources, in indented lines.
 pub(super) fn describe(difference: Option<&Difference>, has_programs: bool) -> String {
     let sources = if has_programs { SOURCES_IN_PROGRAMS } else { SOURCES };
-    let Some(Difference { node, handler, runs: [one, other] }) = difference else {
-        return format!("  {sources}");
-    };
+    match difference {
+        Some(difference) => format!("{}\n  {sources}", locate(difference)),
+        None => format!("  {sources}"),
+    }
+}
 
+/// Describes a difference in indented lines.
+pub(super) fn locate(Difference { node, handler, runs: [one, other] }: &Difference) -> String {
     let when = match handler {
         Some((event, time)) => format!("first, after handling `{event}` at {time}"),
         None => "from the start".to_string(),
     };
-    format!("  {node} differs {when}:\n    one run    {one}\n    the other  {other}\n  {sources}")
+    format!("  {node} differs {when}:\n    one run    {one}\n    the other  {other}")
 }
 
 impl fmt::Display for Difference {

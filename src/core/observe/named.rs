@@ -15,6 +15,10 @@ impl<O: Observer> Observer for Named<O> {
         self.names.scope(|| self.observer.observe(record));
     }
 
+    fn wants_logs(&self) -> bool {
+        self.observer.wants_logs()
+    }
+
     fn wants_states(&self) -> bool {
         self.observer.wants_states()
     }

@@ -163,6 +163,12 @@ pub trait Observer: Any {
     #[allow(unused_variables)]
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {}
 
+    /// Returns whether the observer wants the events of `tracing` and `log` as [notes](What::Noted), with the feature `tracing`.
+    /// They are not part of the digest.
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
     /// Returns whether the observer wants [`What::State`] and [`What::Set`], which take time to produce.
     fn wants_states(&self) -> bool {
         false

@@ -117,6 +117,12 @@ pub trait Process: Value {
         Style::StateMachine
     }
 
+    /// Returns whether copies of this process may share memory, which a crash would not erase.
+    #[doc(hidden)]
+    fn may_keep_memory(&self) -> bool {
+        false
+    }
+
     /// Returns a line for each place where tasks of an async node wait.
     #[doc(hidden)]
     fn waiting_tasks(&self) -> Vec<String> {

@@ -32,7 +32,11 @@ impl Engine {
         let mut environment =
             NodeEnvironment::new(node, self.now, &self.world, &self.random, &self.disks, next_draw, observed);
         environment.compared = self.is_compared;
-        self.world.apply(event, &mut *self.mail, &mut environment, &mut self.effects);
+        {
+            #[cfg(feature = "tracing")]
+            let _capture = super::logs::Capture::begin(&mut self.observers, node, self.now);
+            self.world.apply(event, &mut *self.mail, &mut environment, &mut self.effects);
+        }
         let draws = std::mem::replace(&mut self.world.counters_mut(node).draws, environment.draws);
         if let Some(next_draw) = self.backlogs.next_draw_mut(node) {
             environment.draw_ahead(next_draw);

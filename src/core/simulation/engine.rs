@@ -8,7 +8,7 @@ use super::disks::Disks;
 use super::failures::Failing;
 use super::operations::Operations;
 use super::order::Order;
-use super::parts::CheckedPart;
+use super::parts::{CheckedPart, Finder};
 use super::pending::{AimedFaults, Pending, Trigger};
 use super::scheduler::Scheduler;
 use super::start_up::StartUp;
@@ -55,6 +55,8 @@ pub struct Engine {
     pub(super) planned: Vec<Fault>,
     pub(super) aimed: Vec<AimedFaults>,
     pub(super) triggers: Vec<Trigger>,
+    /// The targets of a sweep, by name.
+    pub(super) finders: Vec<(String, Finder)>,
     pub(super) cues: Cues,
     pub(super) nesting: Nesting,
     /// The faults of a case, each with its beginning and end. An aimed fault may be one of them, and must not happen twice.
@@ -116,6 +118,7 @@ impl Engine {
             planned: Vec::new(),
             aimed: Vec::new(),
             triggers: Vec::new(),
+            finders: Vec::new(),
             cues: Cues::default(),
             nesting: Nesting::default(),
             replayed: Vec::new(),
@@ -292,9 +295,18 @@ impl Engine {
         }
     }
 
-    /// Sets the processing time of all nodes of `role` that are added from now on.
+    /// Sets the processing time of all nodes of `role` that have none yet, and of those that are added later.
     pub fn set_processing_time_of_role(&mut self, role: &str, time: impl Into<Distribution>) {
-        self.processing.insert(role.to_string(), time.into());
+        let time = time.into();
+        for id in self.world.ids().filter(|id| self.world.role_of(*id) == role) {
+            self.backlogs.of(id).processing.get_or_insert_with(|| time.clone());
+        }
+        self.processing.insert(role.to_string(), time);
+    }
+
+    /// See [`World::restart_like`].
+    pub(crate) fn restart_like(&mut self, twin: &Engine) {
+        self.world.restart_like(&twin.world);
     }
 
     /// Overrides the fate of a message that has not been sent yet.

@@ -43,6 +43,8 @@ mod explicit;
 mod failures;
 mod faults;
 mod fork;
+#[cfg(feature = "tracing")]
+mod logs;
 mod notices;
 mod observers;
 pub(crate) mod operations;

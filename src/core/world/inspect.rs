@@ -125,6 +125,10 @@ impl World {
         self.roster.type_of(node.index()).starts_with(crate::protocol::client::MODULE)
     }
 
+    pub(crate) fn is_async(&self, node: NodeId) -> bool {
+        matches!(self.roster.style_of(node.index()), Style::Async)
+    }
+
     /// Returns the names of the types of processes that nodes run.
     pub(crate) fn types(&self) -> impl Iterator<Item = &'static str> {
         self.roster.types()
@@ -137,6 +141,20 @@ impl World {
 
     pub(crate) fn role_of(&self, node: NodeId) -> &str {
         self.roster.role_of(node.index())
+    }
+
+    pub(crate) fn has_async_nodes(&self) -> bool {
+        self.styles().any(|style| matches!(style, Style::Async))
+    }
+
+    /// See [`Process::may_keep_memory`](crate::process::Process::may_keep_memory).
+    pub(crate) fn servers_may_keep_memory(&self) -> bool {
+        self.roster.servers_may_keep_memory()
+    }
+
+    /// Makes restarts begin with the processes that were added to `twin`, which has the same nodes.
+    pub(crate) fn restart_like(&mut self, twin: &World) {
+        self.roster = twin.roster.clone();
     }
 
     /// Returns the state of the process as it was added.

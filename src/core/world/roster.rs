@@ -19,6 +19,7 @@ pub(crate) trait InitialProcesses: Debug + Send + Sync {
     fn runs(&self) -> TypeId;
     fn type_name(&self) -> &'static str;
     fn style(&self) -> Style;
+    fn may_keep_memory(&self) -> bool;
     fn process(&self, index: usize) -> Box<dyn AnyProcess>;
     /// Returns the answer to a message for a killed process of this type.
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter>;
@@ -44,6 +45,10 @@ impl<P: Process> InitialProcesses for Vec<P> {
 
     fn style(&self) -> Style {
         P::style()
+    }
+
+    fn may_keep_memory(&self) -> bool {
+        self.iter().any(P::may_keep_memory)
     }
 
     fn process(&self, index: usize) -> Box<dyn AnyProcess> {
@@ -197,6 +202,12 @@ impl Roster {
         group.key.of(group.index + at)
     }
 
+    pub(super) fn servers_may_keep_memory(&self) -> bool {
+        self.groups
+            .iter()
+            .any(|Placed { group, .. }| !group.client && group.initial_processes.may_keep_memory())
+    }
+
     /// Returns the initial process of `node`, without timers.
     pub(super) fn process(&self, node: usize) -> Box<dyn AnyProcess> {
         let (group, at) = self.group(node);
@@ -226,6 +237,10 @@ impl Roster {
     pub(super) fn styles(&self) -> impl Iterator<Item = Style> {
         let groups = self.groups.iter().filter(|placed| !placed.nodes.is_empty());
         groups.map(|placed| placed.group.initial_processes.style())
+    }
+
+    pub(super) fn style_of(&self, node: usize) -> Style {
+        self.placed(node).group.initial_processes.style()
     }
 
     pub(super) fn role_of(&self, node: usize) -> &str {

@@ -110,7 +110,7 @@ impl Request for Halve {
 }
 
 fn halver() -> Async {
-    Async::new(|node| node.serve(async |Halve(number)| (number % 2 == 0).then_some(number / 2)))
+    Async::new(|node| node.server(async |Halve(number)| (number % 2 == 0).then_some(number / 2)))
 }
 
 #[test]

@@ -228,7 +228,7 @@ fn shrinking_removes_the_operations_of_a_client_and_lists_no_calls_of_servers() 
         sim.set_loss(0.05);
         let counter = sim.add("counter", counter());
         let forward =
-            move |node: Node| node.serve(async move |Add| node.call(counter, Add).await.unwrap_or(0));
+            move |node: Node| node.server(async move |Add| node.call(counter, Add).await.unwrap_or(0));
         let proxy = sim.add("proxy", Async::new(forward));
         let adds = Script(vec![Add; 30]);
         sim.add_client_running(

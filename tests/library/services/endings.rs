@@ -66,7 +66,7 @@ fn endless_clients_pass() {
     let clients = [
         Async::new(tick),
         Async::new(async |node| node.spawn(tick(node)).await),
-        Async::new(|node| node.serve(async |Callback| ())),
+        Async::new(|node| node.server(async |Callback| ())),
         Async::new(|_| std::future::pending()),
     ];
     for client in clients {
@@ -93,4 +93,9 @@ fn the_order_of_duration_and_faults_does_not_matter() {
     let first = violation(early().duration(seconds(300)).faults(nemesis::all()));
     assert!(first.starts_with("early"));
     assert_eq!(first, violation(early().faults(nemesis::all()).duration(seconds(300))));
+
+    let short = || early().always("short", |world| world.now() <= Time::ZERO + seconds(2));
+    assert_eq!(violation(short().duration(seconds(2)).faults(nemesis::all())), "");
+    assert_eq!(violation(short().faults(nemesis::all()).duration(seconds(2))), "");
+    assert_eq!(violation(short().faults(nemesis::crashes().until(seconds(2)).and(nemesis::pauses()))), "");
 }

@@ -11,14 +11,14 @@ impl Request for Ping {
 #[test]
 fn a_ping_is_answered() {
     let mut sim = Simulation::new(1);
-    let server = sim.add("server", Async::new(|node| node.serve(async |Ping| ())));
+    let server = sim.add("server", Async::new(|node| node.server(async |Ping| ())));
     assert_eq!(sim.run_client("client", move |node| node.call(server, Ping)), Ok(()));
 }
 
 #[test]
 fn a_ping_across_a_partition_times_out() {
     let mut sim = Simulation::new(1);
-    let server = sim.add("server", Async::new(|node| node.serve(async |Ping| ())));
+    let server = sim.add("server", Async::new(|node| node.server(async |Ping| ())));
     let client = Async::with_state(None, async move |node| {
         let result = node.call(server, Ping).await;
         node.state(|kept| *kept = Some(result));
@@ -32,7 +32,7 @@ fn a_ping_across_a_partition_times_out() {
 #[test]
 fn a_restart_resets_a_count() {
     let mut sim = Simulation::new(1);
-    let count = |node: Node<u64>| node.serve(async move |Ping| node.state(|pings| *pings += 1));
+    let count = |node: Node<u64>| node.server(async move |Ping| node.state(|pings| *pings += 1));
     let server = sim.add("server", Async::with_state(0, count));
     for _ in 0..3 {
         assert_eq!(sim.run_client("client", move |node| node.call(server, Ping)), Ok(()));

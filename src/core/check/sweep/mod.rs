@@ -1,5 +1,6 @@
 //! Runs a [`Sweep`] as a Rust test.
 
+mod escapes;
 mod failure;
 mod page;
 #[cfg(feature = "checker")]
@@ -68,6 +69,7 @@ impl Sweep<'_> {
             terminal::fail(&report);
         }
         self.assert_evidence(&tally, extent);
+        self.assert_no_escape(tally.seeds);
         if extent == Extent::Whole {
             terminal::say(&self.summary(&tally, &remarks));
         }

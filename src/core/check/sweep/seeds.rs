@@ -12,7 +12,6 @@ use crate::check::{Sweep, harness, twice};
 use crate::faults::nemesis::Nemesis;
 use crate::judging::judge::Checked;
 use crate::observe::impact::Impact;
-use crate::protocol::process::Style;
 use crate::simulation::Engine;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -60,12 +59,7 @@ impl Sweep<'_> {
         let driver = Driver { progress: &progress, ..driver.clone() };
         let ending = driver.run(&[Job::new(&self.experiment, self.seeds.clone())], &run, &mut report);
         if let Err(Differs { seed }) = ending {
-            let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
-            let has_programs = (self.experiment.scenario)(seed).world().styles().any(Style::is_program);
-            let detail = twice::describe(difference.as_ref(), has_programs);
-            panic!(
-                "check: the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}"
-            );
+            panic!("check: {}", self.describe_nondeterminism(seed));
         }
 
         let Outcome { tally, found, remarks, left_out } = outcome;
@@ -73,6 +67,13 @@ impl Sweep<'_> {
             .map(|Found { case, violated, way }| Finding::new(&self.experiment, Some(way), case, violated));
         let stuck = matches!(ending, Ok(Ending::Stuck)).then(|| self.seeds.start + tally.seeds);
         Swept { tally, finding, stuck, remarks: remarks.into_iter().chain(left_out).collect() }
+    }
+
+    pub(super) fn describe_nondeterminism(&self, seed: u64) -> String {
+        let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
+        let has_programs = (self.experiment.scenario)(seed).world().has_programs();
+        let detail = twice::describe(difference.as_ref(), has_programs);
+        format!("the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}")
     }
 
     pub(crate) fn run_seed(&self, seed: u64, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
@@ -101,7 +102,8 @@ impl Sweep<'_> {
             digest = self.twice.then(|| sim.observe_digest());
         });
         let Ok((run, tally)) = &mut counted else { return Ok(Counted::new(seed, counted)) };
-        if digest.is_some_and(|digest| self.signature(trial) != Some(Signature::of(&run.sim, digest)))
+        if digest
+            .is_some_and(|digest| self.signature(trial, &|_| {}) != Some(Signature::of(&run.sim, digest)))
             && !trial.is_interrupted()
         {
             return Err(Differs { seed });
@@ -116,10 +118,11 @@ impl Sweep<'_> {
         Ok(Counted::new(seed, counted))
     }
 
-    fn signature(&self, trial: &Trial<'_>) -> Option<Signature> {
+    pub(super) fn signature(&self, trial: &Trial<'_>, change: &dyn Fn(&mut Engine)) -> Option<Signature> {
         let mut digest = None;
         let run = self.experiment.run(trial, &mut |sim| {
             sim.detach_all();
+            change(sim);
             digest = Some(sim.observe_digest());
         });
         Some(Signature::of(&run.ok()?.sim, digest?))

@@ -93,7 +93,7 @@ impl RequestObserver {
     pub(super) fn of(world: &World) -> Option<RequestObserver> {
         let has_programs = world.styles().any(Style::is_program);
         let observer = RequestObserver { has_programs, ..RequestObserver::default() };
-        (has_programs || world.styles().any(|style| matches!(style, Style::Async))).then_some(observer)
+        (has_programs || world.has_async_nodes()).then_some(observer)
     }
 
     pub(super) fn requests(&self, world: &World) -> Requests {

@@ -296,12 +296,11 @@ impl Nemesis {
         Nemesis { actions: vec![action], until: seconds(10), has_end: false }
     }
 
-    /// Combines two nemeses, which then act at the same time. The end is the later of both.
+    /// Combines two nemeses, which then act at the same time. The end is the later of those that [`until`](Self::until) has set.
     #[must_use]
     pub fn and(mut self, other: Nemesis) -> Self {
         self.actions.extend(other.actions);
-        self.until = self.until.max(other.until);
-        self.has_end |= other.has_end;
+        (self.has_end, self.until) = (self.has_end, self.until).max((other.has_end, other.until));
         self
     }
 
@@ -449,6 +448,10 @@ impl Nemesis {
 
     pub(crate) fn end(&self) -> Duration {
         self.until
+    }
+
+    pub(crate) fn has_end(&self) -> bool {
+        self.has_end
     }
 
     /// Returns whether it includes [`all`].

@@ -31,6 +31,8 @@ pub(super) struct Program {
     pub(super) state: Arc<dyn AnyValue>,
     pub(super) is_replayable: bool,
     pub(super) is_endless: bool,
+    /// Whether the function captures more than plain data.
+    pub(super) may_keep_memory: bool,
 }
 
 #[derive(Clone, Hash)]

@@ -91,6 +91,18 @@ impl<S: Value> Node<S> {
         with(|runtime| runtime.checkpoint = Some(at));
     }
 
+    /// Returns this node's value of type `T`, and creates it at the first call after each start.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn local<T: Clone + Send + Sync + 'static>(self, create: impl FnOnce() -> T) -> T {
+        let known = learn(|runtime| runtime.locals.iter().find_map(|local| local.downcast_ref().cloned()));
+        known.unwrap_or_else(|| {
+            let local = create();
+            with(|runtime| runtime.locals.push(Arc::new(local.clone())));
+            local
+        })
+    }
+
     // ---- Messages and calls ----
 
     /// Sends a message of any type.
@@ -131,37 +143,6 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn call<R: Exchange>(self, servers: impl Nodes, request: R) -> PendingCall<R> {
         PendingCall::new(servers, request)
-    }
-
-    /// Answers requests of type `R` for ever, each in a task of its own: `node.serve(async move |Get(key)| ..).await`.
-    ///
-    /// To handle one request at a time, or to see the ids of calls, [receive](Self::recv) a [`Call`] and [`reply`](Self::reply).
-    /// A [checkpoint](Self::checkpoint) right before this future holds between all requests.
-    #[track_caller]
-    pub fn serve<R: Request, F>(
-        self,
-        handler: impl FnOnce(R) -> F + Clone + Send + 'static,
-    ) -> impl Future<Output = ()> + Send
-    where
-        F: Future<Output = R::Response> + Send + 'static,
-    {
-        let at = Location::caller();
-        async move {
-            let checkpoint = with(|runtime| {
-                runtime.is_endless |= runtime.current == 0;
-                runtime.checkpoint
-            });
-            loop {
-                let (_, Call { id, request }) = receive::<Call<R>, false>(|_, _| true, at).await;
-                let handler = handler.clone();
-                let task =
-                    Box::pin(async move { send(id.client, Answer::message(id, handler(request).await)) });
-                with(|runtime| {
-                    runtime.spawn(task, at);
-                    runtime.checkpoint = checkpoint;
-                });
-            }
-        }
     }
 
     /// Sends the response to a call.
@@ -342,7 +323,7 @@ fn learn<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
 
 #[inline]
 #[track_caller]
-fn send(to: NodeId, message: AnyMessage) {
+pub(super) fn send(to: NodeId, message: AnyMessage) {
     let (id, nodes) = with(|runtime| {
         runtime.actions.push(Action::Send(to, message));
         (runtime.id, runtime.nodes)
@@ -358,11 +339,21 @@ fn receive<M: Value, const FILTERS: bool>(
 ) -> impl Future<Output = (NodeId, M)> + Send + Unpin {
     let mut receiving = Receiving::default();
     poll_fn(move |cx| {
-        let wanted = &const { Wanted { id: TypeId::of::<M>(), name: type_name::<M> } };
         let accepts = |from, message: &AnyMessage| message.downcast_ref().is_some_and(|it| accepts(from, it));
-        let polled = poll_inbox(&mut receiving, (wanted, at), FILTERS.then_some(&accepts), cx);
-        polled.map(|(from, message)| (from, message.downcast().expect("it is of this type")))
+        poll_message(&mut receiving, at, FILTERS.then_some(&accepts), cx)
     })
+}
+
+#[inline(always)]
+pub(super) fn poll_message<M: Value>(
+    receiving: &mut Receiving,
+    at: Place,
+    accepts: Accepts<'_>,
+    cx: &Context<'_>,
+) -> Poll<(NodeId, M)> {
+    let wanted = &const { Wanted { id: TypeId::of::<M>(), name: type_name::<M> } };
+    let polled = poll_inbox(receiving, (wanted, at), accepts, cx);
+    polled.map(|(from, message)| (from, message.downcast().expect("it is of this type")))
 }
 
 #[inline]
@@ -385,7 +376,7 @@ fn poll_inbox(
 }
 
 #[track_caller]
-fn timer(kind: Kind, duration: Duration, at: Place) -> impl Future<Output = ()> + Send + Unpin {
+pub(super) fn timer(kind: Kind, duration: Duration, at: Place) -> impl Future<Output = ()> + Send + Unpin {
     let mut waiting = Waiting::default();
     with(|runtime| {
         let wait = runtime.wait(&mut waiting, kind, at, &Context::from_waker(Waker::noop()));

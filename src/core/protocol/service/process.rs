@@ -3,6 +3,7 @@
 use super::executor::{Event, Executor, Outlets, Program};
 use super::node::Node;
 use super::runtime::{BoxFuture, Wakeup};
+use crate::base::caught::panic_at;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::protocol::process::{AnyMessage, Context, Process, Status, Style, Unfinished, Value};
@@ -46,6 +47,16 @@ impl Async {
     {
         Async::with_state((), main)
     }
+
+    /// Like [`new`](Self::new), for a function that returns a `Result`. An error fails the test, as a panic does.
+    #[track_caller]
+    pub fn fallible<F, E>(main: impl FnOnce(Node) -> F + Clone + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = Result<(), E>> + Send + 'static,
+        E: fmt::Debug,
+    {
+        Async::fallible_with_state((), main)
+    }
 }
 
 impl<S: Value> Async<S> {
@@ -55,6 +66,7 @@ impl<S: Value> Async<S> {
     where
         F: Future<Output = ()> + Send + 'static,
     {
+        let may_keep_memory = needs_drop(&main);
         let main = Arc::new(move || Box::pin(main.clone()(Node::new())) as BoxFuture);
         let program = Program {
             main,
@@ -62,8 +74,27 @@ impl<S: Value> Async<S> {
             state: Arc::new(state),
             is_replayable: false,
             is_endless: false,
+            may_keep_memory,
         };
         Async { executor: Executor::new(program), state: PhantomData }
+    }
+
+    /// Like [`with_state`](Self::with_state), for a function that returns a `Result`. An error fails the test, as a panic does.
+    #[track_caller]
+    pub fn fallible_with_state<F, E>(
+        state: S,
+        main: impl FnOnce(Node<S>) -> F + Clone + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<(), E>> + Send + 'static,
+        E: fmt::Debug,
+    {
+        let at = Location::caller();
+        Async::with_state(state, move |node| async move {
+            if let Err(error) = main(node).await {
+                panic_at(at, format_args!("Err({error:?}) is returned by the function of the node"));
+            }
+        })
     }
 
     /// Keeps all events of the node, so that it can be copied in a timed run, as `explore_from` does. Its memory then grows with the
@@ -96,6 +127,10 @@ impl<S: Value> Async<S> {
     }
 }
 
+fn needs_drop<T>(_: &T) -> bool {
+    std::mem::needs_drop::<T>()
+}
+
 impl<S: Value> Process for Async<S> {
     type Message = AnyMessage;
     type Timer = Wakeup;
@@ -124,6 +159,10 @@ impl<S: Value> Process for Async<S> {
     fn status(&self) -> Option<Status> {
         let text = self.executor.waits().join(", ");
         (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
+    }
+
+    fn may_keep_memory(&self) -> bool {
+        self.executor.program.may_keep_memory
     }
 
     fn unfinished(&self) -> Option<Unfinished> {

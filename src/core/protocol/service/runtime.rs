@@ -12,9 +12,9 @@ use crate::protocol::forecast::Forecast;
 use crate::protocol::process::Unfinished;
 use crate::protocol::storage::Storage;
 use crate::protocol::value::{AnyMessage, AnyValue, without_modules};
-use std::any::TypeId;
+use std::any::{Any, TypeId};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::mem::ManuallyDrop;
@@ -79,6 +79,9 @@ pub(super) struct Runtime {
     /// The latest checkpoint of that task, unless it has learned anything since.
     pub(super) checkpoint: Option<Place>,
     pub(super) waits: Slab<Wait>,
+    pub(super) pools: Vec<Workers>,
+    /// See [`Node::local`](super::Node::local).
+    pub(super) locals: Vec<Arc<dyn Any + Send + Sync>>,
     /// The waits that the sync in progress ends. Those that begin later need the next one.
     syncing: Option<Vec<usize>>,
     /// Whether a task has asked when to stop, as load generators do, or the main function serves.
@@ -89,6 +92,13 @@ pub(super) struct Runtime {
     pub(super) is_disturbed: Arc<AtomicBool>,
     /// Whether the tasks are being dropped.
     pub(super) is_ending: bool,
+}
+
+/// The workers of a server.
+pub(super) struct Workers {
+    pub(super) idle: usize,
+    /// The waits of the requests that have no worker, oldest first.
+    pub(super) queue: VecDeque<usize>,
 }
 
 /// A request of a task, which the node carries out when all tasks wait.
@@ -153,6 +163,7 @@ pub(super) enum Kind {
     Timeout,
     Sync,
     Join(usize),
+    Worker,
 }
 
 impl Runtime {
@@ -172,6 +183,8 @@ impl Runtime {
             current: 0,
             checkpoint: None,
             waits: Slab::default(),
+            pools: Vec::new(),
+            locals: Vec::new(),
             syncing: None,
             is_endless: false,
             woken: Vec::new(),
@@ -317,6 +330,7 @@ impl Runtime {
             }
             Kind::Call(_) => self.actions.push(Action::CancelCall(number)),
             Kind::Join(task) => self.tasks.get_mut(task).into_iter().for_each(|task| task.joiner = None),
+            Kind::Worker => {}
             Kind::Sync => self.syncing.iter_mut().for_each(|waits| waits.retain(|wait| *wait != number)),
         }
     }
@@ -377,6 +391,7 @@ impl Runtime {
                 Kind::Timeout => "timeout".into(),
                 Kind::Sync => "sync".into(),
                 Kind::Join(_) => "join".into(),
+                Kind::Worker => "queue for a worker".into(),
             };
             (waiter, what)
         });
