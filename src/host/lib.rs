@@ -15,6 +15,7 @@
 //! | `startup.rs` | the order of starts, and readiness |
 //! | `shaper.rs` | the queues of throttled links |
 //! | `packet.rs` | the packets that hosts send each other |
+//! | `tcp` | TCP for async nodes |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |
 //! | `ending.rs` | the reason why a program has ended |
 //! | `history.rs` | the events that client programs print |
@@ -40,6 +41,8 @@ mod restart;
 mod shaper;
 mod startup;
 mod streams;
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod tcp;
 mod wire;
 
 pub use history::{ClientEvent, consistent};
@@ -53,6 +56,8 @@ pub use notes::DISCARDED;
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
 pub use startup::{Probe, Ready, Stage, Startup};
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+pub use tcp::{TcpListener, TcpStream};
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///

@@ -66,6 +66,7 @@ pub mod internal {
         container::native::native_command,
         container::real_files::real_files,
         machine::{Machine, Running},
+        net::stack::TcpStack,
     };
 }
 

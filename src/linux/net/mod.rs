@@ -6,6 +6,7 @@ mod connection;
 pub(crate) mod dns;
 pub(crate) mod netlink;
 pub(crate) mod options;
+pub(crate) mod stack;
 mod tcp;
 mod udp;
 

@@ -25,6 +25,7 @@ macro_rules! need_python {
     };
 }
 
+mod async_nodes;
 mod calls;
 mod checks;
 mod disk;
