@@ -4,15 +4,15 @@
 //! in memory. `cargo run --release --example order_service` draws two figures into `out/`, and then finds the bug.
 
 use netsplit::client::{Arrivals, Client, ClientOptions, Script};
-use netsplit::{metrics::Metrics, nemesis, node::Group, plot, prelude::*, service::*};
-use netsplit_models::queue::{self, part::Publish, part::Subscription};
-use netsplit_models::raft::{self, part::Get, part::Put};
+use netsplit::{metrics::Metrics, nemesis, plot, prelude::*, service::*};
+use netsplit_models::queue::{self, MessageQueue};
+use netsplit_models::raft::{self, Store};
 use std::collections::BTreeSet;
 
 const PRICE: u64 = 10;
 
 /// Places the order with this number. The response says whether the shop has accepted it.
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 struct Order(u64);
 
 impl Request for Order {
@@ -22,10 +22,13 @@ impl Request for Order {
     }
 }
 
-async fn shop(node: Node, store: Group, queue: NodeId) {
-    node.serve(async move |Order(order)| {
-        match node.call(store, Get(order)).timeout(milliseconds(100)).attempts(3).await {
-            Ok(None) => node.call(queue, Publish::new(order)).timeout(milliseconds(200)).await == Ok(Ok(())),
+/// The amount that each order was charged.
+type Charges = Store<Order, u64>;
+
+async fn shop(node: Node, store: Charges, queue: MessageQueue<Order>) {
+    node.server(async move |order: Order| {
+        match store.get(node, order).timeout(milliseconds(100)).attempts(3).await {
+            Ok(None) => queue.publish(node, order).timeout(milliseconds(200)).await == Ok(Ok(())),
             paid => paid.is_ok(),
         }
     })
@@ -34,22 +37,22 @@ async fn shop(node: Node, store: Group, queue: NodeId) {
 
 #[derive(Clone, Debug, Default, Hash)]
 struct Billing {
-    seen: BTreeSet<u64>,
+    seen: BTreeSet<Order>,
 }
 
-async fn billing(node: Node<Billing>, store: Group, queue: NodeId, has_bug: bool) {
-    let mut orders = Subscription::new(node, queue).await;
+async fn billing(node: Node<Billing>, store: Charges, queue: MessageQueue<Order>, has_bug: bool) {
+    let mut orders = queue.subscribe(node).await;
     loop {
         let delivery = orders.recv().await;
         let order = delivery.message;
-        let Ok(charged) = node.call(store, Get(order)).timeout(milliseconds(100)).attempts(5).await else {
+        let Ok(charged) = store.get(node, order).timeout(milliseconds(100)).attempts(5).await else {
             continue;
         };
         let is_new =
             if has_bug { node.state(|billing| billing.seen.insert(order)) } else { charged.is_none() };
         if is_new {
-            let charge = Put(order, charged.unwrap_or(0) + PRICE);
-            _ = node.call(store, charge).timeout(milliseconds(100)).attempts(u32::MAX).await;
+            let total = charged.unwrap_or(0) + PRICE;
+            _ = store.put(node, order, total).timeout(milliseconds(100)).attempts(u32::MAX).await;
         }
         orders.acknowledge(delivery);
     }
@@ -57,8 +60,8 @@ async fn billing(node: Node<Billing>, store: Group, queue: NodeId, has_bug: bool
 
 fn service(seed: u64, has_bug: bool) -> Simulation {
     let mut sim = Simulation::new(seed);
-    let store = raft::part::add(&mut sim, "store", &raft::Parameters::default());
-    let queue = queue::part::add(&mut sim, "queue", &queue::Parameters::default());
+    let store = Store::add(&mut sim, "store", &raft::Parameters::default());
+    let queue = MessageQueue::add(&mut sim, "queue", &queue::Parameters::default());
     let shop = sim.add("shop", Async::new(move |node| shop(node, store, queue))).id();
     let billing = move |node| billing(node, store, queue, has_bug);
     sim.add("billing", Async::with_state(Billing::default(), billing));
@@ -69,17 +72,22 @@ fn service(seed: u64, has_bug: bool) -> Simulation {
     sim
 }
 
-fn charged_once(replica: &raft::Server) -> Result<(), String> {
-    let twice = raft::part::entries(replica).find(|(_, charged)| *charged > PRICE);
-    twice.map_or(Ok(()), |(order, charged)| Err(format!("order {order} was charged {charged}")))
+fn charged_once(world: &World) -> Result<(), String> {
+    let Some(charges) = Charges::find(world, "store").entries(world) else { return Ok(()) };
+    let twice = charges.iter().find(|(_, charged)| **charged > PRICE);
+    twice.map_or(Ok(()), |(order, charged)| Err(format!("{order:?} was charged {charged}")))
 }
 
-/// The sweep also checks Raft's own properties, and that calls to the store are linearizable.
+fn all_processed(world: &World) -> bool {
+    MessageQueue::<Order>::find(world, "queue").messages(world).is_some_and(|orders| orders.is_empty())
+}
+
+/// The sweep also has the checks that the store and the queue bring.
 fn sweep(has_bug: bool) -> netsplit::check::Sweep<'static> {
     netsplit::check(move |seed| service(seed, has_bug))
         .faults(nemesis::all())
-        .always_of_each("no order is charged twice", charged_once)
-        .converges_to("all orders are processed", queue::part::is_empty)
+        .always("no order is charged twice", charged_once)
+        .converges_to("all orders are processed", all_processed)
 }
 
 fn draw() -> Result<(), Box<dyn std::error::Error>> {
@@ -87,7 +95,8 @@ fn draw() -> Result<(), Box<dyn std::error::Error>> {
     let metrics = sim.observe(Metrics::default());
     for name in ["leader", "queue"] {
         sim.run_for(seconds(3));
-        let node = sim.world().find(name).or(raft::latest_leader(sim.world())).ok_or("nobody leads")?;
+        let leader = Charges::find(sim.world(), "store").leader(sim.world());
+        let node = sim.world().find(name).or(leader).ok_or("nobody leads")?;
         sim.crash(node);
         sim.run_for(seconds(1));
         sim.restart(node);

@@ -9,7 +9,8 @@ use netsplit::check::Sweep;
 use netsplit::checker::specifications::Store;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::service::{Async, Request};
+use netsplit::service::map::Get;
+use netsplit::service::{Async, Node, Request};
 use netsplit_models::raft;
 use netsplit_models::store::{self, Dynamo};
 use netsplit_scenario::model::{Model, Setup};
@@ -96,9 +97,19 @@ impl netsplit::checker::Specification for Tickets {
 /// A server of wrong tickets, beside a part that has its own promise "the history is linearizable".
 fn tickets_beside_raft(seed: u64) -> Simulation {
     let mut sim: Simulation = Simulation::new(seed);
-    raft::part::add(&mut sim, "store", &raft::Parameters::default());
-    let server = sim.add("server", Async::new(|node| node.serve(async |Draw| 7))).id();
+    raft::Store::<u64, u64>::add(&mut sim, "store", &raft::Parameters::default());
+    let server = sim.add("server", Async::new(|node| node.server(async |Draw| 7))).id();
     sim.add_client_running("client", Async::new(async move |node| _ = node.call(server, Draw).await));
+    sim
+}
+
+/// A map that returns a value which nobody has written.
+fn inventive_map(seed: u64) -> Simulation {
+    let mut sim: Simulation = Simulation::new(seed);
+    let server = Async::new(|node| node.server(async |_: Get<String, Draw>| Ok(Some(Draw))));
+    let server = sim.add("server", server);
+    let read = move |node: Node| node.call(server, Get::<String, Draw>::new("key".into()));
+    sim.add_client_running("client", Async::new(async move |node| _ = read(node).await));
     sim
 }
 
@@ -145,6 +156,11 @@ fn a_check_prints_the_tests_that_are_compiled_and_run_below() {
             "tickets_count",
             "is violated",
             netsplit::check(tickets_beside_raft).seeds(0..1).linearizable(Tickets),
+        ),
+        printed(
+            "calls_are_linearizable",
+            "is violated",
+            netsplit::check(inventive_map).seeds(0..1).linearizable_map::<String, Draw>(),
         ),
         printed(
             "a_namesake_fails_after_healing",
@@ -275,6 +291,27 @@ fn tickets_count_seed_0() {
     .allow_inconclusive()
     .allow_unanswered()
     .linearizable(Tickets)
+    .run();
+}
+
+/// key "key": client read Some(Draw) at 0.016192s, but nobody had written it.
+#[test]
+#[should_panic(expected = "is violated")]
+fn calls_are_linearizable_seed_0() {
+    use netsplit::prelude::*;
+    // Needs the crate `netsplit`, with the feature `checker`.
+    netsplit::check(|seed| {
+        let mut sim = inventive_map(seed);
+        sim.network_mut().lose_nothing();
+        sim
+    })
+    .seeds(0..1)
+    .duration(seconds(10))
+    .shrink_runs(0)
+    .search_states(0)
+    .allow_inconclusive()
+    .allow_unanswered()
+    .linearizable_map::<String, Draw>()
     .run();
 }
 

@@ -3,10 +3,35 @@
 pub mod hashing;
 pub mod key_value;
 pub mod lease;
+pub mod part;
 pub mod transport;
 
 use netsplit::property::Property;
 use std::time::Duration;
+
+#[cfg(feature = "models")]
+#[doc(hidden)]
+pub use netsplit_scenario::parameters;
+
+/// Stands in for `netsplit_scenario::parameters!`, so that a part needs no TOML: declares only the struct and its defaults.
+#[cfg(not(feature = "models"))]
+#[doc(hidden)]
+#[macro_export]
+macro_rules! parameters {
+    ($(#[$attribute:meta])* pub struct $name:ident { $($(#[$help:meta])+ $field:ident: $type:ty = $default:expr,)+ }) => {
+        $(#[$attribute])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub struct $name {
+            $($(#[$help])+ pub $field: $type,)+
+        }
+
+        impl Default for $name {
+            fn default() -> Self {
+                Self { $($field: $default,)+ }
+            }
+        }
+    };
+}
 
 /// The largest number of nodes of a role.
 pub const MOST_NODES: usize = 1_000_000;

@@ -123,6 +123,11 @@ impl<P> Frame<P> {
         self.port
     }
 
+    /// Returns the packet that it carries, if any.
+    pub fn packet(&self) -> Option<&P> {
+        if let Segment::Packet(_, packet) = &self.segment { Some(packet) } else { None }
+    }
+
     /// Returns the answer of an operating system that knows no such connection. See [`Process::refuse`].
     pub fn refuse(&self) -> Option<Frame<P>> {
         let is_reset = matches!(self.segment, Segment::Reset);

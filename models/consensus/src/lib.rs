@@ -1,23 +1,34 @@
 //! Paxos, Multi-Paxos, Raft, MongoDB's reconfiguration, Viewstamped Replication, Fast-HotStuff, and replicas without disks for the netsplit simulator.
+//!
+//! Without the default feature `models`, this crate has only [`raft`], for use as a part of your own simulation.
 
+// The build with all features finds unused code.
+#![cfg_attr(not(feature = "models"), allow(dead_code, unused_imports))]
+
+#[cfg(feature = "models")]
 pub mod diskless;
+#[cfg(feature = "models")]
 pub mod hotstuff;
+#[cfg(feature = "models")]
 pub mod multi_paxos;
+#[cfg(feature = "models")]
 pub mod paxos;
 mod preconditions;
 pub mod raft;
+#[cfg(feature = "models")]
 pub mod reconfiguration;
+#[cfg(feature = "models")]
 pub mod viewstamped;
 
 use netsplit_models_common::{
     MOST_MEMBERS, key_value, lease, majority, validate_count, validate_span, with_optional_liveness,
 };
-use netsplit_scenario::Models;
 use std::time::Duration;
 
 /// These models with their scenarios, for the command.
-pub fn models() -> Models {
-    Models::default()
+#[cfg(feature = "models")]
+pub fn models() -> netsplit_scenario::Models {
+    netsplit_scenario::Models::default()
         .topic("Paxos and consensus")
         .with(paxos::Paxos)
         .with(multi_paxos::MultiPaxos)
@@ -30,6 +41,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
+#[cfg(feature = "models")]
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "aws_rtt_2019.csv",
     "diskless_nemesis.toml",

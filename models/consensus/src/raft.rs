@@ -21,7 +21,7 @@
 //! | `reads.rs` | reads without the log, after a round of heartbeats or under a lease |
 //! | `transfer.rs` | transfer of leadership |
 //! | `connections.rs` | TCP between servers and to clients, for services that ask for it |
-//! | `part.rs` | the store as a part of your own simulation |
+//! | `store.rs`, `table.rs` | [`Store`], a part for your own simulation, and its state machine |
 //! | `service.rs` | what runs on the log: here the store, elsewhere locks and queues |
 //!
 //! **Figure 8.** A leader counts the servers that store an entry only if the entry is of its own term. An older one may
@@ -52,16 +52,22 @@ mod connections;
 mod election;
 mod log;
 mod membership;
+#[cfg(feature = "models")]
+mod model;
 pub mod parameters;
+#[doc(hidden)]
 pub mod part;
 mod reads;
 mod replication;
 mod server;
 mod service;
+mod store;
+mod table;
 mod transfer;
 
 pub use checks::{
-    Committed, Leaders, committed_entries_stay, latest_leader, leader_of, one_leader_per_term, works,
+    Committed, Leaders, committed_entries_stay, latest_leader, leader_among, leader_of, one_leader_per_term,
+    works,
 };
 pub use connections::Connections;
 pub use log::{Log, Snapshot};
@@ -69,6 +75,7 @@ pub use membership::{Administrator, Change};
 pub use parameters::{Mistake, Parameters, Raft, Reads};
 pub use server::{Server, Timer};
 pub use service::{ClientMessage, Effect, Request, Requests, Service};
+pub use store::{Store, StoreCall};
 pub use transfer::Operator;
 
 use crate::key_value::StateMachine;

@@ -35,12 +35,16 @@
 //! Leases take a second here and the grace period four, instead of 12 s and 45 s.
 
 mod locks;
+#[cfg(feature = "models")]
+mod model;
 pub mod parameters;
 pub mod part;
+#[cfg(feature = "models")]
 mod worker;
 
 pub use locks::{Locks, Received};
 pub use parameters::{Chubby, Mistake, Parameters};
+#[cfg(feature = "models")]
 pub use worker::Worker;
 
 use crate::raft;

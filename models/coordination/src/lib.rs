@@ -1,19 +1,29 @@
 //! Locks, elections and failure detectors for the netsplit simulator.
+//!
+//! Without the default feature `models`, this crate has only [`chubby`], for use as a part of your own simulation.
+
+// The build with all features finds unused code.
+#![cfg_attr(not(feature = "models"), allow(dead_code, unused_imports))]
 
 pub mod chubby;
+#[cfg(feature = "models")]
 pub mod detector;
+#[cfg(feature = "models")]
 pub mod election;
+#[cfg(feature = "models")]
 pub mod handshake;
+#[cfg(feature = "models")]
 pub mod lock;
+#[cfg(feature = "models")]
 pub mod redlock;
 
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, lease, validate_count, with_optional_liveness};
 use netsplit_models_consensus::raft;
-use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
-pub fn models() -> Models {
-    Models::default()
+#[cfg(feature = "models")]
+pub fn models() -> netsplit_scenario::Models {
+    netsplit_scenario::Models::default()
         .topic("Locks, elections and failure detectors")
         .with(lock::LockService)
         .with(redlock::Redlock)
@@ -28,6 +38,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
+#[cfg(feature = "models")]
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "bully_nemesis.toml",
     "chubby_nemesis.toml",

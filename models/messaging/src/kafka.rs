@@ -59,20 +59,27 @@
 //! **No quorum guarantees progress.** The last replica in sync may be the one that fails, and a leader that reaches only the controller
 //! stays in office. So liveness is checked after all faults are repaired.
 //!
+//! [`Topic`] adds the brokers to your own simulation.
+//!
 //! [`kafka_transactions`](crate::kafka_transactions) has transactions. Left out: more brokers than replicas, compaction and
 //! retention. The producer's wait for a killed or frozen leader has been compared with a real server, but only with Kafka 0.9.
 
 pub mod broker;
 pub mod checks;
+mod cluster;
 pub mod consumer;
 pub mod controller;
 pub mod group;
 pub mod leaders;
 pub mod log;
+#[cfg(feature = "models")]
+mod model;
 pub mod parameters;
+#[doc(hidden)]
 pub mod part;
 pub mod producer;
 pub mod replica;
+mod topic;
 
 pub use broker::Broker;
 pub use consumer::Consumer;
@@ -82,6 +89,7 @@ pub use log::{OffsetAndEpoch, Record};
 pub use parameters::{Kafka, Mistake, Parameters};
 pub use producer::Producer;
 pub use replica::Replica;
+pub use topic::{FetchCall, ProduceCall, Topic};
 
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};

@@ -1,24 +1,35 @@
 //! Queues, brokers, logs and streams for the netsplit simulator.
+//!
+//! Without the default feature `models`, this crate has only [`queue`] and [`kafka`], for use as parts of your own simulation.
+
+// The build with all features finds unused code.
+#![cfg_attr(not(feature = "models"), allow(dead_code, unused_imports))]
 
 #[doc(hidden)]
 pub mod connection;
 pub mod kafka;
+#[cfg(feature = "models")]
 pub mod kafka_transactions;
+#[cfg(feature = "models")]
 pub mod mqtt;
+#[cfg(feature = "models")]
 pub mod pubsub;
 pub mod queue;
+#[cfg(feature = "models")]
 pub mod rabbitmq;
+#[cfg(feature = "models")]
 pub mod streams;
 
 use netsplit_models_common::{
     MOST_MEMBERS, MOST_NODES, validate_count, validate_span, with_optional_liveness,
 };
+#[cfg(feature = "models")]
 use netsplit_models_consensus::raft;
-use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
-pub fn models() -> Models {
-    Models::default()
+#[cfg(feature = "models")]
+pub fn models() -> netsplit_scenario::Models {
+    netsplit_scenario::Models::default()
         .topic("Queues, logs and streams")
         .with(queue::Queue)
         .with(rabbitmq::RabbitMq)
@@ -33,6 +44,7 @@ pub fn models() -> Models {
 }
 
 /// The files of `scenarios/`.
+#[cfg(feature = "models")]
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "jetstream_nemesis.toml",
     "kafka_acks.toml",

@@ -56,6 +56,8 @@
 //! **Liveness.** Once the producers stop, every confirmed message is processed, however long the backlog is. While they go on,
 //! the broker and one consumer are enough for progress, except with exactly once and a `capacity`.
 //!
+//! [`MessageQueue`] adds the broker to your own simulation.
+//!
 //! No process reads a clock, so exhaustive search applies, with one message and few timers and crashes.
 //!
 //! Left out: priorities and the truncation of the broker's log. The model [`rabbitmq`](crate::rabbitmq) has routing, time
@@ -71,9 +73,15 @@
 mod broker;
 mod checks;
 mod consumer;
+mod guarantees;
+mod handle;
+#[cfg(feature = "models")]
+mod model;
 pub mod parameters;
+#[doc(hidden)]
 pub mod part;
 mod producer;
+mod subscription;
 mod window;
 
 pub use broker::{Broker, BrokerOptions, BrokerTimer, HANDED_OUT, LINE};
@@ -82,8 +90,12 @@ pub use checks::{
     nothing_is_processed_twice, processed_in_order,
 };
 pub use consumer::{Consumer, ConsumerOptions, ConsumerTimer};
+pub use handle::{MessageQueue, Publication};
 pub use parameters::{Cluster, Mistake, Parameters, Queue, add_cluster};
+#[doc(inline)]
+pub use part::Full;
 pub use producer::{Producer, ProducerOptions, ProducerTimer};
+pub use subscription::{Delivery, Subscription};
 pub use window::{Known, Window};
 
 use netsplit::client::RequestId;

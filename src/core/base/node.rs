@@ -159,6 +159,11 @@ impl Group {
         assert!(group.ids() == ids, "Group::new({ids:?}): expected consecutive nodes");
         group
     }
+
+    /// Returns whether `node` is one of them.
+    pub fn contains(self, node: NodeId) -> bool {
+        (self.first..self.first + self.count).contains(&node.0)
+    }
 }
 
 impl Nodes for Group {

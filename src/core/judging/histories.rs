@@ -11,12 +11,12 @@ use crate::consistency::checker::sessions::{self, Guarantee};
 use crate::consistency::checker::specifications::Store;
 use crate::consistency::checker::transactions::{self, Isolation, TransactionHistory};
 use crate::consistency::checker::{
-    Bar, Budget, Specification, Verdict, linearizable, sequentially_consistent,
+    Bar, Budget, MapCalls, Specification, Verdict, linearizable, sequentially_consistent,
 };
 use crate::consistency::history::History;
 use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
-use crate::protocol::process::Value;
+use crate::protocol::value::{Value, without_modules};
 use std::any::{Any, type_name};
 use std::sync::Arc;
 
@@ -30,6 +30,31 @@ impl<'a> Promise<'a> {
         Self::of_every_moment("the history is linearizable", call, move |history, _| {
             linearizable(&specification, history, &Budget::default())
         })
+    }
+
+    /// Promises that the [built-in requests](crate::service::map) with keys `K` and values `V` are linearizable.
+    pub fn linearizable_map<K: Value + Eq, V: Value + Eq>() -> Self {
+        let [key, value] = [type_name::<K>(), type_name::<V>()].map(without_modules);
+        let call = format!("linearizable_map::<{key}, {value}>()");
+        Promise { call, ..Self::linearizable_as(MapCalls::<K, V>::built_in) }
+    }
+
+    /// Promises that calls are linearizable as accesses to a map. `meaning` is a function so that a printed test can name it.
+    pub fn linearizable_as<K: Value + Eq, V: Value + Eq>(meaning: impl FnOnce() -> MapCalls<K, V>) -> Self {
+        let closure = "|| -> netsplit::checker::MapCalls<(), ()> { todo!(\"as in the check\") }";
+        let function = source::function(std::any::type_name_of_val(&meaning)).unwrap_or(closure);
+        let call = format!("linearizable_as({function})");
+
+        let calls = Arc::new(meaning());
+        let observed = calls.clone();
+        Promise {
+            needs: format!(
+                "completed read among calls of the types {}",
+                without_modules(&format!("{calls:?}"))
+            ),
+            has_enough: Arc::new(move |seen| seen.downcast_ref().is_some_and(|it| observed.is_observed(it))),
+            ..Self::of_every_moment("the calls are linearizable", call, move |it, _| calls.linearizable(it))
+        }
     }
 
     /// Promises that the history is sequentially consistent.

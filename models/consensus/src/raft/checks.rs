@@ -2,9 +2,27 @@
 
 use super::{Administrator, Entry, Index, Operator, Requests, Server, Service, Term};
 use crate::key_value::{self, StateMachine};
+use netsplit::node::Group;
 use netsplit::prelude::*;
+use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
+
+/// Returns the safety properties of the servers for which `is_own` is true.
+pub(super) fn safety<S: Service>(
+    is_own: impl Fn(NodeId) -> bool + Copy + Send + Sync + 'static,
+) -> Vec<Property<'static>> {
+    let one_leader = move |leaders: &mut Leaders, world: &World| check_leaders::<S>(leaders, is_own, world);
+    let stay = move |commits: &mut Commits<S>, world: &World| check_commits(commits, is_own, world);
+    vec![
+        Property::always_remembering(
+            "at most one leader is elected in a term",
+            Leaders::default(),
+            one_leader,
+        ),
+        Property::always_remembering("what is committed stays committed", Commits::default(), stay),
+    ]
+}
 
 /// The leader of each term so far, for [`one_leader_per_term`].
 #[derive(Clone, Debug, Default, Hash)]
@@ -15,8 +33,16 @@ pub struct Leaders {
 
 /// Election Safety: "At most one leader can be elected in a given term."
 pub fn one_leader_per_term(leaders: &mut Leaders, world: &World) -> Result<(), String> {
-    for node in world.changed::<Server>(&mut leaders.seen) {
-        let Some(term) = world.get::<Server>(node).and_then(|server| server.leads()) else { continue };
+    check_leaders::<StateMachine>(leaders, |_| true, world)
+}
+
+fn check_leaders<S: Service>(
+    leaders: &mut Leaders,
+    is_own: impl Fn(NodeId) -> bool,
+    world: &World,
+) -> Result<(), String> {
+    for node in world.changed::<Server<S>>(&mut leaders.seen).filter(|node| is_own(node.id())) {
+        let Some(term) = world.get::<Server<S>>(node).and_then(|server| server.leads()) else { continue };
         let (leader, first) = (node.id(), *leaders.by_term.entry(term).or_insert(node.id()));
         if first != leader {
             return Err(format!("{first} and {leader} were elected in term {term}"));
@@ -28,8 +54,13 @@ pub fn one_leader_per_term(leaders: &mut Leaders, world: &World) -> Result<(), S
 /// The entries that were committed so far, for [`committed_entries_stay`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Committed {
+    commits: Commits<StateMachine>,
+}
+
+#[derive(Clone, Debug, Hash)]
+struct Commits<S: Service> {
     /// Each entry, with the leader that committed it and its term.
-    log: Vec<(Entry, NodeId, Term)>,
+    log: Vec<(Entry<S>, NodeId, Term)>,
     /// How much each server has committed.
     read: Map<NodeId, Index>,
     /// How much of the log was looked for in the log of each leader.
@@ -37,14 +68,28 @@ pub struct Committed {
     seen: Checkpoint,
 }
 
+impl<S: Service> Default for Commits<S> {
+    fn default() -> Self {
+        Commits { log: Vec::new(), read: Map::new(), compared: Map::new(), seen: Checkpoint::default() }
+    }
+}
+
 /// State Machine Safety: no two servers commit different entries at one index. And Leader Completeness: "If a log entry is
 /// committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered terms."
 pub fn committed_entries_stay(committed: &mut Committed, world: &World) -> Result<(), String> {
-    let Committed { log, read, compared, seen } = committed;
+    check_commits(&mut committed.commits, |_| true, world)
+}
+
+fn check_commits<S: Service>(
+    commits: &mut Commits<S>,
+    is_own: impl Fn(NodeId) -> bool,
+    world: &World,
+) -> Result<(), String> {
+    let Commits { log, read, compared, seen } = commits;
     let count = log.len();
     let mut has_new_leader = false;
-    for node in world.changed::<Server>(seen) {
-        let Some(server) = world.get::<Server>(node) else {
+    for node in world.changed::<Server<S>>(seen).filter(|node| is_own(node.id())) {
+        let Some(server) = world.get::<Server<S>>(node) else {
             // After its restart, it learns again what is committed.
             read.remove(&node.id());
             continue;
@@ -72,8 +117,8 @@ pub fn committed_entries_stay(committed: &mut Committed, world: &World) -> Resul
     if log.len() == count && !has_new_leader {
         return Ok(());
     }
-    for (term, leader) in leading::<StateMachine>(world) {
-        let Some(server) = world.get::<Server>(leader) else { continue };
+    for (term, leader) in leading::<S>(world).filter(|(_, leader)| is_own(*leader)) {
+        let Some(server) = world.get::<Server<S>>(leader) else { continue };
         let known = compared.insert(term, log.len()).unwrap_or(0);
         let (_, start) = server.log().snapshot().last_included;
         for (index, (entry, by, earlier)) in log.iter().enumerate().skip(known.max(start)) {
@@ -100,6 +145,11 @@ pub fn latest_leader(world: &World) -> Option<NodeId> {
 /// Returns the [latest leader](latest_leader) of the servers that replicate another service.
 pub fn leader_of<S: Service>(world: &World) -> Option<NodeId> {
     leading::<S>(world).max().map(|(_, leader)| leader)
+}
+
+/// Returns the [latest leader](latest_leader) among some servers.
+pub fn leader_among<S: Service>(servers: Group, world: &World) -> Option<NodeId> {
+    leading::<S>(world).filter(|(_, leader)| servers.contains(*leader)).max().map(|(_, leader)| leader)
 }
 
 /// Returns true if all members that are up follow one leader, and clients are served.

@@ -1,38 +1,41 @@
-//! The Raft store as a part of your own simulation: [`add`] its replicas, and call them with [`Get`] and [`Put`].
-//!
-//! Keys and values are numbers. The model stores the ids of requests as values, so traces print the value 7 as `n0/7`.
+//! The released part whose keys and values are numbers. [`Store`](super::Store) replaces it.
 
-use super::{Parameters, Raft, Requests, Server};
+use super::checks::{latest_leader, safety};
+use super::{Parameters, Requests, Server};
+use crate::key_value::StateMachine;
+use netsplit::checker::specifications::Store;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, Protocol, Reply, RequestId};
 use netsplit::node::Group;
 use netsplit::prelude::*;
-use netsplit::property::When;
+use netsplit::promise::Promise;
 use netsplit::service::{AnyMessage, Exchange};
 use netsplit::simulation::{Checks, Engine};
-use netsplit_scenario::model::Model;
+use netsplit_models_common::part::expect_valid;
 
 /// Adds the replicas `name-0`, `name-1` and so on, with their [`checks`]. The parameters of clients, spares and the operator have no
 /// effect.
 ///
 /// # Panics
 /// Panics if a parameter is out of range, or if the simulation has such a part already.
+// Inline, so that only its users compile these processes.
+#[inline]
 #[track_caller]
 pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
-    if let Err(error) = parameters.validate() {
-        panic!("{name}: {error}");
-    }
+    expect_valid(name, parameters.validate());
     sim.add_checks(name, checks);
-    Group::new(
-        sim.add_part(|sim| sim.add_group(name, parameters.replicas, |_, all| Server::new(all, parameters))),
-    )
+    let replicas =
+        sim.add_part(|sim| sim.add_group(name, parameters.replicas, |_, all| Server::new(all, parameters)));
+    sim.declare_part(name, &replicas, Checks::default);
+    Group::new(replicas)
 }
 
 /// Returns Raft's safety properties, the promise that calls are linearizable, and the target `leader`.
+#[inline]
 pub fn checks() -> Checks {
     let mut checks = Checks::default();
-    checks.properties.extend(Raft.properties().into_iter().filter(|property| property.when == When::Always));
-    checks.promises = Raft.promises();
-    checks.targets.extend(Raft.targets().into_iter().map(|(name, find)| (name.to_string(), find)));
+    checks.properties = safety::<StateMachine>(|_| true);
+    checks.promises.push(Promise::linearizable(Store).with_server_calls().allow_empty_history());
+    checks.targets.push(("leader".to_string(), latest_leader));
     checks
 }
 

@@ -1,15 +1,11 @@
-//! The model of a lock by consensus: its parameters, its nodes, its properties and its injected bug.
+//! The parameters of the lock service, and its injected bug.
 
-use super::{Locks, Store, Worker};
-use crate::lock::parameters::{one_holds, somebody_writes, tokens_never_fall};
-use crate::raft::{self, Index, Message, Server, leader_of};
+use super::Locks;
+use crate::raft::{self, Index, Message, Server};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit::simulation::Target;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// An injected bug, for `netsplit zoo`.
@@ -27,7 +23,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Chubby;
 
-netsplit_scenario::parameters! {
+netsplit_models_common::parameters! {
     /// The parameters of [`Chubby`].
     #[derive(Hash)]
     pub struct Parameters {
@@ -92,8 +88,8 @@ struct Line {
 }
 
 /// Checks that the first worker in line gets the lock next.
-fn served_in_turn(known: &mut Line, world: &World) -> Result<(), String> {
-    for replica in world.changed::<Server<Locks>>(&mut known.seen) {
+fn served_in_turn(known: &mut Line, is_own: impl Fn(NodeId) -> bool, world: &World) -> Result<(), String> {
+    for replica in world.changed::<Server<Locks>>(&mut known.seen).filter(|node| is_own(node.id())) {
         let replica = world.get::<Server<Locks>>(replica);
         let Some(replica) = replica.filter(|replica| replica.commit_index() > known.commit_index) else {
             continue;
@@ -109,54 +105,9 @@ fn served_in_turn(known: &mut Line, world: &World) -> Result<(), String> {
     Ok(())
 }
 
-pub(super) fn fairness() -> Property<'static> {
-    Property::always_remembering("workers are served in turn", Line::default(), served_in_turn)
-}
-
-impl Model for Chubby {
-    type Message = Message<Locks>;
-    type Parameters = Parameters;
-    const NAME: &'static str = "chubby";
-    const ABOUT: &'static str = "a consensus-based lock service with sessions and sequencers";
-
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message<Locks>>, String> {
-        parameters.validate()?;
-        let options = Arc::new(parameters.clone());
-        let mut sim = setup.simulation(seed);
-        let replicas = parameters.add_replicas(&mut sim, "replica");
-        let store = sim.add("store", Store::default()).id();
-        sim.add_group("worker", parameters.workers, |_, _| Worker::new(&replicas, store, options.clone()));
-        Ok(sim)
-    }
-
-    /// The first one holds only while no worker pauses, and all clocks are steady.
-    fn properties(&self) -> Vec<Property<'static>> {
-        crate::with_optional_liveness([
-            one_holds(Worker::holds),
-            Property::always_remembering(
-                "nothing is written under an older token than before",
-                (0, 0),
-                tokens_never_fall,
-            ),
-            fairness(),
-            Property::always_of_each("no worker waits for itself", |worker: &Worker| {
-                !(worker.holds() && worker.waits())
-            }),
-            Property::progress("somebody gets the lock"),
-            somebody_writes(),
-        ])
-    }
-
-    fn targets(&self) -> Vec<(&'static str, Target)> {
-        vec![("leader", leader_of::<Locks>)]
-    }
-
-    fn latency(&self, _: &Self::Parameters) -> &'static str {
-        "request to lock"
-    }
+/// Returns that property for the replicas for which `is_own` is true.
+pub(super) fn fairness(is_own: impl Fn(NodeId) -> bool + Send + Sync + 'static) -> Property<'static> {
+    Property::always_remembering("workers are served in turn", Line::default(), move |known, world| {
+        served_in_turn(known, &is_own, world)
+    })
 }

@@ -2,32 +2,39 @@
 
 use super::parameters::fairness;
 use super::{Call, Locks, Message, Parameters, Request};
-use crate::raft::{self, leader_of};
+use crate::raft::{self, leader_among, leader_of};
 use netsplit::client::{Reply, RequestId};
 use netsplit::node::Group;
 use netsplit::prelude::*;
 use netsplit::service::{AnyMessage, Exchange};
 use netsplit::simulation::{Checks, Engine};
+use netsplit_models_common::part::expect_valid;
 use std::time::Duration;
 
-/// Adds the replicas `name-0`, `name-1` and so on, with their [`checks`]. Of the parameters, only `replicas` and `lock_delay` have an
-/// effect.
+/// Adds the replicas `name-0`, `name-1` and so on. They bring the check that callers get the lock in turn, and the target
+/// `name-leader`. Of the parameters, only `replicas` and `lock_delay` have an effect.
 ///
 /// # Panics
-/// Panics if a parameter is out of range, or if the simulation has such a part already.
+/// Panics if a parameter is out of range, or if another part has this name.
 #[track_caller]
 pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
-    if let Err(error) = parameters.validate() {
-        panic!("{name}: {error}");
-    }
-    sim.add_checks(name, checks);
-    Group::new(sim.add_part(|sim| parameters.add_replicas(sim, name)))
+    expect_valid(name, parameters.validate());
+    let replicas = Group::new(sim.add_part(|sim| parameters.add_replicas(sim, name)));
+
+    sim.declare_part(name, replicas, move || {
+        let mut checks = Checks::default();
+        checks.properties.push(fairness(move |node| replicas.contains(node)));
+        checks.add_target("leader", move |world| leader_among::<Locks>(replicas, world));
+        checks
+    });
+    replicas
 }
 
-/// Returns the property that callers get the lock in turn, and the target `leader`.
+/// Returns the checks of the only lock service of a simulation.
+#[doc(hidden)]
 pub fn checks() -> Checks {
     let mut checks = Checks::default();
-    checks.properties.push(fairness());
+    checks.properties.push(fairness(|_| true));
     checks.targets.push(("leader".to_string(), leader_of::<Locks>));
     checks
 }

@@ -3,7 +3,9 @@
 use super::consumer::REQUEST_TIMEOUT;
 use super::log::Change;
 use super::{Message, Partition, Replica};
+use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit_models_common::part::Relay;
 use netsplit_models_common::transport::{self, Sockets};
 use std::time::Duration;
 
@@ -95,6 +97,16 @@ impl Broker {
         let heartbeat = Message::BrokerHeartbeat { incarnation: self.incarnation };
         self.sockets.request(self.options.controller, heartbeat, ctx);
         ctx.set_timer(BrokerTimer::Heartbeat, self.options.broker_heartbeat_interval);
+    }
+}
+
+impl Relay for Broker {
+    fn ids(message: &Message) -> Vec<RequestId> {
+        match message {
+            Message::FetchResponse { records, .. } => records.iter().map(|record| record.id).collect(),
+            Message::Frame(frame) => frame.packet().map(Self::ids).unwrap_or_default(),
+            _ => Vec::new(),
+        }
     }
 }
 

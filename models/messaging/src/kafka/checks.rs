@@ -1,5 +1,6 @@
 //! Checks over all nodes: what the properties of the partitioned log are made of.
 
+use super::cluster::Cluster;
 use super::{
     Acks, Broker, Consumer, Controller, Offset, Partition, PartitionRegistration, Producer, Replica,
 };
@@ -12,14 +13,12 @@ use std::time::Duration;
 
 /// Returns the leader of a partition and its replica, if the controller is up and the leader knows that it leads.
 pub fn leader(world: &World, partition: Partition) -> Option<(NodeId, &Replica)> {
-    let known = world.each::<Controller>().next()?.partitions().get(&partition)?;
-    let replica = world.get::<Broker>(known.leader?)?.replicas().get(partition as usize)?;
-    (replica.leads() == Some(known.leader_epoch)).then_some((known.leader?, replica))
+    Cluster::ONLY.leader(world, partition)
 }
 
 /// Returns the leader of the first partition, as the controller knows it.
 pub fn first_leader(world: &World) -> Option<NodeId> {
-    world.each::<Controller>().next()?.partitions().get(&0)?.leader
+    Cluster::ONLY.elected(world, 0)
 }
 
 /// The acknowledged records, for [`leaders_have_acknowledged_records`].

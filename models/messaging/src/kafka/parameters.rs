@@ -1,20 +1,12 @@
-//! The Kafka model: its parameters, its nodes, its properties and its injected bugs.
+//! The parameters of Kafka, and its injected bugs.
 
 use super::broker::{BrokerOptions, SESSION_TIMEOUT};
-use super::checks::{
-    Acknowledged, Progress, first_leader, has_acks, is_not_overloaded, leaders_have_acknowledged_records,
-    no_record_is_skipped, works,
-};
-use super::consumer::{ConsumerOptions, REQUEST_TIMEOUT};
-use super::producer::ProducerOptions;
-use super::{Acks, Broker, Consumer, Controller, GroupCoordinator, GroupProtocol, Message, Producer};
+use super::consumer::REQUEST_TIMEOUT;
+use super::{Acks, Broker, Controller, GroupProtocol};
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::simulation::Target;
-use netsplit_models_common::transport::Sockets;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit::simulation::Engine;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -35,7 +27,7 @@ pub enum Mistake {
 #[derive(Clone, Copy, Debug)]
 pub struct Kafka;
 
-netsplit_scenario::parameters! {
+netsplit_models_common::parameters! {
     /// The parameters of [`Kafka`], with Kafka's defaults. Scenarios shorten the timeouts, so that short runs show them.
     pub struct Parameters {
         /// number of brokers; each has a replica of every partition
@@ -99,11 +91,12 @@ netsplit_scenario::parameters! {
 
 impl Parameters {
     /// Adds the brokers and their controller, and returns the brokers.
-    pub(super) fn add_brokers(
+    pub(super) fn add_brokers<B: Process>(
         &self,
-        sim: &mut Simulation<Message>,
+        sim: &mut Engine,
         role: &str,
         controller_name: &str,
+        wrap: fn(Broker) -> B,
     ) -> Vec<NodeId> {
         let first = sim.world().ids().count();
         let brokers: Vec<NodeId> = (first..first + self.brokers).map(NodeId::new).collect();
@@ -116,14 +109,14 @@ impl Parameters {
             truncates_to_high_watermark: self.mistake == Mistake::TruncatesToHighWatermark,
         };
         let &Parameters { partitions, broker_session_timeout, unclean_leader_election, .. } = self;
-        sim.add_group(role, self.brokers, |_, _| {
-            Broker::new(partitions, options).with_timeouts(self.request_timeout, broker_session_timeout)
-        });
+        let broker =
+            Broker::new(partitions, options).with_timeouts(self.request_timeout, broker_session_timeout);
+        sim.add_part(|sim| sim.add_group(role, self.brokers, |_, _| wrap(broker.clone())));
         let mut controller =
             Controller::new(&brokers, partitions, broker_session_timeout, unclean_leader_election);
         controller.leader_change_interval = self.leader_change_interval;
         controller.min_insync_replicas = self.eligible_leader_replicas.then_some(self.min_insync_replicas);
-        sim.add(controller_name, controller);
+        sim.add_part(|sim| sim.add(controller_name, controller));
         brokers
     }
 
@@ -163,96 +156,5 @@ impl Parameters {
             }
         }
         crate::validate_span("fetch_max_wait", self.fetch_max_wait)
-    }
-
-    fn consumer(&self, coordinator: NodeId) -> ConsumerOptions {
-        ConsumerOptions {
-            coordinator,
-            heartbeat_interval: self.consumer_heartbeat_interval,
-            fetch_max_wait: self.fetch_max_wait,
-            processing: self.processing.clone(),
-            commits_fetched: self.mistake == Mistake::CommitsFetched,
-        }
-    }
-
-    fn producer(&self) -> ProducerOptions {
-        ProducerOptions {
-            partitions: self.partitions,
-            acks: self.acks,
-            enable_idempotence: self.enable_idempotence,
-            batch_size: self.batch_size,
-            request_timeout: self.request_timeout,
-            retry_backoff: self.retry_backoff,
-            delivery_timeout: self.delivery_timeout,
-            arrivals: self.arrivals.clone(),
-            records: self.records,
-            keys: self.keys,
-        }
-    }
-}
-
-impl Model for Kafka {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "kafka";
-    const ABOUT: &'static str =
-        "a partitioned log: producers, brokers with in-sync replicas, and a consumer group";
-
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        parameters.validate()?;
-        let mut sim = setup.simulation(seed);
-        let brokers = parameters.add_brokers(&mut sim, "broker", "controller");
-        let partitions = parameters.partitions;
-        if parameters.consumers > 0 {
-            let mut coordinator = GroupCoordinator::new(partitions, parameters.consumer_session_timeout);
-            coordinator.options.protocol = parameters.group_protocol;
-            coordinator.options.static_membership = parameters.static_membership;
-            let options = parameters.consumer(sim.add("coordinator", coordinator).id());
-            sim.add_group("consumer", parameters.consumers, |_, _| {
-                let mut consumer = Consumer::new(&brokers, partitions, options.clone());
-                consumer.sockets = Sockets::with_timeout(parameters.request_timeout);
-                consumer
-            });
-        }
-        sim.add_clients("producer", parameters.producers, |_, _| {
-            Producer::new(&brokers, parameters.producer())
-        });
-        Ok(sim)
-    }
-
-    /// The first property holds for `acks = "all"` without unclean elections.
-    fn properties(&self) -> Vec<Property<'static>> {
-        crate::with_optional_liveness([
-            Property::always_remembering(
-                "no acknowledged record is lost",
-                Acknowledged::default(),
-                leaders_have_acknowledged_records,
-            ),
-            Property::always_remembering(
-                "no record is skipped by its consumers",
-                Progress::default(),
-                no_record_is_skipped,
-            )
-            .allow_absent_types(),
-            Property::converges(
-                "all replicas are in sync, and all records are acknowledged and processed",
-                works,
-            )
-            .exercised_if(is_not_overloaded),
-            Property::progress("producers are served").exercised_if(has_acks),
-        ])
-    }
-
-    fn targets(&self) -> Vec<(&'static str, Target)> {
-        vec![("leader", first_leader)]
-    }
-
-    fn latency(&self, parameters: &Self::Parameters) -> &'static str {
-        if parameters.acks == Acks::None { "publish to send" } else { "publish to confirmation" }
     }
 }

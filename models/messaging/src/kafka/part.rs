@@ -1,66 +1,54 @@
-//! Kafka as a part of your own simulation: [`add`] its brokers, and call them with [`Produce`] and [`Fetch`].
-//!
-//! A record is a number. Calls use no TCP connections and no consumer group: a consumer keeps its own position.
+//! The released part whose records are numbers. [`Topic`](super::Topic) replaces it, and builds on its requests.
 
-use super::checks::{first_leader, leader};
-use super::{Acks, Controller, Message, OffsetAndEpoch, Parameters, Partition, Record};
+use super::checks::first_leader;
+use super::cluster::Cluster;
+use super::{Acks, Broker, Message, OffsetAndEpoch, Parameters, Partition, Record};
 use netsplit::client::{Reply, RequestId};
 use netsplit::node::Group;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::service::{AnyMessage, Exchange};
 use netsplit::simulation::{Checks, Engine};
-use netsplit::sorted::Map;
+use netsplit_models_common::part::expect_valid;
 
 /// Adds the brokers `name-0`, `name-1` and so on, with `name-controller` and their [`checks`]. The parameters of producers and consumers
 /// have no effect.
 ///
 /// # Panics
-/// Panics if a parameter is out of range, or if the simulation has such a part already.
+/// Panics if a parameter is out of range, or if another part has this name.
+// Inline, so that only its users compile these processes.
+#[inline]
 #[track_caller]
 pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
-    if let Err(error) = parameters.validate() {
-        panic!("{name}: {error}");
-    }
-    sim.add_checks(name, checks);
-    Group::new(sim.add_part(|sim| parameters.add_brokers(sim, name, &format!("{name}-controller"))))
+    add_wrapped(sim, name, parameters, |broker| broker, Cluster::ONLY.broker)
+}
+
+/// Adds a cluster whose brokers are inside processes `B`, where `broker` finds them.
+#[track_caller]
+pub(super) fn add_wrapped<B: Process>(
+    sim: &mut Engine,
+    name: &str,
+    parameters: &Parameters,
+    wrap: fn(Broker) -> B,
+    broker: fn(&World, NodeId) -> Option<&Broker>,
+) -> Group {
+    expect_valid(name, parameters.validate());
+    let brokers = parameters.add_brokers(sim, name, &format!("{name}-controller"), wrap);
+    let cluster = Cluster { controller: sim.world().ids().last(), broker };
+
+    let nodes: Vec<NodeId> = brokers.iter().copied().chain(cluster.controller).collect();
+    sim.declare_part(name, nodes, move || {
+        let mut checks = cluster.checks();
+        checks.add_target("leader", move |world| cluster.elected(world, 0));
+        checks
+    });
+    Group::new(brokers)
 }
 
 /// Returns the property that no acknowledged record is lost, and the target `leader`: that of the first partition.
 pub fn checks() -> Checks {
-    let mut checks = Checks::default();
-    checks.properties.push(Property::always_remembering(
-        "no acknowledged record is lost",
-        Map::new(),
-        committed_records_stay,
-    ));
+    let mut checks = Cluster::ONLY.checks();
     checks.targets.push(("leader".to_string(), first_leader));
     checks
-}
-
-/// Checks that each leader has the position up to which its partition was committed, and thus all records before it.
-fn committed_records_stay(
-    committed: &mut Map<Partition, OffsetAndEpoch>,
-    world: &World,
-) -> Result<(), String> {
-    for &partition in world.each::<Controller>().flat_map(|controller| controller.partitions().keys()) {
-        // A leader that waits for a sync has acknowledged nothing yet.
-        let Some((node, replica)) = leader(world, partition).filter(|(node, _)| !world.is_syncing(*node))
-        else {
-            continue;
-        };
-        let position = committed.entry(partition).or_default();
-        if !replica.log().contains(*position) {
-            return Err(format!(
-                "{node} leads partition {partition} without the committed records up to {position:?}"
-            ));
-        }
-        if let Some(offset) = Some(replica.high_watermark()).filter(|offset| *offset > position.offset) {
-            *position =
-                OffsetAndEpoch { offset, epoch: replica.log().records()[offset as usize - 1].leader_epoch };
-        }
-    }
-    Ok(())
 }
 
 /// Appends a record to a partition, and returns when it is committed (`acks=all`). A retry may append it again.
@@ -78,17 +66,18 @@ fn redirect(of: Partition, message: &Message) -> Option<Reply<AnyMessage>> {
     leader.filter(|_| partition == of).map(Reply::Redirect)
 }
 
+impl Produce {
+    pub(super) fn request(self, id: RequestId) -> Message {
+        let records = vec![Record { id, key: self.1, leader_epoch: 0 }];
+        Message::Produce { partition: self.0, acks: Acks::All, is_idempotent: false, records }
+    }
+}
+
 impl Exchange for Produce {
     type Output = ();
 
     fn message(&self, id: RequestId) -> AnyMessage {
-        let records = vec![Record { id, key: self.1, leader_epoch: 0 }];
-        AnyMessage::new(Message::Produce {
-            partition: self.0,
-            acks: Acks::All,
-            is_idempotent: false,
-            records,
-        })
+        AnyMessage::new(self.request(id))
     }
 
     fn is_reply(message: &AnyMessage) -> bool {

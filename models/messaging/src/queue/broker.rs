@@ -13,6 +13,7 @@ use super::{Confirm, Durability, Guarantee, Known, Message, MessageId, Tag, Wind
 pub(super) use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
+use netsplit_models_common::part::Relay;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
@@ -120,6 +121,11 @@ impl Broker {
     /// Returns the unacknowledged messages, each with its consumer.
     pub fn handed_out(&self) -> impl ExactSizeIterator<Item = (MessageId, NodeId)> {
         self.handed_out.values().map(|delivery| (delivery.item.id, delivery.consumer))
+    }
+
+    /// Returns the messages that are unacknowledged or in line.
+    pub(super) fn held(&self) -> impl Iterator<Item = MessageId> {
+        self.handed_out().map(|(id, _)| id).chain(self.line())
     }
 
     /// Returns how often it has delivered a message again or put it back in line, since its last start.
@@ -232,6 +238,16 @@ impl Broker {
     }
 }
 
+impl Relay for Broker {
+    fn ids(message: &Message) -> Vec<MessageId> {
+        if let Message::Deliver { id, .. } = message { vec![*id] } else { Vec::new() }
+    }
+
+    fn is_durable(&self) -> bool {
+        self.options.durability == Durability::Durable
+    }
+}
+
 impl Process for Broker {
     type Message = Message;
     type Timer = BrokerTimer;
@@ -269,7 +285,7 @@ impl Process for Broker {
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;
-        self.recover(ctx.log().collect());
+        self.recover(ctx.log().flatten());
         self.report_gauges(ctx);
         ctx.write(INCARNATION, &self.incarnation);
         ctx.sync();

@@ -1,28 +1,31 @@
-//! The queue as a part of your own simulation: [`add`] its broker, call it with [`Publish`], and consume with a [`Subscription`].
-//!
-//! A message is a number that identifies it, such as the number of an order. The properties of the model are about its own producers and
-//! consumers, so the part brings none. [`is_empty`] helps to write yours.
+//! The released part whose messages are numbers. [`MessageQueue`](super::MessageQueue) replaces it, and builds on its request.
 
-use super::{Broker, Guarantee, Known, Message, MessageId, Parameters, Tag, Window};
+use super::{Broker, Guarantee, Message, MessageId, Parameters, Tag, subscription};
 use netsplit::client::{Reply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::Value;
 use netsplit::service::{AnyMessage, Exchange, Node};
 use netsplit::simulation::Engine;
-use std::time::Duration;
+use netsplit_models_common::part::expect_valid;
 
 /// Adds a broker called `name`. The parameters of producers and consumers have no effect.
 ///
 /// # Panics
 /// Panics if a parameter is out of range, or if the guarantee is exactly once, which only the model's own consumers can keep.
+// Inline, so that only its users compile these processes.
+#[inline]
 #[track_caller]
 pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> NodeId {
-    if let Err(error) = parameters.validate() {
-        panic!("{name}: {error}");
-    }
+    let broker = broker(name, parameters);
+    sim.add_part(|sim| sim.add(name, broker)).id()
+}
+
+#[track_caller]
+pub(super) fn broker(name: &str, parameters: &Parameters) -> Broker {
+    expect_valid(name, parameters.validate());
     let is_offered = parameters.guarantee != Guarantee::ExactlyOnce;
     assert!(is_offered, "{name}: guarantee is exactly_once: expected at_most_once or at_least_once");
-    sim.add_part(|sim| sim.add(name, Broker::new(parameters.broker()))).id()
+    Broker::new(parameters.broker())
 }
 
 /// Returns whether all brokers are up, and all their messages are acknowledged.
@@ -34,14 +37,22 @@ pub fn is_empty(world: &World) -> bool {
 /// Publishes a message. The attempts of one call add it at most once.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub struct Publish {
-    message: u64,
+    pub(super) message: u64,
     /// The incarnation of the broker, as far as this call knows it.
-    incarnation: u64,
+    pub(super) incarnation: u64,
 }
 
 /// The broker has refused a message, because it is at its capacity.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub struct Full;
+
+impl std::fmt::Display for Full {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("the queue is full")
+    }
+}
+
+impl std::error::Error for Full {}
 
 impl Publish {
     /// Returns the request to publish `message`.
@@ -82,11 +93,7 @@ impl Exchange for Publish {
 /// An async node as a consumer of a broker. A node has one subscription for each broker.
 #[derive(Debug)]
 pub struct Subscription<S = ()> {
-    node: Node<S>,
-    broker: NodeId,
-    session: u64,
-    /// Recognises the copies that the network makes.
-    deliveries: Window<Tag, ()>,
+    inner: subscription::Subscription<(), S>,
 }
 
 /// A message that a consumer has received, and has not acknowledged.
@@ -98,42 +105,22 @@ pub struct Delivery {
     tag: Tag,
 }
 
-/// The interval at which an idle consumer subscribes again: a broker forgets its consumers in a crash.
-const HEARTBEAT: Duration = milliseconds(500);
-
 impl<S: Value> Subscription<S> {
     /// Begins a new session with the broker, which takes back the messages of earlier ones. Its number is in the node's record
     /// `queue session`.
     pub async fn new(node: Node<S>, broker: NodeId) -> Self {
-        const SESSION: &str = "queue session";
-        let session = node.read(SESSION).expect("the session was written as a number").unwrap_or(0u64) + 1;
-        node.write(SESSION, &session);
-        node.sync().await;
-        node.send(broker, Message::Subscribe(session));
-        Subscription { node, broker, session, deliveries: Window::default() }
+        Subscription { inner: subscription::Subscription::new(node, broker).await }
     }
 
     /// Waits for the next message.
     pub async fn recv(&mut self) -> Delivery {
-        let Subscription { node, broker, .. } = *self;
-        loop {
-            match node.timeout(HEARTBEAT, node.recv_if(move |from, _| from == broker)).await {
-                Ok((_, Message::Deliver { id, tag, first_open, session })) if session == self.session => {
-                    self.deliveries.settle_below(first_open);
-                    if self.deliveries.get(tag) == Known::New {
-                        self.deliveries.set(tag, ());
-                        return Delivery { message: id.operation, tag };
-                    }
-                }
-                Ok(_) => {}
-                Err(_) => node.send(broker, Message::Subscribe(self.session)),
-            }
-        }
+        let (id, tag, _) = self.inner.next().await;
+        Delivery { message: id.operation, tag }
     }
 
     /// Tells the broker that a message is processed. If this is late or lost, the message is delivered again, unless the guarantee is at
     /// most once.
     pub fn acknowledge(&self, delivery: Delivery) {
-        self.node.send(self.broker, Message::Acknowledge(delivery.tag));
+        self.inner.node.send(self.inner.broker, Message::Acknowledge(delivery.tag));
     }
 }

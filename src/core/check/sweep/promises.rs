@@ -1,10 +1,10 @@
 //! Promises about the consistency of histories, as methods of [`Sweep`].
 
 use crate::check::Sweep;
-use crate::consistency::checker::Specification;
 use crate::consistency::checker::convergence::Convergence;
 use crate::consistency::checker::sessions::Guarantee;
 use crate::consistency::checker::transactions::Isolation;
+use crate::consistency::checker::{MapCalls, Specification};
 use crate::judging::promise::Promise;
 use crate::protocol::process::Value;
 
@@ -16,6 +16,41 @@ impl<'a> Sweep<'a> {
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
         self.promises([Promise::linearizable(specification)])
+    }
+
+    /// Promises that the [built-in requests](crate::service::map) with keys `K` and values `V` are linearizable. All servers that clients
+    /// call with these types count as one map, which is empty at first. (Feature `checker`.)
+    #[must_use]
+    pub fn linearizable_map<K: Value + Eq, V: Value + Eq>(self) -> Self {
+        self.promises([Promise::linearizable_map::<K, V>()])
+    }
+
+    /// Like [`linearizable_map`](Self::linearizable_map), for a service with requests of its own. (Feature `checker`.)
+    ///
+    /// ```no_run
+    /// use netsplit::checker::{MapAccess, MapCalls};
+    /// # use netsplit::{prelude::*, service::*};
+    /// # #[derive(Clone, Debug, Hash)]
+    /// # struct Load(u64);
+    /// # impl Request for Load { type Response = Option<String>; }
+    /// # #[derive(Clone, Debug, Hash)]
+    /// # struct Save(u64, String);
+    /// # impl Request for Save { type Response = (); }
+    /// # fn cluster(seed: u64) -> Simulation { Simulation::new(seed) }
+    ///
+    /// fn names() -> MapCalls<u64, String> {
+    ///     MapCalls::default()
+    ///         .with(|Load(user), name| Some(MapAccess::Read(user, name?)))
+    ///         .with(|Save(user, name), _| Some(MapAccess::Write(user, Some(name))))
+    /// }
+    /// netsplit::check(cluster).linearizable_as(names).run();
+    /// ```
+    #[must_use]
+    pub fn linearizable_as<K: Value + Eq, V: Value + Eq>(
+        self,
+        meaning: impl FnOnce() -> MapCalls<K, V>,
+    ) -> Self {
+        self.promises([Promise::linearizable_as(meaning)])
     }
 
     /// Promises that the history is sequentially consistent; see [`Promise::sequentially_consistent`]. (Feature `checker`.)

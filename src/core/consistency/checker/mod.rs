@@ -79,6 +79,7 @@ pub mod files;
 mod guarantee;
 mod intern;
 mod late_start;
+mod map_calls;
 mod minimize;
 mod object;
 mod search;
@@ -95,6 +96,7 @@ mod verdict;
 mod witness;
 
 pub use check::{is_linearizable, linearizable, sequentially_consistent};
+pub use map_calls::{MapAccess, MapCalls};
 pub use specification::{Entry, EntryOf, HistoryOf, Specification};
 pub use verdict::{Budget, Progress, Spent, Verdict};
 pub use witness::{Bar, Witness};

@@ -63,6 +63,20 @@ pub(super) fn shortened(text: &str, length: usize) -> String {
     text.chars().take(length - 1).chain(['…']).collect()
 }
 
+/// Shortens the label of a bar. If another one begins alike, as with large values, it keeps the first word and the end.
+fn distinct_label(bar: &Bar, all: &[Bar]) -> String {
+    let start = shortened(&bar.label, LABEL);
+    let is_alike = |other: &Bar| other.label != bar.label && shortened(&other.label, LABEL) == start;
+    if start == bar.label || !all.iter().any(is_alike) {
+        return start;
+    }
+
+    let characters: Vec<char> = bar.label.chars().collect();
+    let head = characters.iter().take(LABEL / 2).take_while(|it| **it != ' ').count() + 1;
+    let tail = &characters[characters.len() - (LABEL - head - 1)..];
+    characters[..head].iter().chain(&['…']).chain(tail).collect()
+}
+
 /// Returns the bars of each client, in the order of clients.
 pub(super) fn by_client(bars: &[Bar]) -> Vec<(ClientId, Vec<&Bar>)> {
     let mut clients: BTreeMap<ClientId, Vec<&Bar>> = BTreeMap::new();
@@ -77,7 +91,7 @@ impl Witness {
     /// operation is marked with `!`; a bar without an end has an unknown outcome. Returns `None` if the drawing would
     /// be wider than a terminal.
     pub fn draw(&self) -> Option<String> {
-        let label = |bar: &Bar| shortened(&bar.label, LABEL);
+        let label = |bar: &Bar| distinct_label(bar, &self.bars);
         let layout = Layout::new(&self.bars, &|bar| label(bar).chars().count());
         let clients = by_client(&self.bars);
         let name = |client: ClientId| client.node_name().unwrap_or_else(|| client.label());

@@ -24,7 +24,8 @@ use crate::base::names;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::observe::record::{ClientNumbers, Observer, Record, What};
-use crate::protocol::process::Outcome;
+use crate::protocol::process::{AnyMessage, AnyValue, Outcome};
+use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -106,7 +107,7 @@ pub struct Operation<O, R> {
 }
 
 /// The operations of all clients, in the order of invocation. As an observer of a run it keeps the operations of type
-/// `O` with the responses of type `R`.
+/// `O` with the responses of type `R`. [`AnyMessage`] stands for all types.
 ///
 /// If the run has [clients](crate::world::World::is_client), the operations of other nodes are left out; see
 /// [`with_server_calls`](Self::with_server_calls).
@@ -225,22 +226,28 @@ impl<O: Clone + 'static, R: Clone + 'static> Observer for History<O, R> {
             }
             What::Invoked { client, .. } if self.has_clients && self.servers.contains(&client) => {}
             What::Invoked { client, operation, value } => {
-                let Some(value) = value.downcast_ref::<O>() else { return };
+                let Some(value) = copy_as::<O>(value) else { return };
                 let number = self.numbers.invoked(client, operation);
                 let id = ClientId { node: client.index() as u64, number };
-                let index = self.invoke(id, value.clone(), Some(record.time));
+                let index = self.invoke(id, value, Some(record.time));
                 self.open.insert((client, operation), index);
             }
             What::Responded { client, operation, outcome, value } => {
                 // Only the first response counts.
                 let Some(index) = self.open.remove(&(client, operation)) else { return };
                 self.numbers.responded(client, operation, outcome);
-                let response = value.downcast_ref::<R>().cloned();
-                self.respond(index, outcome, response, Some(record.time));
+                self.respond(index, outcome, copy_as(value), Some(record.time));
             }
             _ => {}
         }
     }
+}
+
+fn copy_as<T: Clone + 'static>(value: &dyn AnyValue) -> Option<T> {
+    if TypeId::of::<T>() == TypeId::of::<AnyMessage>() {
+        return (&AnyMessage(value.to_shared()) as &dyn Any).downcast_ref().cloned();
+    }
+    value.downcast_ref().cloned()
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 use super::{Broker, Delivery};
 use crate::queue::{Durability, MessageId, Tag};
 use netsplit::prelude::*;
-use netsplit::storage::StorageError;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -42,30 +41,25 @@ impl Broker {
         }
     }
 
-    /// Reads the log. A torn entry was never synced, so no message depends on it.
-    ///
-    /// # Panics
-    /// Panics if an entry does not decode.
-    pub(super) fn recover(&mut self, log: Vec<Result<LogEntry, StorageError>>) {
+    /// Replays the entries that decode. The others are payloads of a part, or torn: these were never synced, so no message depends on them.
+    pub(super) fn recover(&mut self, log: impl Iterator<Item = LogEntry>) {
         let mut order = Vec::new();
         let mut pending: BTreeMap<Item, Option<(Tag, NodeId)>> = BTreeMap::new();
         for entry in log {
             let (item, status) = match entry {
-                Ok(LogEntry::Accepted(item)) => {
+                LogEntry::Accepted(item) => {
                     order.push(item);
                     pending.insert(item, None);
                     (item, Status::Accepted)
                 }
-                Ok(LogEntry::HandedOut(item, tag, consumer)) => {
+                LogEntry::HandedOut(item, tag, consumer) => {
                     pending.insert(item, Some((tag, consumer)));
                     (item, Status::Accepted)
                 }
-                Ok(LogEntry::Forgotten(item)) => {
+                LogEntry::Forgotten(item) => {
                     pending.remove(&item);
                     (item, Status::Done)
                 }
-                Err(StorageError::Torn) => continue,
-                Err(error) => panic!("the log of a broker: {error}"),
             };
             self.publications.entry(item.id.client).or_default().set(item.number, status);
         }

@@ -1,0 +1,104 @@
+//! Raft as a model for scenarios: its nodes and its properties.
+
+use super::checks::{
+    committed_entries_stay, connected_leader, has_leader_in_office, has_no_planned_elections, has_settled,
+    one_leader_per_term,
+};
+use super::{
+    Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Requests, Server, latest_leader,
+};
+use crate::key_value;
+use crate::preconditions::clients_reach;
+use netsplit::checker::specifications::Store;
+use netsplit::prelude::*;
+use netsplit::promise::Promise;
+use netsplit::property::{Phase, Property};
+use netsplit::simulation::Target;
+use netsplit_scenario::model::{Model, Setup, Switch};
+
+fn simulation(
+    parameters: &Parameters,
+    check_quorum: bool,
+    setup: &Setup,
+    seed: u64,
+) -> Result<Simulation<Message>, String> {
+    parameters.validate()?;
+    let mut sim = setup.simulation(seed);
+    let &Parameters { replicas, spares, clients, administrators, change_interval: interval, .. } = parameters;
+    let transfer_interval = parameters.transfer_interval;
+
+    let servers = sim.add_group("replica", replicas + spares, |_, all| Server {
+        check_quorum,
+        ..Server::new(&all[..replicas], parameters)
+    });
+    let servers: Vec<NodeId> = servers.into_iter().map(NodeId::from).collect();
+    if spares == 0 {
+        sim.add_quorum(&servers, crate::majority(replicas));
+    }
+
+    key_value::add_clients(&mut sim, &Requests, &servers, clients, &parameters.client, &parameters.workload);
+    if spares > 0 {
+        sim.add_clients("administrator", administrators, |own, all| {
+            let first = own.index() - all[0].index();
+            Administrator::new(&servers, replicas, interval).beginning_at(first)
+        });
+    }
+    if !transfer_interval.is_zero() {
+        sim.add_clients("operator", 1, |_, _| Operator::new(&servers, transfer_interval));
+    }
+    Ok(sim)
+}
+
+impl Model for Raft {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "raft";
+    const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
+    const SWITCH: Option<Switch<Self>> = Some(Switch {
+        name: "check_quorum",
+        help: "whether a leader without a majority steps down, if pre_vote is true",
+        simulation: |parameters, setup, seed| match parameters.pre_vote {
+            true => simulation(parameters, false, setup, seed),
+            false => Err("check_quorum has no effect: expected pre_vote=true".into()),
+        },
+    });
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        simulation(parameters, parameters.pre_vote, setup, seed)
+    }
+
+    fn promises(&self) -> Vec<Promise<'static>> {
+        // As a part, the store is called by other servers.
+        vec![Promise::linearizable(Store).with_server_calls()]
+    }
+
+    fn properties(&self) -> Vec<Property<'static>> {
+        crate::with_optional_liveness([
+            Property::always_remembering(
+                "at most one leader is elected in a term",
+                Leaders::default(),
+                one_leader_per_term,
+            ),
+            Property::always_remembering(
+                "what is committed stays committed",
+                Committed::default(),
+                committed_entries_stay,
+            ),
+            Property::converges("all follow a leader that serves clients", has_settled),
+            Property::progress("clients are served")
+                .exercised_if(|world| clients_reach(connected_leader(world), world)),
+            Property::converges("a leader stays in office", has_leader_in_office)
+                .during(Phase::Faults)
+                .exercised_if(has_no_planned_elections),
+        ])
+    }
+
+    fn targets(&self) -> Vec<(&'static str, Target)> {
+        vec![("leader", latest_leader)]
+    }
+}

@@ -1,0 +1,86 @@
+//! The queue as a model for scenarios: its nodes and its properties.
+
+use super::checks::{count_processed, ever_confirmed, has_load, logs_effects, processed, promises_delivery};
+use super::{
+    Confirm, Guarantee, Message, Order, Parameters, Processed, Producer, Queue, add_cluster, count_lost,
+    count_repeated, nothing_is_processed_twice, processed_in_order,
+};
+use netsplit::prelude::*;
+use netsplit::property::Property;
+use netsplit_scenario::model::{Count, Model, Setup};
+
+impl Model for Queue {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "queue";
+    const ABOUT: &'static str =
+        "a message queue as in Amazon SQS: producers, a broker, consumers; an operation is a publish";
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        parameters.validate()?;
+        let mut sim = setup.simulation(seed);
+        let cluster = add_cluster(&mut sim, parameters);
+
+        // With exactly once, the messages that wait for a failed consumer can fill the broker.
+        let may_block = parameters.guarantee == Guarantee::ExactlyOnce && parameters.capacity > 0;
+        // Lasting faults serve only the check of progress, which needs endless load.
+        if parameters.messages == 0 && !may_block {
+            sim.add_quorum(&cluster.consumers, 1);
+        }
+        Ok(sim)
+    }
+
+    fn counts(&self) -> Vec<Count> {
+        vec![Count { name: "lost", of: count_lost }, Count { name: "processed twice", of: count_repeated }]
+    }
+
+    /// The properties depend on the guarantee and the durability.
+    fn prices(&self) -> Vec<&'static str> {
+        vec![super::LINE]
+    }
+
+    fn properties(&self) -> Vec<Property<'static>> {
+        crate::with_optional_liveness([
+            Property::always_remembering(
+                "no message is processed twice, unless at_least_once allows it",
+                (None::<Guarantee>, Processed::default()),
+                |(guarantee, processed), world| {
+                    // All producers have the same options. Remembered for the time in which all are down.
+                    *guarantee =
+                        guarantee.or_else(|| Some(world.each::<Producer>().next()?.options().guarantee));
+                    match guarantee {
+                        Some(Guarantee::AtLeastOnce) => Ok(()),
+                        _ => nothing_is_processed_twice(processed, world),
+                    }
+                },
+            )
+            .exercised_if(logs_effects),
+            Property::always_remembering(
+                "a single consumer processes messages in order",
+                Order::default(),
+                processed_in_order,
+            )
+            .exercised_if(logs_effects),
+            Property::leads_to_recorded(
+                "every confirmed message is processed, unless it may be lost",
+                ever_confirmed,
+                processed,
+            )
+            .exercised_if(promises_delivery),
+            Property::progress_of("consumers keep processing messages", count_processed)
+                .exercised_if(has_load),
+        ])
+    }
+
+    fn latency(&self, parameters: &Self::Parameters) -> &'static str {
+        match parameters.confirm {
+            Confirm::Accepted => "publish to confirmation",
+            Confirm::Processed => "publish to confirmation of processing",
+        }
+    }
+}
