@@ -44,6 +44,7 @@ pages! {
     replay "replay",
     #[cfg(feature = "explorer")]
     search "search",
+    #[cfg(any(feature = "checker", not(doctest)))]
     services "services",
     start "start",
     sweep "sweep",
