@@ -1,13 +1,13 @@
 //! Runs cases that are to show a known violation again, for the shrinker and for explanations.
 
 use super::experiment::{End, Experiment, Stop, Trial};
-use super::overtime::CLIENTS_FINISH;
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
-use crate::judging::property::{Phase, When};
+use crate::judging::property::When;
+use crate::protocol::process::Style;
 
 impl Experiment<'_> {
     /// Returns the parameters of a run that is to violate `violated` again. If the property must always hold, the run ends
@@ -26,7 +26,12 @@ impl Experiment<'_> {
         self.repeat_trial(&self.trial_of(case, violated), violated, listens)
     }
 
-    fn repeat_trial(&self, trial: &Trial<'_>, violated: &Checked, listens: bool) -> (Option<Failure>, Heard) {
+    pub(super) fn repeat_trial(
+        &self,
+        trial: &Trial<'_>,
+        violated: &Checked,
+        listens: bool,
+    ) -> (Option<Failure>, Heard) {
         let mut listener = None;
         let run = self.run_with_ids(trial, &mut |sim| {
             sim.detach_all();
@@ -68,17 +73,24 @@ impl Experiment<'_> {
         };
 
         let is_eventual = !violated.must_hold(When::Always);
-        let allowed = self.faults.allowed(caught(|| (self.scenario)(case.seed)).ok()?.world());
+        let sim = caught(|| (self.scenario)(case.seed)).ok()?;
+        let allowed = self.faults.allowed(sim.world());
         let allowed = allowed.with_targets_of(self.faults.nemesis.as_ref(), &case.plan());
         let permits = |fault: &_| allowed.permits(fault);
         let waits = |promise: &Promise<'_>| promise.name() == violated.name && !promise.watch().is_zero();
         let needs_recovery = matches!(self.end, End::At(_))
             && (violated.must_hold(When::EventuallyAfterHeal) || self.promises.iter().any(waits));
-        // A client may wait for the operations of others.
-        let phase =
-            self.phase_of(&violated.name).or((violated.name == CLIENTS_FINISH).then_some(Phase::Load));
+        let phase = self.phase_of(&violated.name);
         let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits };
-        let shrunk = shrink(&subject, case, options, progress, is_stopped)?;
+
+        let minimize = |case: &Case| match sim.world().styles().any(|style| matches!(style, Style::Async)) {
+            true => self.shrink_service(subject, case, violated, sim.world(), shrinking),
+            false => shrink(&subject, case, options, progress, is_stopped),
+        };
+        let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {
+            true => self.shrink_with_triggers(case, violated, &minimize)?,
+            false => minimize(case)?,
+        };
 
         let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(&shrunk.case, violated) };
         let named = self.named_failure(&trial, violated).filter(|_| !is_cancelled());

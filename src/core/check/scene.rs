@@ -3,13 +3,14 @@
 //! The failing run is repeated up to the violation, and the state of every node that handles an event is compared with
 //! its state before. So the drawing can leave out what changed nothing, such as most heartbeats.
 
-use super::experiment::{Experiment, Trial};
+use super::experiment::{Experiment, NO_PANIC, Trial};
 use super::report::Cause;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
 use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
 use crate::judging::judge::{Breach, Checked};
+use crate::judging::promise::Ended;
 use crate::judging::property::{Property, When};
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::state::{self, Change};
@@ -61,13 +62,20 @@ struct Events {
 }
 
 impl Observer for Events {
+    fn wants_logs(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, record: Record<'_>) {
         // If the story draws this record, it does so in this line.
         let line = self.story.len();
+        self.story.observe(record);
+
         match record.what {
             What::Delivered { address, .. } => self.handled.push((address.to, line)),
             What::Fired { node, .. } => self.handled.push((node, line)),
-            // The end of a sync completes the event that began it.
+            What::Synced { node } if self.story.is_event(line) => self.handled.push((node, line)),
+            // Otherwise, the end of a sync completes the event that began it.
             What::Synced { node } => {
                 let began = self.handled.iter().rev().find(|(other, _)| *other == node);
                 self.handled.extend(began.copied());
@@ -79,7 +87,6 @@ impl Observer for Events {
             }
             _ => {}
         }
-        self.story.observe(record);
     }
 }
 
@@ -95,8 +102,9 @@ struct Focus {
 }
 
 impl Events {
-    /// Focuses on the responses that clients got at these moments, and on their senders. Returns `None` if there are none.
-    fn at_responses(&self, moments: &[(NodeId, Time)]) -> Option<Focus> {
+    /// Focuses on the responses that clients got at these moments, and on their senders outside of `parts`.
+    /// Returns `None` if there are none.
+    fn at_responses(&self, moments: &[(NodeId, Time)], parts: &Map<NodeId, String>) -> Option<Focus> {
         let mut focus = Focus::default();
         for &(client, time) in moments.iter().filter(|moment| !self.pending.contains(moment)) {
             let end = self.story.lines_until(time);
@@ -106,6 +114,7 @@ impl Events {
                 focus.shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
             }
         }
+        focus.shown.retain(|node, _| !parts.contains_key(node));
         Some(focus).filter(|focus| !focus.ends.is_empty())
     }
 
@@ -216,6 +225,7 @@ impl Experiment<'_> {
     pub fn cause_of(&self, mut sim: Engine, healed: Time, violated: &Checked) -> Cause {
         let names = Names::of(sim.world());
         let mut follower = names.scope(|| Follower::new(&mut sim));
+        let seen = if sim.parts().next().is_some() { self.observe_promises(&mut sim) } else { Vec::new() };
         let mut follow = |sim: &Engine| {
             names.scope(|| follower.follow(sim));
             false
@@ -230,15 +240,23 @@ impl Experiment<'_> {
         let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };
         let (error, named) = reason.map_or((how, ids.clone()), |reason| (reason.with_names, reason.nodes));
 
-        let Focus { shown, lines, ends } = events.at_responses(&moments).unwrap_or_else(|| {
+        let parts = self.folded(&sim, &seen, healed, violated, events.handled.last().map(|(node, _)| *node));
+        let Focus { shown, lines, ends } = events.at_responses(&moments, &parts).unwrap_or_else(|| {
             let mut involved = property.map(|property| needed(property, &memory, world)).unwrap_or_default();
             involved.extend(named.iter().copied());
             events.at_end(&involved, violated.must_hold(When::Always), world)
         });
         let topic = Topic::new(&violated.name, &error, &names);
-        let changes =
-            |node, line| if world.is_workload(node) { Vec::new() } else { follower.changes(node, line) };
-        let moment = Moment { topic: &topic, lines, ends, changed: follower.changed(), changes: &changes };
+        let mut story = events.story.clone();
+        story.fold(parts.clone(), &lines);
+
+        // A property of the user may read the state of a part.
+        let is_opaque =
+            |node| world.is_workload(node) || parts.contains_key(&node) && !shown.contains_key(&node);
+        let services = world.ids().filter(|node| world.is_async(*node)).collect();
+        let changes = |node, line| if is_opaque(node) { Vec::new() } else { follower.changes(node, line) };
+        let moment =
+            Moment { topic: &topic, lines, ends, changed: follower.changed(), services, changes: &changes };
 
         let ids = ids.into_iter().map(|node| (node.to_string(), world.name(node).to_string())).collect();
         let states: Vec<Seen<'_>> = shown.iter().map(|(node, line)| follower.seen(*node, *line)).collect();
@@ -246,18 +264,48 @@ impl Experiment<'_> {
         names.scope(|| {
             let (diagram, waiting) = match violated.must_hold(When::EventuallyAfterHeal) {
                 true => (
-                    events.story.draw_stall(&moment, &named, healed..sim.now(), is_blocked, ROWS),
+                    story.draw_stall(&moment, &named, healed..sim.now(), is_blocked, ROWS),
                     world.waiting_tasks(),
                 ),
-                false => (events.story.draw_past(&moment, ROWS), None),
+                false => (story.draw_past(&moment, ROWS), None),
             };
             Cause {
                 ids,
                 diagram,
+                parts: parts.clone(),
                 waiting,
                 fields: summarize_nodes(world, &states, &topic),
                 state: describe_nodes(world, &states),
             }
         })
+    }
+
+    /// Returns the nodes of parts with the name of their part, except for a part that has violated its own check or has panicked.
+    /// `seen` are the observers of the promises, and `last` has handled the last event.
+    fn folded(
+        &self,
+        sim: &Engine,
+        seen: &[usize],
+        healed: Time,
+        violated: &Checked,
+        last: Option<NodeId>,
+    ) -> Map<NodeId, String> {
+        let properties = self.properties.iter().filter(|it| it.name == violated.name);
+        // The user's guarantee often has the same name as that of a store.
+        let ended = Ended { world: sim.world(), now: sim.now(), healed };
+        let promises = self.promises.iter().zip(seen).filter(|(promise, seen)| {
+            promise.name() == violated.name
+                && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))
+        });
+        let failed: Vec<&String> =
+            properties.flat_map(|it| &it.part).chain(promises.flat_map(|(it, _)| &it.part)).collect();
+        let panicked = last.filter(|_| violated.name == NO_PANIC);
+
+        sim.parts()
+            .filter(|(name, nodes)| {
+                failed.iter().all(|it| it != name) && panicked.is_none_or(|it| !nodes.contains(&it))
+            })
+            .flat_map(|(name, nodes)| nodes.iter().map(move |node| (*node, name.to_string())))
+            .collect()
     }
 }

@@ -60,6 +60,8 @@ pub struct Recording {
 pub(super) struct Watched {
     pub(super) name: String,
     pub(super) is_client: bool,
+    /// Whether it belongs to a part whose inner events are not among the causes of the violation.
+    is_folded: bool,
     /// Its state as text.
     state: String,
     /// The fields of its state: the text of their names, and of their values.
@@ -163,6 +165,11 @@ impl Texts {
 }
 
 impl Recording {
+    /// Leaves the events within the part of a node out of the causes of the violation.
+    pub(crate) fn fold(&mut self, node: NodeId) {
+        self.nodes[node.index()].is_folded = true;
+    }
+
     /// Creates a recording without the states of nodes. It takes a fifth of the time, and half of the space.
     pub fn without_states() -> Self {
         Recording { has_no_states: true, ..Recording::default() }
@@ -346,6 +353,7 @@ impl Recording {
                     json.object(&[
                         ("name", &|json| json.text(&node.name)),
                         ("client", &|json| json.plain(node.is_client)),
+                        ("folded", &|json| json.plain(node.is_folded)),
                     ]);
                 });
             }),
@@ -379,6 +387,10 @@ impl Recording {
 }
 
 impl Observer for Recording {
+    fn wants_logs(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, record: Record<'_>) {
         let ended = self.summarize(record);
         if self.full.is_some() {

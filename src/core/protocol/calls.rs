@@ -133,7 +133,7 @@ impl Calls {
         let active = self.active();
         let is_it = |(_, call): &(&u64, &Open)| matches!(call.then, Then::Wake(other) if other == wait);
         if let Some((&number, _)) = active.open.iter().find(is_it) {
-            active.end(number, Outcome::Unknown, AnyMessage::new(NoReply), core);
+            active.end(number, Outcome::Unknown, Err(TimedOut), core);
         }
     }
 
@@ -156,6 +156,9 @@ impl Calls {
         let (client, mut redirected, mut ended) = (core.id, Vec::new(), None);
         for (&operation, call) in calls {
             match call.request.reply(RequestId { client, operation }, from, &message) {
+                Some(Reply::Done(response)) if call.request.leaves_unknown(&response) => {
+                    ended = Some((operation, Outcome::Unknown, response));
+                }
                 Some(Reply::Done(response)) => ended = Some((operation, Outcome::Ok, response)),
                 Some(Reply::Rejected(response)) => ended = Some((operation, Outcome::Failed, response)),
                 // A redirect that names no call is for all that it fits.
@@ -167,7 +170,7 @@ impl Calls {
             }
         }
         redirected.into_iter().for_each(|(number, server)| active.redirect(number, server, mail, core));
-        ended.map(|(number, outcome, response)| (from, active.end(number, outcome, response, core)))
+        ended.map(|(number, outcome, response)| (from, active.end(number, outcome, Ok(response), core)))
     }
 
     /// Handles the timer in `slot`.
@@ -183,7 +186,7 @@ impl Calls {
             }
             if call.attempt == call.attempts {
                 let server = call.servers[call.server];
-                return Some((server, active.end(number, Outcome::Unknown, AnyMessage::new(NoReply), core)));
+                return Some((server, active.end(number, Outcome::Unknown, Err(TimedOut), core)));
             }
             (call.attempt, call.redirects) = (call.attempt + 1, 0);
             let pause = call.backoff.before(call.attempt, |pauses| core.environment.sample(pauses));
@@ -251,20 +254,16 @@ impl Active {
     }
 
     /// Records the outcome of a call, and returns the message for the process.
-    fn end(
-        &mut self,
-        number: u64,
-        outcome: Outcome,
-        response: AnyMessage,
-        core: &mut Core<'_>,
-    ) -> AnyMessage {
+    fn end(&mut self, number: u64, outcome: Outcome, result: CallResult, core: &mut Core<'_>) -> AnyMessage {
         let call = self.open.remove(&number).expect("the call is open");
         self.cancel_timers(number, core);
+
+        let response = result.clone().unwrap_or_else(|TimedOut| AnyMessage::new(NoReply));
         if outcome == Outcome::Failed && call.request.is_refused(&response) {
             core.mark(RequestId { client: core.id, operation: number }, Mark::Refused);
         }
-        core.request(Other::Respond { operation: number, outcome, value: response.0.clone() });
-        let result = if outcome == Outcome::Unknown { Err(TimedOut) } else { Ok(response) };
+        core.request(Other::Respond { operation: number, outcome, value: response.0 });
+
         match call.then {
             Then::Wake(wait) => AnyMessage::new(Ended(wait, result)),
             Then::Convert(convert, _) => convert(result),
@@ -318,6 +317,7 @@ pub(crate) trait AnyExchange: AnyValue {
     fn message(&self, id: RequestId) -> AnyMessage;
     fn reply(&mut self, id: RequestId, from: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>>;
     fn is_refused(&self, reason: &AnyMessage) -> bool;
+    fn leaves_unknown(&self, response: &AnyMessage) -> bool;
     fn replies(&self) -> (TypeId, IsReply);
     fn clone_exchange(&self) -> Box<dyn AnyExchange>;
 }
@@ -334,6 +334,9 @@ impl<E: Exchange> AnyExchange for E {
     }
     fn is_refused(&self, reason: &AnyMessage) -> bool {
         Exchange::is_refused(self, reason)
+    }
+    fn leaves_unknown(&self, response: &AnyMessage) -> bool {
+        Exchange::leaves_unknown(self, response)
     }
     fn replies(&self) -> (TypeId, IsReply) {
         (TypeId::of::<E>(), E::is_reply)

@@ -8,15 +8,27 @@ use std::hash::{Hash, Hasher};
 
 /// A request that nodes can [call](crate::service::Node::call) and [serve](crate::service::Node::serve).
 ///
+/// By default, each response says that the request has taken effect. An error must say whether that is still possible:
+///
 /// ```
-/// use netsplit::service::Request;
+/// use netsplit::service::{Request, TimedOut};
 ///
 /// #[derive(Clone, Debug, Hash)]
 /// struct Withdraw(u64);
 ///
+/// #[derive(Clone, Debug, Hash)]
+/// struct Overdrawn;
+///
 /// impl Request for Withdraw {
-///     type Response = Result<u64, String>;
+///     /// A gateway passes on the result of its own call to the bank.
+///     type Response = Result<Result<u64, Overdrawn>, TimedOut>;
+///
 ///     fn is_failure(response: &Self::Response) -> bool {
+///         matches!(response, Ok(Err(Overdrawn)))
+///     }
+///
+///     /// The bank may have paid, although the gateway has had no reply.
+///     fn is_unknown(response: &Self::Response) -> bool {
 ///         response.is_err()
 ///     }
 /// }
@@ -30,8 +42,19 @@ pub trait Request: Value {
 
     /// Returns whether a response says that the request did not take effect and never will. Metrics and histories then count the
     /// call as [failed](crate::process::Outcome::Failed). False by default.
+    ///
+    /// A timeout behind the server is not a failure: see [`is_unknown`](Self::is_unknown).
     #[allow(unused_variables)]
     fn is_failure(response: &Self::Response) -> bool {
+        false
+    }
+
+    /// Returns whether a response leaves it open if the request takes effect, like the timeout of a gateway. The caller gets the
+    /// response, but histories, metrics and progress count the call as [unknown](crate::process::Outcome::Unknown).
+    ///
+    /// False by default. It takes precedence over [`is_failure`](Self::is_failure).
+    #[allow(unused_variables)]
+    fn is_unknown(response: &Self::Response) -> bool {
         false
     }
 
@@ -74,7 +97,7 @@ impl Answer {
     /// Returns the meaning of an answer to a request of type `R`.
     pub(crate) fn reply<R: Request>(&self) -> Option<Reply<R::Response>> {
         let response: &R::Response = self.response.downcast_ref()?;
-        Some(if R::is_failure(response) {
+        Some(if R::is_failure(response) && !R::is_unknown(response) {
             Reply::Rejected(response.clone())
         } else {
             Reply::Done(response.clone())
@@ -140,6 +163,12 @@ pub trait Exchange: Value {
         false
     }
 
+    /// Returns whether the response in a [`Reply::Done`] leaves the outcome [unknown](Request::is_unknown). False by default.
+    #[allow(unused_variables)]
+    fn leaves_unknown(&self, response: &AnyMessage) -> bool {
+        false
+    }
+
     /// Returns the result of the call for a response of [`reply`](Self::reply). By default it is that response.
     fn output(response: AnyMessage) -> Self::Output {
         response.downcast().expect("`Exchange::reply` returns a response of the type `Output`")
@@ -165,5 +194,9 @@ impl<R: Request> Exchange for R {
 
     fn is_refused(&self, reason: &AnyMessage) -> bool {
         reason.downcast_ref().is_some_and(R::is_refusal)
+    }
+
+    fn leaves_unknown(&self, response: &AnyMessage) -> bool {
+        response.downcast_ref().is_some_and(R::is_unknown)
     }
 }

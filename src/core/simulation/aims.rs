@@ -1,12 +1,14 @@
 //! Aimed faults: their targets or times depend on the state of the run. An example is a crash of the leader.
 
 use super::Engine;
+use super::parts::Finder;
 use super::pending::{AimedFaults, Pending, Resolve, Target, Trigger};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::AimedFault;
 use crate::world::World;
 use std::panic::Location;
+use std::sync::Arc;
 use std::time::Duration;
 
 impl Engine {
@@ -47,6 +49,25 @@ impl Engine {
         self.triggers.push(Trigger { target, lasting, find });
     }
 
+    /// Cancels the faults that [`schedule_aimed`](Self::schedule_aimed), [`schedule_when`](Self::schedule_when) and
+    /// [`schedule_at_event`](Self::schedule_at_event) still wait for. A shrunk failure lists those that it needs instead.
+    pub fn cancel_triggers(&mut self) {
+        self.triggers.clear();
+        self.aimed.iter_mut().for_each(|aimed| aimed.resolve = None);
+        self.cues.cancel_faults();
+    }
+
+    /// Returns whether the set-up has scheduled faults that depend on the run.
+    pub(crate) fn has_triggers(&self) -> bool {
+        !self.triggers.is_empty() || !self.aimed.is_empty() || self.cues.have_faults()
+    }
+
+    /// Like [`resolved`](Self::resolved), with only the aimed faults, whether or not a case lists them.
+    pub(crate) fn into_triggered(mut self) -> FaultPlan {
+        self.replayed.clear();
+        self.with_resolved(FaultPlan::default())
+    }
+
     /// Calls all triggers after an event, and schedules the faults that they return.
     pub(super) fn check_triggers(&mut self) {
         let mut due = Vec::new();
@@ -81,17 +102,29 @@ impl Engine {
         }
     }
 
+    pub(crate) fn add_target(&mut self, name: &str, find: Finder) {
+        self.finders.push((name.to_string(), find));
+    }
+
+    /// Returns the target with this name, from `targets` or from those that were [added](Self::add_target).
+    pub(crate) fn target(&self, name: &str, targets: &[(String, Target)]) -> Option<Finder> {
+        match targets.iter().find(|(other, _)| other == name) {
+            Some(&(_, find)) => Some(Arc::new(find)),
+            None => self.finders.iter().find(|(other, _)| other == name).map(|(_, find)| find.clone()),
+        }
+    }
+
     /// Schedules the aimed faults that a nemesis has drawn, before the first step.
     ///
     /// # Panics
-    /// Panics if a fault is aimed at something that is not among `targets`.
+    /// Panics if a fault is aimed at an unknown target.
     #[track_caller]
     pub(crate) fn schedule_at_targets(&mut self, aimed: &[AimedFault], targets: &[(String, Target)]) {
         for fault in aimed.iter().cloned() {
-            let Some((_, find)) = targets.iter().find(|(name, _)| *name == fault.target) else {
+            let Some(find) = self.target(&fault.target, targets) else {
                 panic!("the nemesis is aimed at `{}`: no target has this name", fault.target);
             };
-            let (after, lasting, find) = (fault.at - self.now, fault.until - fault.at, *find);
+            let (after, lasting) = (fault.at - self.now, fault.until - fault.at);
             let target = format!("the target `{}`", fault.target);
             let hit = move |world: &World| find(world).map(|node| fault.hitting(node)).into_iter().collect();
             self.aim(target, after, Some(lasting), Box::new(hit));
@@ -114,7 +147,10 @@ impl Engine {
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
     /// instead of the aimed faults gives the same run.
     pub fn resolved(&self) -> FaultPlan {
-        let mut plan = self.postponed();
+        self.with_resolved(self.postponed())
+    }
+
+    fn with_resolved(&self, mut plan: FaultPlan) -> FaultPlan {
         for AimedFaults { at, until, resolved, .. } in &self.aimed {
             for fault in resolved.iter().filter(|it| !self.replayed.contains(&(*at, *until, it.normalized())))
             {

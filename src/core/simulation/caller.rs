@@ -32,6 +32,9 @@ impl<P: Protocol> Process for Caller<P> {
     fn on_message(&mut self, _: NodeId, message: P::Message, ctx: &mut Context<Self>) {
         let Some((id, reply)) = P::reply(&message).filter(|(id, _)| id.client == ctx.id()) else { return };
         match &reply {
+            Reply::Done(response) if P::is_unknown(response) => {
+                ctx.respond(id.operation, Outcome::Unknown, response.clone());
+            }
             Reply::Done(response) => ctx.respond(id.operation, Outcome::Ok, response.clone()),
             Reply::Rejected(reason) => {
                 if P::is_refusal(reason) {

@@ -104,6 +104,10 @@ impl Cue {
         })
     }
 
+    fn has_armed_faults(&self) -> bool {
+        matches!(self.reaction, Reaction::Faults { .. }) && self.armed_from == Time::ZERO
+    }
+
     fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
         self.due.is_none()
             && self.verb == verb
@@ -153,6 +157,15 @@ impl Cues {
     #[inline(always)]
     pub(super) fn are_waiting(&self) -> bool {
         self.waiting > 0
+    }
+
+    pub(super) fn have_faults(&self) -> bool {
+        self.all.iter().any(Cue::has_armed_faults)
+    }
+
+    pub(super) fn cancel_faults(&mut self) {
+        let cancelled = self.all.extract_if(.., |cue| cue.has_armed_faults() && cue.due.is_none()).count();
+        self.waiting = self.waiting.saturating_sub(cancelled);
     }
 
     /// Ignores all later events.

@@ -32,6 +32,7 @@ impl Engine {
             planned: self.planned.clone(),
             aimed,
             triggers: Vec::new(),
+            finders: self.finders.clone(),
             cues: self.cues.clone(),
             nesting: self.nesting.clone(),
             replayed: self.replayed.clone(),

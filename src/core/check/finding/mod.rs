@@ -16,7 +16,7 @@ use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
 use crate::check::search::Watchdog;
-use crate::check::shrink::{Base, Case, Failure, Shrinking, Shrunk};
+use crate::check::shrink::{Base, Case, Failure, Redraw, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
 use crate::observe::story::Story;
 use crate::page::Entry;
@@ -131,6 +131,14 @@ impl Finding {
         } else if !self.has_programs {
             // Programs are slow, and their kernel gives them no source of randomness but the seed.
             self.repeat(experiment, REPEATS, is_stopped);
+        }
+
+        if let Some(Shrunk { case, .. }) = &self.shrunk
+            && case.redraws.contains(&Redraw::NO_TRIGGERS)
+        {
+            let mut sim = (experiment.scenario)(case.seed);
+            sim.cancel_triggers();
+            self.cues = self.names.scope(|| sim.describe_cues());
         }
     }
 

@@ -4,6 +4,7 @@
 //! second write of `keys` by `billing` (`ties.rs`), and runs together with similar cases (`neighbours.rs`). Its text names
 //! nodes by name (`text.rs`).
 
+mod earlier;
 mod files;
 mod neighbours;
 mod text;
@@ -11,7 +12,9 @@ mod ties;
 
 pub(super) use text::{lines, one_line};
 
+pub(super) use earlier::EARLIER;
 pub(super) use files::{KEEP, Place};
+pub(super) use neighbours::Bounds;
 
 use super::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use super::overtime::CLIENTS_FINISH;
@@ -19,7 +22,7 @@ use super::shrink::{Case, Failure};
 use crate::base::time::Time;
 use crate::judging::judge::{Checked, first_violated};
 use crate::judging::property::When;
-use neighbours::{Bounds, Neighbour};
+use neighbours::Neighbour;
 use ties::{Tie, Timeline};
 
 /// See [`Sweep::regression_events`](super::Sweep::regression_events).

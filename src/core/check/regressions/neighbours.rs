@@ -19,7 +19,9 @@ use crate::world::World;
 use std::time::Duration;
 
 /// The limits on the faults of neighbours.
-pub(super) struct Bounds {
+pub(in crate::check) struct Bounds {
+    /// The beginning of the earliest fault. Only shrinking keeps to it.
+    pub(super) start: Time,
     /// No fault or repair is later.
     end: Time,
     /// The longest duration of each kind of fault.
@@ -31,7 +33,7 @@ pub(super) struct Bounds {
 
 impl Bounds {
     /// Returns the smallest bounds that contain a case and the faults of some seeds.
-    pub(super) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
+    pub(in crate::check) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
         let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
             let Ok((sim, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else {
@@ -44,6 +46,7 @@ impl Bounds {
             }
             end = end.max(healed);
         }
+        let start = spells.iter().map(|spell| spell.at).min().unwrap_or(Time::ZERO);
         let (mut longest, mut partitioned) = (Map::new(), Set::new());
         for Spell { at, until, fault } in spells {
             let until = until.unwrap_or(at);
@@ -53,7 +56,15 @@ impl Bounds {
                 partitioned.extend(fault.nodes());
             }
         }
-        Bounds { end, longest, partitioned, allowed: experiment.faults.allowed(world) }
+        Bounds { start, end, longest, partitioned, allowed: experiment.faults.allowed(world) }
+    }
+
+    /// Returns whether a fault is neither too early, too late nor too long. One without a repair counts as an instant.
+    pub(in crate::check) fn contain(&self, Spell { at, until, fault }: &Spell) -> bool {
+        let until = until.unwrap_or(*at);
+        self.start <= *at
+            && until <= self.end
+            && self.longest.get(&fault.kind()).is_some_and(|longest| until - *at <= *longest)
     }
 
     /// Adds `node` to a side of a partition, to the first if `prefers_first`. An allowed partition stays allowed.
@@ -127,6 +138,11 @@ impl<'k> Neighbour<'k> {
             neighbour.vary(&mut Stream::new(&Random::new(kept.case.seed), Domain::Nemesis, number));
         }
         neighbour
+    }
+
+    /// Returns the neighbour that only moves each fault and edit to the nearest occurrence of its event.
+    pub(super) fn nearest(kept: &'k Kept, bounds: &'k Bounds) -> Self {
+        Neighbour::new(kept, bounds, 1)
     }
 
     /// Changes each aspect with a probability of its own, so that most neighbours differ in only a few.
@@ -206,7 +222,7 @@ impl<'k> Neighbour<'k> {
         let edit = |((edit, tie), aim): ((&Edit, &Option<Tie>), &Aim)| {
             let Some(tie) = tie else { return Some(edit.clone()) };
             let found = aim.find(tie, timeline, |other| other.number.abs_diff(edit.address.number))?;
-            let kind = Some(tie.event.name.clone()).filter(|name| !name.is_empty());
+            let kind = Some(tie.event.kind().to_string()).filter(|name| !name.is_empty());
             Some(Edit { address: Address { number: found.number, ..edit.address }, kind, ..edit.clone() })
         };
         let mut taken = Set::new();
@@ -242,6 +258,6 @@ fn scaled(span: Duration, percent: u64) -> Duration {
 }
 
 /// Returns a fault of the same duration that begins `at`.
-fn moved(spell: &Spell, at: Time) -> Spell {
+pub(super) fn moved(spell: &Spell, at: Time) -> Spell {
     Spell { at, until: spell.until.map(|until| at + (until - spell.at)), fault: spell.fault.clone() }
 }

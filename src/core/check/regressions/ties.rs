@@ -5,10 +5,12 @@ use crate::base::time::Time;
 use crate::check::shrink::Spell;
 use crate::faults::fault::{Edit, Fault};
 use crate::network::Address;
-use crate::observe::record::{DropReason, Observer, Record, What, write_kind};
+use crate::observe::record::{DropReason, Observer, Record, What, kind_of, write_kind};
+use crate::protocol::exchange::Answer;
+use crate::protocol::process::AnyValue;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::fmt::Debug;
+use std::sync::Arc;
 
 /// An action of a node. Messages have the node at their other end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,7 +38,23 @@ pub(super) struct Event {
     pub(super) node: NodeId,
     pub(super) action: Action,
     /// The kind of the message or timer, or the name of the record. Empty for the log and for plain data.
+    ///
+    /// The reply to a call is two events: `Reply`, and one such as `Reply to Charge`, which other requests do not shift.
     pub(super) name: String,
+}
+
+/// Begins the name of a reply with its request.
+const REPLY_TO: &str = "Reply to ";
+
+impl Event {
+    /// Returns the kind of its message.
+    pub(super) fn kind(&self) -> &str {
+        self.name.split(' ').next().unwrap_or_default()
+    }
+
+    fn names_request(&self) -> bool {
+        self.name.starts_with(REPLY_TO)
+    }
 }
 
 /// A time, relative to an occurrence of an event.
@@ -62,6 +80,8 @@ pub(super) struct Timeline {
     occurrences: BTreeMap<Event, Vec<Occurrence>>,
     /// The messages that partitions dropped or slow links delayed.
     hit: Vec<(Time, Address)>,
+    /// The request of each call, by its client and number.
+    requests: BTreeMap<(NodeId, u64), Arc<dyn AnyValue>>,
     /// The number of all occurrences.
     pub(super) events: u64,
     now: Time,
@@ -84,6 +104,9 @@ impl Observer for Timeline {
             What::Delivered { address: Address { from, to, number }, message, .. } => {
                 self.add_kind(to, Action::Receives(from), message, number);
             }
+            What::Invoked { client, operation, value } => {
+                self.requests.insert((client, operation), value.to_shared());
+            }
             What::Fired { node, timer } => self.add_kind(node, Action::Fires, timer, 0),
             What::Dropped { address, reason: DropReason::Partition, .. } | What::Slowed { address } => {
                 self.hit.push((record.time, address));
@@ -96,16 +119,26 @@ impl Observer for Timeline {
         self.now = time;
         self.name.extend(quotable(record.unwrap_or_default()));
         self.add(node, Action::Writes, 0);
+        self.events += 1;
     }
 }
 
 impl Timeline {
-    fn add_kind(&mut self, node: NodeId, action: Action, value: &(impl Debug + ?Sized), number: u64) {
+    fn add_kind(&mut self, node: NodeId, action: Action, value: &dyn AnyValue, number: u64) {
         write_kind(value, &mut self.name);
         if !is_name(&self.name) {
             self.name.clear();
         }
         self.add(node, action, number);
+        self.events += 1;
+
+        if let Some(Answer { id, .. }) = value.downcast_ref()
+            && let Some(request) = self.requests.get(&(id.client, id.operation))
+            && let Some(kind) = Some(kind_of(request)).filter(|kind| is_name(kind))
+        {
+            self.name.extend([REPLY_TO, &kind]);
+            self.add(node, action, number);
+        }
     }
 
     /// Adds an occurrence of the event whose name is in the buffer, and clears that.
@@ -116,7 +149,6 @@ impl Timeline {
             Some(all) => all.push(occurrence),
             None => drop(self.occurrences.insert(event.clone(), vec![occurrence])),
         }
-        self.events += 1;
         self.name = event.name;
         self.name.clear();
     }
@@ -152,9 +184,12 @@ impl Timeline {
 
     /// Ties an edit to its message. If that has another kind by now, ties it to the last message of the right kind before.
     pub(super) fn tie_edit(&self, Edit { address, kind, .. }: &Edit) -> Option<Tie> {
+        let sent = self.sending(*address).map(|(event, _)| event);
         let event = match kind.clone().filter(|kind| is_name(kind)) {
-            Some(name) => Event { node: address.from, action: Action::Sends(address.to), name },
-            None => self.sending(*address)?.0.clone(),
+            Some(name) if sent.is_none_or(|sent| sent.kind() != name) => {
+                Event { node: address.from, action: Action::Sends(address.to), name }
+            }
+            _ => sent?.clone(),
         };
         let ordinal = self.of(&event).partition_point(|sent| sent.number <= address.number).max(1);
         Some(Tie { event, ordinal, offset: 0 })
@@ -163,9 +198,10 @@ impl Timeline {
     /// Returns the event that sent a message, and the index of the occurrence.
     fn sending(&self, Address { from, to, number }: Address) -> Option<(&Event, usize)> {
         let on_link = |(event, _): &(&Event, _)| event.node == from && event.action == Action::Sends(to);
-        self.occurrences.iter().filter(on_link).find_map(|(event, all)| {
+        let events = self.occurrences.iter().filter(on_link).filter_map(|(event, all)| {
             Some((event, all.binary_search_by_key(&number, |sent| sent.number).ok()?))
-        })
+        });
+        events.max_by_key(|(event, _)| event.names_request())
     }
 
     /// Returns the last event of a node before `time`, and the index of the occurrence. Of simultaneous events, it prefers
@@ -176,7 +212,12 @@ impl Timeline {
             Some((event, all.partition_point(|occurrence| occurrence.time < time).checked_sub(1)?))
         });
         last.max_by_key(|&(event, index)| {
-            (self.of(event)[index].time, event.action == Action::Writes, Reverse(index))
+            (
+                self.of(event)[index].time,
+                event.action == Action::Writes,
+                Reverse(index),
+                event.names_request(),
+            )
         })
     }
 }

@@ -1,6 +1,8 @@
 //! The cause of a violation: the events that led to it, and the state of the nodes involved.
 
 use super::Document;
+use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::observe::diagram::Diagram;
 use crate::observe::state::list;
 
@@ -10,6 +12,8 @@ pub struct Cause {
     /// The ids in the message of a panic, each with the name of its node.
     pub(crate) ids: Vec<(String, String)>,
     pub(crate) diagram: Diagram,
+    /// The nodes that the diagram folds, each with the name of its part.
+    pub(crate) parts: Map<NodeId, String>,
     /// Where the tasks of async nodes wait.
     pub(crate) waiting: Option<String>,
     /// The names of the nodes involved, each with its fields that matter.

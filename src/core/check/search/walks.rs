@@ -9,6 +9,7 @@ use super::runs::{GoesOn, Sampler, Seen, Watchdog};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::faults::servers;
@@ -38,6 +39,8 @@ struct Occasions {
     distinct: u64,
     /// The kind that each node has handled last.
     handled: Vec<usize>,
+    /// The kind that has begun the sync of each node. An async node handles other events meanwhile.
+    syncing: Map<NodeId, usize>,
     /// The number of events, and the latest.
     latest: Option<(u64, Occasion)>,
     buffer: String,
@@ -58,7 +61,8 @@ impl Occasions {
     }
 
     fn count(&mut self, node: NodeId, peer: NodeId, phase: usize) {
-        let Some(kind) = self.handled.get(node.index()) else { return };
+        let began = if phase == 1 { self.syncing.get(&node) } else { None };
+        let Some(kind) = began.or(self.handled.get(node.index())) else { return };
         let count = &mut self.kinds[*kind].1[phase];
         self.distinct += u64::from(*count == 0);
         *count += 1;
@@ -72,6 +76,9 @@ impl Observer for Occasions {
         match record.what {
             What::Delivered { address, message, .. } => self.handle(address.to, address.from, message),
             What::Fired { node, timer } => self.handle(node, node, timer),
+            What::Syncing { node, .. } => {
+                self.syncing.extend(self.handled.get(node.index()).map(|kind| (node, *kind)))
+            }
             What::Synced { node } => self.count(node, node, 1),
             _ => {}
         }
@@ -171,10 +178,7 @@ impl Sampler for Walks<'_> {
                 let Some((number, occasion)) = latest else { continue };
                 answered = number;
                 let (known, now) = (case.faults.len(), sim.now());
-                let find = |name: &str| {
-                    let (_, find) = experiment.faults.targets.iter().find(|(other, _)| other == name)?;
-                    find(sim.world())
-                };
+                let find = |name: &str| sim.target(name, &experiment.faults.targets)?(sim.world());
                 let mut add = |at, until, fault| case.faults.push(Spell { at, until: Some(until), fault });
                 reactive.react(now, occasion, stream, &find, &mut add);
                 for Spell { at, until, fault } in &case.faults[known..] {

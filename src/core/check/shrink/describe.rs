@@ -53,6 +53,7 @@ impl Edit {
 impl Redraw {
     fn describe(&self) -> String {
         let what = match self.what {
+            _ if *self == Redraw::NO_TRIGGERS => return "triggers add no other faults".to_string(),
             Drawn::From(at) => format!("every random number from {at} on"),
             Drawn::Number(node, number) => format!("random number {number} of {node}"),
             Drawn::Operation(client, operation) => format!("operation {operation} of {client}"),

@@ -24,6 +24,7 @@ use std::time::Duration;
 type RunCase<'s> = dyn Fn(&Case, bool) -> (Option<Failure>, Heard) + Sync + 's;
 
 /// The scenario to shrink.
+#[derive(Clone, Copy)]
 pub(crate) struct Subject<'s> {
     /// Runs a case. Returns its failure, and a recording of the run if the flag is set.
     pub(crate) run: &'s RunCase<'s>,

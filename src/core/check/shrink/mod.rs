@@ -79,6 +79,12 @@ pub struct Redraw {
     pub seed: u64,
 }
 
+impl Redraw {
+    /// Marks a case that lists its triggered faults, and so [cancels the triggers](Engine::cancel_triggers): the scenario's own
+    /// faults never begin. It is a redraw because [`Case`] is released, and can get no further field.
+    pub(super) const NO_TRIGGERS: Redraw = Redraw { what: Drawn::From(Time::MAX), seed: 0 };
+}
+
 /// A part of what a run draws from its seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Drawn {
@@ -224,7 +230,7 @@ impl Case {
     /// Returns from when on everything is drawn again, and the seed.
     pub(super) fn redrawn_from(&self) -> Option<(Time, u64)> {
         self.redraws.iter().find_map(|redraw| match redraw.what {
-            Drawn::From(at) => Some((at, redraw.seed)),
+            Drawn::From(at) if *redraw != Redraw::NO_TRIGGERS => Some((at, redraw.seed)),
             _ => None,
         })
     }
@@ -260,8 +266,9 @@ impl Case {
                 operations.iter().map(|&(number, at)| (number, at.since(Time::ZERO))).collect();
             sim.only_operations(client, &spans);
         }
-        for &Redraw { what, seed } in &self.redraws {
+        for &redraw @ Redraw { what, seed } in &self.redraws {
             match what {
+                _ if redraw == Redraw::NO_TRIGGERS => sim.cancel_triggers(),
                 Drawn::From(at) => sim.redraw_from(at - Time::ZERO, seed),
                 Drawn::Number(node, number) => sim.redraw_number(node, number, seed),
                 Drawn::Operation(client, operation) => sim.redraw_operation(client, operation, seed),

@@ -37,8 +37,9 @@ pub fn commands(case: &Case) -> Vec<String> {
             .collect();
         lines.push(format!("sim.only_operations({}, &[{}]);", node(*client), all.join(", ")));
     }
-    for Redraw { what, seed } in &case.redraws {
+    for redraw @ Redraw { what, seed } in &case.redraws {
         lines.push(match what {
+            _ if *redraw == Redraw::NO_TRIGGERS => "sim.cancel_triggers();".to_string(),
             Drawn::From(at) => format!("sim.redraw_from({}, {seed});", span(*at - Time::ZERO)),
             Drawn::Number(id, number) => format!("sim.redraw_number({}, {number}, {seed});", node(*id)),
             Drawn::Operation(id, number) => {

@@ -39,6 +39,7 @@ impl fmt::Display for Edit {
 impl fmt::Display for Redraw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.what {
+            _ if *self == Redraw::NO_TRIGGERS => return f.write_str("cancel triggers"),
             Drawn::From(at) => write!(f, "redraw all from {at}")?,
             Drawn::Number(node, number) => write!(f, "redraw number {number} of {node}")?,
             Drawn::Operation(client, operation) => write!(f, "redraw operation {operation} of {client}")?,
@@ -127,6 +128,7 @@ pub(in crate::check) fn read_line(case: &mut Case, line: &str) -> Option<()> {
         "delay" if rest.starts_with("of all ") => {
             case.base = Base::Constant(parse_span(rest.strip_prefix("of all ")?).ok()?);
         }
+        "cancel" => case.redraws.push((rest == "triggers").then_some(Redraw::NO_TRIGGERS)?),
         "redraw" => case.redraws.push(redraw(rest)?),
         "drop" | "delay" | "duplicate" => case.edits.push(edit(word, rest)?),
         _ => case.faults.push(spell(line)?),

@@ -18,6 +18,9 @@ impl Sweep<'_> {
         if let (Some(smallest), Some(Trace::Account(entries))) = (runs.first_mut(), &finding.trace) {
             smallest.recording.set_account(entries.clone());
         }
+        if let (Some(smallest), Some(Trace::Cause(cause))) = (runs.first_mut(), &finding.trace) {
+            cause.parts.keys().for_each(|node| smallest.recording.fold(*node));
+        }
 
         let test = harness::test().or_else(harness::program)?;
         let page = Page { title: test.replace("::", ": ").replace('_', " "), runs, ..Page::default() };

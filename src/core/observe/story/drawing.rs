@@ -51,7 +51,7 @@ pub(super) fn lanes<'l>(lines: impl Iterator<Item = &'l StoryLine>) -> Map<NodeI
         match event {
             StoryEvent::Arrow { address, .. } => nodes.extend([address.from, address.to]),
             StoryEvent::Timer { node, .. } | StoryEvent::Note { node, .. } => nodes.extend([*node]),
-            StoryEvent::Synced { node } => nodes.extend([*node]),
+            StoryEvent::Synced { node, .. } => nodes.extend([*node]),
             StoryEvent::Fault { .. } => {}
         }
     }
@@ -66,9 +66,9 @@ impl StoryEvent {
                 label: kind_of(&**message),
                 is_lost: lost.is_some(),
             },
-            StoryEvent::Timer { node, .. } | StoryEvent::Note { node, .. } | StoryEvent::Synced { node } => {
-                Shape::Point(lanes[node])
-            }
+            StoryEvent::Timer { node, .. }
+            | StoryEvent::Note { node, .. }
+            | StoryEvent::Synced { node, .. } => Shape::Point(lanes[node]),
             StoryEvent::Fault { .. } => Shape::Empty,
         }
     }
@@ -82,7 +82,7 @@ impl StoryEvent {
             }
             StoryEvent::Timer { node, timer } => format!("{node} timer {timer:?}"),
             StoryEvent::Note { node, text } => format!("{node} {text}"),
-            StoryEvent::Synced { node } => format!("{node} writes are durable"),
+            StoryEvent::Synced { node, .. } => format!("{node} writes are durable"),
             StoryEvent::Fault { fault, lost } if lost.is_empty() => fault.to_string(),
             StoryEvent::Fault { fault, lost } => format!("{fault} (lost {lost})"),
         }

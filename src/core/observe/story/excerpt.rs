@@ -28,7 +28,8 @@ impl Story {
 
     /// Draws these lines. `effects` describes what the event of a line changed, the most important change first.
     pub(super) fn excerpt(&self, drawn: &Set<usize>, effects: &dyn Fn(usize) -> Vec<String>) -> Diagram {
-        let lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));
+        let mut lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));
+        let names = self.merge_lanes(&mut lanes);
         let late = self.median_delay() * LATE;
         let row = |places: &Vec<usize>| {
             let mut row = self.row(places, &lanes, late);
@@ -39,7 +40,6 @@ impl Story {
             row
         };
 
-        let names: Vec<String> = lanes.keys().map(|node| self.names[node].clone()).collect();
         let longest = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
         Diagram {
             lanes: names,

@@ -3,6 +3,7 @@
 mod decisive;
 mod drawing;
 mod excerpt;
+mod parts;
 mod past;
 mod stall;
 mod subject;
@@ -28,6 +29,10 @@ const LINES: usize = 24;
 pub struct Story {
     names: Map<NodeId, String>,
     clients: Set<NodeId>,
+    /// The name of the part of each node that is [folded](Self::fold).
+    parts: Map<NodeId, String>,
+    /// The number of lines when each node began its last sync. Only recorded if the whole run is kept.
+    syncing: Map<NodeId, usize>,
     lines: VecDeque<StoryLine>,
     /// Whether all lines are kept, and not only the last ones.
     is_whole: bool,
@@ -59,8 +64,11 @@ enum StoryEvent {
         node: NodeId,
         timer: Arc<dyn AnyValue>,
     },
+    /// It completes the last event of its node, unless the node has handled others meanwhile. Then it is an event of its own, and
+    /// `begun` is the number of lines when the sync began.
     Synced {
         node: NodeId,
+        begun: Option<usize>,
     },
     Note {
         node: NodeId,
@@ -74,6 +82,10 @@ enum StoryEvent {
 }
 
 impl Observer for Story {
+    fn wants_logs(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, record: Record<'_>) {
         let event = match record.what {
             What::Added { node, name, client } => {
@@ -95,7 +107,15 @@ impl Observer for Story {
                 StoryEvent::Arrow { address, copy, message: message.to_shared(), lost: Some(reason) }
             }
             What::Fired { node, timer } => StoryEvent::Timer { node, timer: timer.to_shared() },
-            What::Synced { node } => StoryEvent::Synced { node },
+            What::Syncing { node, .. } if self.is_whole => {
+                self.syncing.insert(node, self.lines.len());
+                return;
+            }
+            What::Synced { node } => {
+                let is_overtaken =
+                    |begun: &usize| self.lines.range(begun..).any(|line| line.handler() == Some(node));
+                StoryEvent::Synced { node, begun: self.syncing.get(&node).copied().filter(is_overtaken) }
+            }
             What::Noted { node, text } => StoryEvent::Note { node, text: format!("\"{text}\"") },
             What::Fault { fault, lost_writes, .. } => {
                 let lost = match lost_writes {
@@ -126,6 +146,11 @@ impl Story {
     /// Creates a story that keeps the whole run.
     pub fn whole() -> Self {
         Story { is_whole: true, ..Story::default() }
+    }
+
+    /// Returns whether a node handles an event in this line.
+    pub(crate) fn is_event(&self, line: usize) -> bool {
+        self.lines[line].handler().is_some()
     }
 
     /// Returns the number of lines.

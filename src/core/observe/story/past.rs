@@ -22,6 +22,8 @@ pub(super) const COMPARED: usize = 2_000;
 pub(super) const SEARCHED: usize = 2_000;
 /// The max number of messages that are drawn only because they have a value of the violation.
 const TOPICAL: usize = 6;
+/// The max number of notes of async nodes that come before other events.
+const NOTES: usize = 5;
 
 /// The priority of a line if not all lines fit. Among equal ones, the latest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,6 +50,8 @@ pub(crate) struct Moment<'m> {
     /// The lines whose event changed the state of a node, with a description of what a restarted node lost. Other lines are
     /// drawn only if they caused such a change.
     pub(crate) changed: Map<usize, String>,
+    /// The async nodes. Their states lack their local variables, so their notes count more.
+    pub(crate) services: Set<NodeId>,
     /// Returns how the event of a line changed a node.
     pub(crate) changes: &'m dyn Fn(NodeId, usize) -> Vec<Change>,
 }
@@ -91,6 +95,7 @@ impl Story {
             return self.excerpt(&drawn, &effects);
         }
 
+        let first = [first, self.nearest_notes(&notes, moment)].concat();
         let mut rankings = vec![
             decisive.named(),
             topical,
@@ -112,8 +117,32 @@ impl Story {
         Diagram { footnote, ..self.excerpt(&drawn, &effects) }
     }
 
+    /// Returns a few of these notes of async nodes: those on the chains of messages to the moment, and then the latest.
+    fn nearest_notes(&self, notes: &[usize], moment: &Moment<'_>) -> Vec<usize> {
+        let chain =
+            |line: &usize| std::iter::successors(Some(*line), |line| self.cause(*line)).take(COMPARED);
+        let chains: BTreeSet<usize> = moment.lines.iter().flat_map(chain).collect();
+
+        let mut ranked = Vec::new();
+        for &place in notes.iter().take(COMPARED) {
+            if let StoryEvent::Note { node, .. } = self.lines[place].event
+                && moment.services.contains(&node)
+            {
+                ranked.push((
+                    self.handled_before(node, place).is_some_and(|line| chains.contains(&line)),
+                    place,
+                ));
+            }
+        }
+        ranked.sort_unstable();
+        ranked.into_iter().rev().take(NOTES).map(|(_, place)| place).collect()
+    }
+
     /// Returns the lines in the causal past of a moment, by weight. Among equal ones, the latest comes first.
-    fn weighted(&self, Moment { lines: moment, ends, changed, .. }: &Moment<'_>) -> Vec<(Weight, usize)> {
+    fn weighted(
+        &self,
+        Moment { lines: moment, ends, changed, services, .. }: &Moment<'_>,
+    ) -> Vec<(Weight, usize)> {
         // For each node, the end of its causal past.
         let mut past = ends.clone();
         // The lines of the events in which the drawn messages were sent.
@@ -154,6 +183,15 @@ impl Story {
                     Some(if is_edited { Weight::First } else { Weight::Fourth })
                 }
                 StoryEvent::Note { node, .. } if is_past(node) => Some(Weight::Note),
+                // The past of a node ends with a message, which its event may have sent before the note.
+                StoryEvent::Note { node, .. } if services.contains(node) => {
+                    let end = past.get(node).copied();
+                    (end.is_some() && self.handled_before(*node, place) < end).then_some(Weight::Note)
+                }
+                StoryEvent::Synced { node, begun: Some(_) } if is_past(node) && (is_moment || matters) => {
+                    causes.extend(self.cause(place));
+                    Some(if is_moment { Weight::First } else { Weight::Third })
+                }
                 StoryEvent::Timer { node, .. } if is_past(node) && is_moment => Some(Weight::First),
                 StoryEvent::Timer { node, .. } if is_past(node) && !self.clients.contains(node) => {
                     match changes(node) && settled.insert(*node) || leading.contains(&place) {
@@ -247,10 +285,13 @@ impl Story {
         places.iter().rev().copied().filter(outlives).collect()
     }
 
-    /// Returns the line of the event that sent the message of a line.
+    /// Returns the line of the event that sent the message of a line, or began its sync.
     pub(super) fn cause(&self, place: usize) -> Option<usize> {
-        let StoryEvent::Arrow { address, .. } = &self.lines.get(place)?.event else { return None };
-        self.handled_before(address.from, *self.sent.get(address)?)
+        match &self.lines.get(place)?.event {
+            StoryEvent::Arrow { address, .. } => self.handled_before(address.from, *self.sent.get(address)?),
+            StoryEvent::Synced { node, begun } => self.handled_before(*node, (*begun)?),
+            _ => None,
+        }
     }
 
     /// Returns the last line before `end` in which `node` handled something.
@@ -267,11 +308,11 @@ impl StoryLine {
         }
     }
 
-    /// Returns the node that handles the message or the timer of this line.
+    /// Returns the node that handles the event of this line.
     pub(super) fn handler(&self) -> Option<NodeId> {
         match self.event {
             StoryEvent::Arrow { address, lost: None, .. } => Some(address.to),
-            StoryEvent::Timer { node, .. } => Some(node),
+            StoryEvent::Timer { node, .. } | StoryEvent::Synced { node, begun: Some(_) } => Some(node),
             _ => None,
         }
     }

@@ -152,6 +152,7 @@ impl<'s> Stall<'s> {
         let fields = |line: usize| self.changes.get(&line).into_iter().flatten().map(|change| &*change.field);
         let usual: BTreeSet<&str> = (self.idle..self.story.len()).flat_map(fields).collect();
         let is_unusual = |line: &usize| match self.story.lines[*line].event {
+            _ if self.story.lines[*line].is_minor => false,
             StoryEvent::Note { .. } => *line < self.idle,
             StoryEvent::Fault { .. } | StoryEvent::Synced { .. } => false,
             _ => !self.repeats(*line) || fields(*line).any(|field| !usual.contains(field)),

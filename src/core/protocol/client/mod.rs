@@ -57,6 +57,12 @@ pub trait Protocol: Value {
     fn is_refusal(reason: &Self::Response) -> bool {
         false
     }
+
+    /// Returns whether the response in a [`Reply::Done`] leaves the outcome [unknown](Outcome::Unknown). False by default.
+    #[allow(unused_variables)]
+    fn is_unknown(response: &Self::Response) -> bool {
+        false
+    }
 }
 
 /// A process that invokes operations on the servers of a model; see the [module documentation](self).
@@ -286,6 +292,12 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
             return;
         }
         match reply {
+            Reply::Done(response) if P::is_unknown(&response) => {
+                // As a late response, it would add nothing to the timeout.
+                if self.open.contains_key(&id.operation) {
+                    self.finish(id.operation, Outcome::Unknown, response, ctx);
+                }
+            }
             Reply::Done(response) => {
                 let known = self.latest.as_ref().map_or(0, |(number, ..)| *number);
                 if let Some(open) = self.open.get(&id.operation).filter(|_| known < id.operation) {

@@ -137,7 +137,7 @@ impl<'a, P: Process> Context<'a, P> {
     /// }
     ///
     /// let mut sim = Simulation::new(1);
-    /// let server = sim.add("server", Async::new(|node| node.serve(async |Double(n)| 2 * n)));
+    /// let server = sim.add("server", Async::new(|node| node.server(async |Double(n)| 2 * n)));
     /// let asker = sim.add_part(|sim| sim.add("asker", Asker(server.id(), None)));
     /// sim.run();
     /// assert_eq!(sim[asker].1, Some(8));
@@ -197,5 +197,9 @@ impl<R: Request> Protocol for Rpc<R> {
 
     fn is_refusal(reason: &R::Response) -> bool {
         R::is_refusal(reason)
+    }
+
+    fn is_unknown(response: &R::Response) -> bool {
+        R::is_unknown(response)
     }
 }

@@ -127,7 +127,22 @@ export function causesOf(known, step, others) {
     steps.add(spell.from);
     if (spell.to >= 0 && spell.to <= step) steps.add(spell.to);
   }
+  for (const at of steps) if (at !== step && isWithinPart(known, at)) steps.delete(at);
   return steps;
+}
+
+/**
+ * Returns whether a step belongs to a folded part, and neither receives from another node nor sends to one.
+ * @param {Known} known
+ * @param {number} step
+ */
+function isWithinPart({ recording: { first, kind, node, nodes }, messages }, step) {
+  if (kind[first[step]] === ROW.fault || !nodes[node[first[step]]].folded) return false;
+  for (let row = first[step]; row < first[step + 1]; row++) {
+    const message = messages.ofRow[row];
+    if (message >= 0 && !(nodes[messages.from[message]].folded && nodes[messages.to[message]].folded)) return false;
+  }
+  return true;
 }
 
 /**

@@ -1,4 +1,6 @@
-//! Measures how many kept failures of the zoo still fail after an edit of their model. See `docs/replay.md`.
+//! Measures how many kept failures of the zoo and of services still fail after an edit of their model. See `docs/replay.md`.
+
+mod services;
 
 use netsplit::check::experiment::{Experiment, Stop, Trial};
 use netsplit::check::regressions::{EVENTS, Kept};
@@ -8,6 +10,7 @@ use netsplit::time::{format_span, milliseconds, parse_span};
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
 use netsplit_scenario::runner::Runner;
+use services::{EDITS, SERVICES, Version};
 use std::collections::BTreeMap;
 
 /// Returns the scenario of a bug with these settings, or `None` if they are out of range.
@@ -15,15 +18,15 @@ fn load(bug: &KnownBug, settings: &[String]) -> Option<Runner> {
     Runner::new(&netsplit_models::all(), bug.parse(settings).ok()?).ok()
 }
 
-/// Keeps the failure of the lowest failing seed, as a sweep does. Returns that seed and the text.
-fn keep(experiment: &Experiment<'_>) -> (u64, String) {
+/// Keeps the failure of the lowest failing seed from `first` on, as a sweep does. Returns that seed and the text.
+fn keep(experiment: &Experiment<'_>, first: u64) -> (u64, String) {
     let failing = |seed| {
         let run = experiment
             .run(&Trial { stop: Stop::AtFirst, ..Trial::of(seed) }, &mut Engine::detach_all)
             .ok()?;
         Some((Case::new(seed, &run.plan, &[]), run.violated()?.clone()))
     };
-    let (case, check) = (0..50_000).find_map(failing).expect("a seed fails");
+    let (case, check) = (first..50_000).find_map(failing).expect("a seed fails");
     let shrunk = experiment.shrink(&case, &check, Options { runs: 1_000, threads: 1 }, &|_| {}, &|| false);
     let kept = experiment.keep(&shrunk.expect("it fails again").case, &check.name).expect("it fits");
     (case.seed, kept.text((experiment.scenario)(case.seed).world()))
@@ -84,7 +87,7 @@ fn nine_of_ten_kept_failures_survive_an_edit_and_all_pass_when_the_bug_is_fixed(
     let (mut whole, mut false_alarms) = (0, Vec::new());
     for bug in KNOWN_BUGS {
         let original = load(bug, &[]).expect("a valid scenario").experiment;
-        let (seed, text) = keep(&original);
+        let (seed, text) = keep(&original, 0);
         assert_eq!(fails(&original, &text, 0), Ok(true), "{}\n{text}", bug.name);
         let mut survives_all = true;
         for (kind, setting, edited) in edits(bug, seed) {
@@ -119,4 +122,35 @@ fn nine_of_ten_kept_failures_survive_an_edit_and_all_pass_when_the_bug_is_fixed(
     println!("\n{found} of {all} survive. {whole} of {bugs} bugs are found after each of their edits.");
     assert!(false_alarms.is_empty(), "these fail although the bug is fixed:\n{}", false_alarms.join("\n"));
     assert!(10 * found >= 9 * all, "only {found} of {all} survive");
+}
+
+#[test]
+#[ignore = "takes minutes: a step of .ci/long"]
+fn nine_of_ten_kept_failures_of_services_survive_an_edit() {
+    const FAILURES: usize = 5;
+
+    let mut survivors = 0;
+    println!("| service | edits | recorded case fails | it or a neighbour fails |\n|---|--:|--:|--:|");
+    for (name, service) in SERVICES {
+        let (mut first, mut recorded, mut found) = (0, 0, 0);
+        for _ in 0..FAILURES {
+            let (seed, text) = keep(&service(Version::Original), first);
+            first = seed + 1;
+            assert_eq!(fails(&service(Version::Original), &text, 0), Ok(true), "{text}");
+            assert_eq!(fails(&service(Version::Fixed), &text, EVENTS), Ok(false), "{text}");
+
+            for edit in EDITS {
+                recorded += usize::from(fails(&service(edit), &text, 0) == Ok(true));
+                match fails(&service(edit), &text, EVENTS) {
+                    Ok(true) => found += 1,
+                    other => println!("{name}, seed {seed}, with {edit:?}: {other:?}"),
+                }
+            }
+        }
+        println!("| {name} | {} | {recorded} | {found} |", FAILURES * EDITS.len());
+        survivors += found;
+    }
+
+    let all = SERVICES.len() * FAILURES * EDITS.len();
+    assert!(10 * survivors >= 9 * all, "only {survivors} of {all} survive");
 }

@@ -1,0 +1,48 @@
+//! Moves the faults and edits of a failure to earlier occurrences of their events, to shorten its run.
+
+use super::neighbours::{Bounds, Neighbour, moved};
+use super::{Kept, one_line};
+use crate::base::time::Time;
+use crate::check::experiment::{Experiment, Faults, Trial};
+use crate::check::shrink::Case;
+
+/// The percentages of the time before the first fault that are worth trying.
+pub(in crate::check) const EARLIER: [u32; 5] = [0, 10, 25, 50, 75];
+/// The max number of runs of an attempt. The first has no faults, and each other has them at the events of the one before.
+const ROUNDS: usize = 3;
+
+impl Experiment<'_> {
+    /// Runs a failure as a `trial`, with only `percent` of the time before its first fault, and counts the `runs`. Returns the
+    /// case if it violates the same property.
+    pub(in crate::check) fn run_earlier(
+        &self,
+        kept: &Kept,
+        bounds: &Bounds,
+        percent: u32,
+        trial: &Trial<'_>,
+        runs: &mut u64,
+    ) -> Option<Case> {
+        let mut kept = kept.clone();
+        let first = kept.case.faults.iter().map(|spell| spell.at).min().unwrap_or(Time::ZERO);
+        let earlier = bounds.start + first.since(bounds.start) * percent / 100;
+        for spell in &mut kept.case.faults {
+            *spell = moved(spell, earlier + spell.at.since(first));
+        }
+        for edit in &mut kept.case.edits {
+            edit.address.number = edit.address.number * u64::from(percent) / 100 + 1;
+        }
+        kept.case.seed = trial.seed;
+
+        let neighbour = Neighbour::nearest(&kept, bounds);
+        let mut case = Case { faults: Vec::new(), edits: Vec::new(), ..kept.case.clone() };
+        for _ in 0..ROUNDS {
+            *runs += 1;
+            let (run, timeline) = self.run_timed(&Trial { faults: Faults::Case(&case), ..*trial }).ok()?;
+            if run.checks.iter().any(|check| !check.holds() && one_line(&check.name) == kept.property) {
+                return Some(case);
+            }
+            case = Some(neighbour.tied(&timeline)).filter(|tied| *tied != case)?;
+        }
+        None
+    }
+}

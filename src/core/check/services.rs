@@ -1,0 +1,230 @@
+//! Shrinks the failures of scenarios with async nodes.
+//!
+//! Their code unwraps results and waits for other nodes. A missing server, a longer fault or a call that is skipped would fail a
+//! correct system at the same line. So each candidate is a run that the sweep could have, and calls are removed by making the
+//! violation happen earlier.
+
+use super::experiment::{End, Experiment, Stop, Trial};
+use super::overtime::CLIENTS_FINISH;
+use super::regressions::{Bounds, EARLIER};
+use super::shrink::{
+    Base, Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Size, Spell, Subject, shrink,
+};
+use crate::base::caught::caught;
+use crate::base::time::{Duration, Time};
+use crate::faults::fault::Change;
+use crate::judging::judge::Checked;
+use crate::judging::promise::Promise;
+use crate::judging::property::Phase;
+use crate::simulation::Engine;
+use crate::world::World;
+
+/// The max number of runs that look for an earlier violation.
+const MAX_RUNS: u64 = 400;
+
+impl Experiment<'_> {
+    /// Shrinks a case of a scenario that begins with `world`. Returns `None` if it does not fail.
+    pub(super) fn shrink_service(
+        &self,
+        subject: Subject<'_>,
+        case: &Case,
+        violated: &Checked,
+        world: &World,
+        shrinking: &Shrinking<'_>,
+    ) -> Option<Shrunk> {
+        let (target, heard) = (subject.run)(case, true);
+        let (target, bounds) = (target?, Bounds::of(self, case, world));
+        let delays = delays(&heard);
+        let run = |candidate: &Case, listens| {
+            if !is_possible(candidate, case, &bounds, &delays) {
+                return Default::default();
+            }
+            let (failure, heard) = (subject.run)(candidate, listens);
+            (failure.filter(|failure| failure.is_like(&target)), heard)
+        };
+
+        // An async client may wait for the operations of others, so all keep them.
+        let has_clients = world.ids().any(|node| world.is_client(node) && world.is_async(node));
+        let phase = if has_clients { Some(Phase::Load) } else { subject.phase };
+        let subject = Subject { run: &run, phase, ..subject };
+
+        let before = calls(&heard, &target);
+        let best = Best { case: case.clone(), failure: target.clone(), calls: before };
+        let mut search = Search { experiment: self, subject, violated, world, shrinking, best, runs: 0 };
+        let budget = shrinking.options.runs;
+        let may_shorten = has_clients && (self.is_unsafe(violated) || violated.name == CLIENTS_FINISH);
+
+        let first = search.minimize(if may_shorten { budget.div_ceil(2) } else { budget }, Time::MAX)?;
+        let mut last = first.clone();
+        if may_shorten {
+            search.shorten(&bounds, search.runs + MAX_RUNS.min(budget * 2 / 5));
+            if search.best.case != first.case || !first.is_minimal {
+                last = search.minimize(budget, search.limit())?;
+            }
+            last.after.clients -= search.remove_clients();
+        }
+
+        let Best { case, failure, calls } = search.best;
+        Some(Shrunk {
+            case,
+            failure,
+            before: Size { operations: before, ..first.before },
+            after: Size { operations: calls, ..last.after },
+            runs: search.runs,
+            is_minimal: last.is_minimal,
+        })
+    }
+}
+
+/// Returns whether the sweep of the `original` case could have a run like `case`. Its messages have had these `delays`.
+fn is_possible(case: &Case, original: &Case, bounds: &Bounds, delays: &[Duration]) -> bool {
+    let is_bounded = |spell: &Spell| {
+        let lasted = |other: &Spell| other.until.is_none() && other.fault.kind() == spell.fault.kind();
+        bounds.contain(spell) && (spell.until.is_some() || original.faults.iter().any(lasted))
+    };
+    let is_usual = match (case.base, delays.first().zip(delays.last())) {
+        (Base::Constant(delay), Some((min, max))) => (min..=max).contains(&&delay),
+        _ => true,
+    };
+    case.absent == original.absent
+        && case.faults.iter().all(is_bounded)
+        && (is_usual || case.base == original.base)
+}
+
+/// Returns the delays of all messages, in ascending order.
+fn delays(heard: &Heard) -> Vec<Duration> {
+    let mut delays = Vec::from_iter(heard.delays.iter().filter_map(|edit| match edit.change {
+        Change::Delay(delay) => Some(delay),
+        _ => None,
+    }));
+    delays.sort_unstable();
+    delays
+}
+
+/// Counts the operations of clients up to a failure.
+fn calls(heard: &Heard, failure: &Failure) -> usize {
+    let operations = heard.clients.iter().filter_map(|client| heard.operations.get(client));
+    operations.flatten().filter(|(_, at)| *at <= failure.time).count()
+}
+
+/// The smallest case so far.
+struct Best {
+    case: Case,
+    failure: Failure,
+    calls: usize,
+}
+
+struct Search<'s> {
+    experiment: &'s Experiment<'s>,
+    subject: Subject<'s>,
+    violated: &'s Checked,
+    world: &'s World,
+    shrinking: &'s Shrinking<'s>,
+    best: Best,
+    runs: u64,
+}
+
+impl Search<'_> {
+    /// Removes and simplifies faults and edits, up to run number `budget`. The violation comes no later than `limit`.
+    fn minimize(&mut self, budget: u64, limit: Time) -> Option<Shrunk> {
+        let Search { experiment, subject, violated, runs: spent, .. } = *self;
+        let &Shrinking { options, progress, is_stopped, is_cancelled } = self.shrinking;
+        let run = |case: &Case, listens: bool| {
+            // A history is checked at the end of its run, so a short run rules out most candidates faster.
+            let short =
+                Trial { limit, interrupted: Some(is_cancelled), ..experiment.trial_of(case, violated) };
+            if limit < Time::MAX && !listens && experiment.repeat_trial(&short, violated, false).0.is_none() {
+                return Default::default();
+            }
+
+            let (failure, heard) = (subject.run)(case, listens);
+            (failure.filter(|failure| failure.time <= limit), heard)
+        };
+        let options = Options { runs: budget.saturating_sub(spent), ..options };
+        let progress = |own: Progress| progress(Progress { runs: spent + own.runs, ..own });
+
+        let shrunk =
+            shrink(&Subject { run: &run, ..subject }, &self.best.case, options, &progress, is_stopped)?;
+        let calls = calls(&(subject.run)(&shrunk.case, true).1, &shrunk.failure);
+        self.best = Best { case: shrunk.case.clone(), failure: shrunk.failure.clone(), calls };
+        self.runs += shrunk.runs;
+        Some(shrunk)
+    }
+
+    /// Returns the time by which a smaller case fails. It leaves room for rounding.
+    fn limit(&self) -> Time {
+        let time = self.best.failure.time;
+        if self.violated.name == CLIENTS_FINISH { Time::MAX } else { time + time.since(Time::ZERO) / 20 }
+    }
+
+    /// Tries the faults at earlier events, under the same seed and then under others, up to run number `budget`.
+    fn shorten(&mut self, bounds: &Bounds, budget: u64) {
+        let (experiment, name) = (self.experiment, &self.violated.name);
+        let Ok(kept) = experiment.keep(&self.best.case, name) else { return };
+
+        // Under another seed, a target may be another node.
+        let allowed = experiment.faults.allowed(self.world);
+        let is_aimed = !kept.case.faults.iter().all(|spell| allowed.permits(&spell.fault));
+
+        for (attempt, percent) in (0..budget).zip(EARLIER.into_iter().cycle()) {
+            if self.runs >= budget || self.best.calls <= 1 || (self.shrinking.is_stopped)() {
+                return;
+            }
+            let seed = if attempt < EARLIER.len() as u64 { kept.case.seed } else { attempt };
+            if seed != kept.case.seed && (is_aimed || !self.allows(seed)) {
+                continue;
+            }
+
+            let interrupted = Some(self.shrinking.is_cancelled);
+            let trial = Trial { stop: Stop::At(name), limit: self.limit(), interrupted, ..Trial::of(seed) };
+            if let Some(case) = experiment.run_earlier(&kept, bounds, percent, &trial, &mut self.runs) {
+                let run = (self.subject.run)(&case, true);
+                self.offer(case, run, self.best.calls - 1);
+            }
+            (self.shrinking.progress)(Progress { runs: self.runs, items: self.best.case.items() });
+        }
+    }
+
+    /// Returns whether a case can change to this seed. The failure file of a command has only one.
+    fn allows(&self, seed: u64) -> bool {
+        let names = |world: &World| Vec::from_iter(world.ids().map(|node| world.name(node).to_string()));
+        matches!(self.experiment.end, End::Settled { .. })
+            && caught(|| names((self.experiment.scenario)(seed).world())) == Ok(names(self.world))
+    }
+
+    /// Removes whole clients, and returns how many. Only a consistency guarantee is known to hold for every workload.
+    fn remove_clients(&mut self) -> usize {
+        let Search { experiment, violated, world, .. } = *self;
+        if violated.when != Promise::WHEN {
+            return 0;
+        }
+
+        let known = self.best.case.absent.len();
+        for client in world.ids().filter(|node| world.is_client(*node)) {
+            if self.runs + 2 > self.shrinking.options.runs || (self.shrinking.is_stopped)() {
+                break;
+            }
+            let mut case = self.best.case.clone();
+            case.absent.insert(client);
+
+            // Another client may depend on this one.
+            let run = experiment.run_with_ids(&Trial::case(&case), &mut Engine::detach_all);
+            self.runs += 1;
+            if run.is_ok_and(|(_, checks)| checks.iter().all(|it| it.holds() || it.name == violated.name)) {
+                let run = experiment.repeat(&case, violated, true);
+                self.offer(case, run, self.best.calls);
+            }
+        }
+        self.best.case.absent.len() - known
+    }
+
+    /// Keeps a case if its run has failed in the same way, in time, and after at most `max` calls.
+    fn offer(&mut self, case: Case, (failure, heard): (Option<Failure>, Heard), max: usize) {
+        self.runs += 1;
+        let Some(failure) = failure else { return };
+        let calls = calls(&heard, &failure);
+        if calls <= max && failure.time <= self.limit() && failure.is_like(&self.best.failure) {
+            self.best = Best { case, failure, calls };
+        }
+    }
+}
