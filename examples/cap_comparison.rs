@@ -5,11 +5,11 @@
 
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::distribution::exponential;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::staleness::Staleness;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::staleness::Staleness;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models::multi_paxos::{self, MultiPaxos};
 use netsplit_models::store::{Abd, AbdParameters, Dynamo, DynamoParameters};
 use netsplit_scenario::model::{Model, Setup};

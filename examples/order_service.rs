@@ -4,7 +4,7 @@
 //! in memory. `cargo run --release --example order_service` draws two figures into `out/`, and then finds the bug.
 
 use netsplit::client::{Arrivals, Client, ClientOptions, Script};
-use netsplit::{metrics::Metrics, nemesis, plot, prelude::*, service::*};
+use netsplit::{nemesis, observe::metrics::Metrics, plot, prelude::*, service::*};
 use netsplit_models::queue::{self, MessageQueue};
 use netsplit_models::raft::{self, Store};
 use std::collections::BTreeSet;

@@ -4,9 +4,9 @@
 //! distant acceptor to win, but its proposer learns at once, from the acceptor next door, that it has lost. So each tries again
 //! with a higher ballot before the other's is accepted. With equal backoff this never ends.
 
+use netsplit::network::topology::Topology;
+use netsplit::observe::story::Story;
 use netsplit::prelude::*;
-use netsplit::story::Story;
-use netsplit::topology::Topology;
 use netsplit_models::paxos::{Message, Parameters, Paxos, Proposer, Votes};
 use netsplit_scenario::model::{Model, Setup};
 use std::time::Duration;

@@ -4,7 +4,7 @@
 
 use netsplit::distribution::{constant, exponential};
 use netsplit::fault::Edit;
-use netsplit::metrics::{Metrics, percentile};
+use netsplit::observe::metrics::{Metrics, percentile};
 use netsplit::prelude::*;
 use netsplit_models::queue::{Confirm, Guarantee, Parameters, Processed, add_cluster, lost};
 use std::time::Duration;

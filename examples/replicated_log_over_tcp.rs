@@ -11,17 +11,17 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "real processes have a real clock")]
 
+use netsplit::checker::history::History;
 use netsplit::checker::{Budget, linearizable, specifications::Store};
 use netsplit::client::{
     Client, ClientOptions, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Script,
     Workload,
 };
-use netsplit::driver::{Driver, Effect, Event};
-use netsplit::history::History;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::record::{Observer, Record, What};
-use netsplit::{storage::Storage, time::Time};
+use netsplit::process::driver::{Driver, Effect, Event};
+use netsplit::{process::storage::Storage, simulation::time::Time};
 use netsplit_models::multi_paxos::{Message, Options, Replica, Requests};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};

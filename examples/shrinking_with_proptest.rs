@@ -3,9 +3,9 @@
 //! Servers acknowledge a write before it is durable. proptest draws crashes, pauses and partitions, finds a write that is
 //! lost, and shrinks the plan to one crash and its restart. Servers that sync first pass.
 
+use netsplit::check::strategies::{crashes, fault_plans, partitions, pauses};
 use netsplit::fault::FaultPlan;
 use netsplit::prelude::*;
-use netsplit::strategies::{crashes, fault_plans, partitions, pauses};
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};
 use std::collections::BTreeMap;
@@ -87,12 +87,8 @@ fn holds_under(plan: &FaultPlan, syncs: bool) -> bool {
         sim.set_delay(milliseconds(1));
         let servers = sim.add_group("server", 3, |_, _| Server { syncs, last: 0 });
         let servers: Vec<NodeId> = servers.iter().map(|server| server.id()).collect();
-        let writer = |_: NodeId, _: &[NodeId]| Writer {
-            servers: servers.clone(),
-            number: 0,
-            acknowledged: BTreeMap::new(),
-        };
-        sim.add_clients("writer", 1, writer);
+        let writer = Writer { servers, number: 0, acknowledged: BTreeMap::new() };
+        sim.add_client_running("writer", writer);
         sim
     };
     let check = netsplit::check(stage).seeds(1..2).plan(plan).duration(seconds(1)).threads(1);

@@ -95,10 +95,10 @@ until = "8s"
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
-    use netsplit::clock::Offset;
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
+    use netsplit::simulation::clock::Offset;
     // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set numbers=quorum` runs the correct model under the same faults.
 model = "abd"
@@ -148,7 +148,7 @@ until = "8s"
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {
     use netsplit::fault::Fault;
-    use netsplit::links::Links;
+    use netsplit::network::links::Links;
     use netsplit::prelude::*;
     // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.

@@ -1,7 +1,7 @@
 //! The manual, with a module for each page. Begin with [`services`] or [`protocol`], or with [`start`] for the command.
 //!
-//! `netsplit guide` prints the same pages, and also the references of commands, scenario keys, models and environment
-//! variables.
+//! `netsplit guide` prints the same pages, and also those on platforms, commands and their output, scenario keys, models and
+//! environment variables.
 
 /// Declares a module for each page of `docs/`. Only rustdoc reads the files, so editing a page rebuilds nothing.
 macro_rules! pages {
@@ -9,7 +9,10 @@ macro_rules! pages {
         // A page defines its links as `[name]: name.md`. In Markdown the first definition wins, so these replace them.
         macro_rules! links {
             () => {
-                concat!($("[", $page, "]: ../", stringify!($module), "/index.html\n",)* "[scenarios]: ../index.html\n\n")
+                concat!(
+                    $("[", $page, "]: ../", stringify!($module), "/index.html\n",)*
+                    "[output]: ../index.html\n[platforms]: ../index.html\n[scenarios]: ../index.html\n\n"
+                )
             };
         }
         $(
@@ -27,6 +30,7 @@ pages! {
     course "course",
     crashes "crashes",
     crates "crates",
+    debug "debug",
     explain "explain",
     faults "faults",
     #[cfg(feature = "plot")]
@@ -45,6 +49,7 @@ pages! {
     #[cfg(feature = "explorer")]
     search "search",
     #[cfg(any(feature = "checker", not(doctest)))]
+    security "SECURITY",
     services "services",
     start "start",
     sweep "sweep",

@@ -42,24 +42,41 @@
 //! The [`guide`] has a page for each task: write a protocol, test it, sweep seeds, replay a failure, search every order of
 //! events, draw figures, add a model to the command. It also has the [limits](guide::limits) and a [glossary](guide::glossary).
 //!
+//! # Where to find what
+//!
+//! | to | use |
+//! |---|---|
+//! | write a node | [`service`] for an `async fn`, [`process`] for a state machine |
+//! | add servers | [`Simulation::add`], or [`add_group`](Simulation::add_group) if they know each other |
+//! | add a client | [`Simulation::add_client_running`], with a node of your own or the load generator of [`client`] |
+//! | act from the test itself | [`Simulation::run_client`] for calls, a [mailbox](Simulation::add_mailbox) for single messages |
+//! | set delays, loss and regions | [`network`], [`distribution`] |
+//! | inject faults | [`nemesis`] for random ones, [`fault`] for planned ones |
+//! | test under many seeds | [`check()`] |
+//! | test every order of events | [`explore()`] |
+//! | check linearizability or isolation | [`checker`] |
+//! | measure and draw | [`observe`], [`plot`] |
+//!
 //! # Features
 //!
 //! | feature | adds |
 //! |---|---|
 //! | none | the simulation, sweeps with [`check()`], shrinking |
-//! | `checker` | [`history`] and [`checker`]: consistency checks of client histories |
+//! | `checker` | [`checker`]: consistency checks of client histories |
 //! | `explorer` | [`explore()`]: exhaustive search (includes `checker`) |
 //! | `files` | recorded histories of other systems, [checked by name](checker::files::CheckedFile) (includes `checker`) |
 //! | `plot` | [`plot`]: figures as SVG, PNG and PDF |
 //! | `data` | serde's traits for faults, plans and links |
-//! | `graph` | [`Topology::from_graph`](topology::Topology::from_graph): topologies from a graph of cables |
-//! | `proptest` | [`strategies`]: fault plans and workloads as proptest strategies |
+//! | `graph` | [`Topology::from_graph`](network::topology::Topology::from_graph): topologies from a graph of cables |
+//! | `proptest` | [`check::strategies`]: fault plans and workloads as proptest strategies |
+//! | `tracing` | events of `tracing` and `log` in reports and the trace viewer |
 //!
 //! The command line is a crate of its own, `netsplit-command`, and runs the models of your crate, too: see
 //! [`guide::model`].
 //!
 //! `docs/architecture.md`, which `netsplit guide architecture` prints, describes the layers and invariants of the source.
 
+#![warn(missing_debug_implementations)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod base;
@@ -72,39 +89,66 @@ mod faults;
 pub mod guide;
 mod judging;
 pub mod network;
-mod observe;
+pub mod observe;
+#[doc(hidden)]
 pub mod page;
 #[cfg(feature = "plot")]
 pub mod plot;
 mod protocol;
 pub mod simulation;
+#[doc(hidden)]
 pub mod world;
 
-#[cfg(feature = "data")]
-#[doc(hidden)]
-pub use base::recorded_times;
-pub use base::{ENGINE, InvalidValue, clock, distribution, fingerprint, node, random, sorted, table, time};
-#[cfg(feature = "proptest")]
-pub use check::strategies;
-#[cfg(feature = "explorer")]
-pub use check::timed;
-pub use check::{check, shrink};
+pub use base::{ENGINE, InvalidValue, distribution};
+pub use check::check;
 #[cfg(feature = "checker")]
-pub use consistency::{checker, history};
+pub use consistency::checker;
 #[cfg(feature = "explorer")]
 pub use explorer::{explore, explore_from};
 pub use faults::{fault, nemesis};
-pub use judging::{judge, promise, property};
-pub use network::{links, topology};
-pub use observe::{digest, impact, metrics, record, staleness, story};
-pub use protocol::{client, driver, foreign, process, service, storage};
+pub use protocol::{client, service};
 pub use simulation::Simulation;
+
+// Released paths of modules that are internal, or are documented under another path.
+#[cfg(feature = "data")]
+#[doc(hidden)]
+pub use base::recorded_times;
+#[cfg(feature = "proptest")]
+#[doc(hidden)]
+pub use check::strategies;
+#[cfg(feature = "explorer")]
+#[doc(hidden)]
+pub use check::timed;
+#[cfg(feature = "checker")]
+#[doc(hidden)]
+pub use consistency::history;
+#[doc(hidden)]
+pub use {
+    base::{clock, fingerprint, node, random, sorted, table, time},
+    check::shrink,
+    judging::{judge, promise, property},
+    network::{links, topology},
+    observe::{digest, impact, metrics, record, staleness, story},
+    protocol::{driver, foreign, storage},
+};
+
+pub mod process {
+    //! Nodes as state machines: [`Process`] and its [`Context`].
+    //!
+    //! A process does no I/O and reads no clock of its own. It sees its surroundings only through [`Context`], so
+    //! the same process runs in timed simulation and under exhaustive search.
+
+    pub use crate::base::sorted;
+    pub use crate::protocol::process::*;
+    pub use crate::protocol::{driver, foreign, storage};
+}
 
 /// The usual imports of a model or a test: `use netsplit::prelude::*;`.
 pub mod prelude {
-    pub use crate::base::node::NodeId;
-    pub use crate::base::time::{microseconds, milliseconds, nanoseconds, seconds};
-    pub use crate::protocol::process::{Context, Process, Status};
-    pub use crate::simulation::Simulation;
-    pub use crate::world::World;
+    #[doc(no_inline)]
+    pub use crate::{
+        process::{Context, Process, Status},
+        simulation::time::{microseconds, milliseconds, nanoseconds, seconds},
+        simulation::{NodeId, Simulation, World},
+    };
 }

@@ -25,6 +25,8 @@
 //! | `harness` | assertions and test commands |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
+#![warn(missing_debug_implementations)]
+
 mod ending;
 pub mod harness;
 mod history;

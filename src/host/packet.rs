@@ -20,7 +20,7 @@ pub struct Packet {
 }
 
 /// What a [`Packet`] carries.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Content {
     /// A part of a TCP connection.
     Segment(Segment),

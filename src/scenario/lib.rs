@@ -4,16 +4,21 @@
 //!
 //! The hidden modules serve the other crates of netsplit, and can change in any version.
 
+#![warn(missing_debug_implementations)]
+
 pub mod model;
 pub mod parameters;
 
 #[doc(hidden)]
 pub mod did_you_mean;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod executables;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod failure;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod file;
 #[doc(hidden)]
 pub mod models;
@@ -21,6 +26,7 @@ mod names;
 #[doc(hidden)]
 pub mod page;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod runner;
 #[doc(hidden)]
 pub mod shell;

@@ -88,6 +88,7 @@ pub trait Model: Clone + Send + Sync + 'static {
 
 /// The parameter `client` of a model whose released struct of parameters has no such field, and so cannot get one.
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub struct ClientTable<M: Model> {
     /// The keys of `client` that a parameter sets, too, each with that parameter.
     pub synonyms: &'static [(&'static str, &'static str)],
@@ -101,6 +102,7 @@ type WithClients<P, M> = fn(&P, &ClientOptions, &Setup, u64) -> Result<Simulatio
 
 /// A parameter that is true by default, of a model with a released struct of parameters and without a [`ClientTable`].
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub struct Switch<M: Model> {
     pub name: &'static str,
     pub help: &'static str,

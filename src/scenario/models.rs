@@ -16,6 +16,7 @@ use netsplit::property::Property;
 use netsplit::simulation::{Engine, Target};
 use netsplit::world::World;
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
 /// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
@@ -27,6 +28,12 @@ pub struct Models {
     zoo: &'static [KnownBug],
     scenarios: Vec<(&'static str, &'static str)>,
     lessons: &'static [(&'static str, &'static str)],
+}
+
+impl fmt::Debug for Models {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.all.iter().map(|model| model.name())).finish()
+    }
 }
 
 /// A known bug: a broken variant of a model, for `netsplit zoo` and for students.

@@ -5,6 +5,7 @@ use netsplit::distribution::{Decimal, Distribution};
 use netsplit::page::Parameter;
 use netsplit::time::{format_span, span};
 use serde::{Serialize, de::DeserializeOwned};
+use std::fmt;
 use std::marker::PhantomData;
 use std::time::Duration;
 use toml::de::{Error, ValueDeserializer};
@@ -22,6 +23,12 @@ pub struct Field<'p> {
     pub(crate) alias: Option<&'static str>,
     help: &'static str,
     pub(crate) value: Box<dyn Value + 'p>,
+}
+
+impl fmt::Debug for Field<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Field").field("name", &self.name).finish_non_exhaustive()
+    }
 }
 
 /// The value of a parameter, with its type erased.
@@ -98,6 +105,7 @@ impl<'p> Field<'p> {
 
 /// `Of::<T>::field` is [`Field::new`], but compiled here for the usual types. Reading them would otherwise be compiled, with
 /// optimization, in each crate of models.
+#[derive(Debug)]
 #[doc(hidden)]
 pub struct Of<T>(PhantomData<T>);
 

@@ -5,6 +5,7 @@ mod caveats;
 mod checker;
 mod client;
 mod clocks;
+mod debug;
 mod disks;
 mod engine;
 mod events;

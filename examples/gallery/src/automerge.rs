@@ -10,8 +10,8 @@ use automerge::sync::{Message, State, SyncDoc};
 use automerge::transaction::Transactable;
 use automerge::{ActorId, AutoCommit, ROOT};
 use netsplit::check::Sweep;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 

@@ -1,8 +1,8 @@
 //! Helpers that several crates use.
 
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::process::foreign::{Foreign, Replayed};
+use netsplit::simulation::time::Time;
 use std::sync::LazyLock;
 use std::time::Instant;
 use std::{fs, hint, thread};

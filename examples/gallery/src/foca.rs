@@ -6,9 +6,9 @@
 //! [Fixed in 0.12.0](https://github.com/caio/foca/issues/25).
 
 use foca::{Config, Foca, Identity, NoCustomBroadcast, Notification, Runtime, Timer};
-use netsplit::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::process::foreign::{ByDebug, Foreign, Replayed};
+use netsplit::simulation::time::Time;
 use netsplit::{check::Sweep, nemesis};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};

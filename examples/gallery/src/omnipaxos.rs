@@ -9,8 +9,8 @@ mod memory;
 
 use crate::common::agree;
 use crate::connection::{Connection, Packet};
-use netsplit::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::{check::Sweep, nemesis};
 use omnipaxos::messages::Message;
 use omnipaxos::storage::{Entry, Snapshot};

@@ -12,8 +12,8 @@ mod store;
 use calls::{Network, Numbered, Wake};
 use netsplit::check::Sweep;
 use netsplit::distribution::uniform;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use openraft::error::{InstallSnapshotError, RPCError, RaftError, Unreachable};
 use openraft::network::RPCOption;
 use openraft::raft::{

@@ -11,9 +11,9 @@ use crate::common::instant;
 use bytes::BytesMut;
 use netsplit::check::Sweep;
 use netsplit::distribution::uniform;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::process::foreign::{Foreign, Replayed};
+use netsplit::simulation::time::Time;
 use plain::Plain;
 use quinn_proto::{
     ClientConfig, Connection, ConnectionError, ConnectionHandle, ConnectionId, ConnectionIdGenerator,

@@ -5,9 +5,9 @@
 //! rejections, so neither ever gets a majority. [Fixed in 0.3.1](https://github.com/tikv/raft-rs/pull/83).
 
 use crate::common::agree;
-use netsplit::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::process::foreign::{ByDebug, Foreign, Replayed};
+use netsplit::simulation::time::Time;
 use netsplit::{check::Sweep, nemesis};
 use raft::StateRole;
 use raft::eraftpb::Message;

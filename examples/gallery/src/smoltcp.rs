@@ -7,8 +7,8 @@
 use netsplit::check::Sweep;
 #[cfg(feature = "newest")]
 use netsplit::distribution::uniform;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use smoltcp::iface::{Config, Interface, SocketHandle, SocketSet};
 use smoltcp::phy::{Device, DeviceCapabilities, Medium, RxToken, TxToken};
 use smoltcp::socket::tcp;

@@ -1,5 +1,7 @@
 //! Parts of netsplit's models that several families use.
 
+#![warn(missing_debug_implementations)]
+
 pub mod hashing;
 pub mod key_value;
 pub mod lease;

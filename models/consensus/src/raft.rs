@@ -92,7 +92,7 @@ pub type Term = u64;
 pub type Index = usize;
 
 /// What an entry of the log asks for.
-#[derive(Clone, Hash, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Command<S: Service = StateMachine> {
     /// Nothing. A leader begins its term with it.

@@ -23,6 +23,7 @@ pub struct Set<T> {
 }
 
 /// The place of a key in a map.
+#[derive(Debug)]
 pub struct Entry<'m, K, V> {
     map: &'m mut Map<K, V>,
     key: K,

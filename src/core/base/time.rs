@@ -3,6 +3,7 @@
 use crate::base::InvalidValue;
 use std::fmt;
 use std::ops::{Add, Sub};
+#[doc(no_inline)]
 pub use std::time::Duration;
 
 /// An instant of virtual time, in nanoseconds since the start of the run.
@@ -182,7 +183,7 @@ fn decimal(nanoseconds: u64, scale: u64, unit: &str) -> String {
     format!("{whole}.{}{unit}", fraction.trim_end_matches('0'))
 }
 
-/// For `#[serde(with = "netsplit::time::span")]`: serializes a [`Duration`] as a string with a unit, `"5ms"`.
+/// For `#[serde(with = "netsplit::simulation::time::span")]`: serializes a [`Duration`] as a string with a unit, `"5ms"`.
 pub mod span {
     use super::{Duration, format_span, nanoseconds_of, parse_span};
     use serde::de::{Deserialize, Deserializer, Error, Visitor};

@@ -7,12 +7,17 @@
 //! failure, so the report is the same for any number of threads.
 
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod driver;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod experiment;
 pub mod explain;
+#[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod faults;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod finding;
 mod harness;
 mod liveness;
@@ -20,13 +25,17 @@ mod overtime;
 mod programs;
 mod reasons;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod regressions;
 mod released;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod report;
 mod reproduce;
+#[doc(hidden)]
 pub mod scene;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod search;
 #[doc(hidden)]
 pub mod seeds;
@@ -36,19 +45,25 @@ pub mod shrink;
 pub mod strategies;
 mod sweep;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod tally;
 #[cfg(feature = "explorer")]
+#[doc(hidden)]
 pub mod timed;
 mod triggers;
+#[doc(hidden)]
 pub mod twice;
 
 #[doc(hidden)]
 pub use crate::base::caught::catch_abort;
 #[doc(hidden)]
 pub use crate::judging::assertions;
+pub use crate::judging::promise::Promise;
+pub use crate::judging::property::{Answer, Phase, Property, When};
 pub use released::{Report, Small, Violation, Way};
 #[doc(hidden)]
 pub use released::{opening, spread};
+#[doc(inline)]
 pub use scene::Scene;
 
 use crate::base::caught::caught;
@@ -56,13 +71,13 @@ use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
-use crate::judging::property::{Answer, Property};
 use crate::protocol::process::{Process, Value};
 use crate::simulation::{Checks, Engine};
 use crate::world::World;
 use experiment::{End, Experiment};
 use faults::FaultSchedule;
 use shrink::Options as Search;
+use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use std::thread;
@@ -89,6 +104,17 @@ pub struct Sweep<'a> {
     /// Whether [`seeds`](Self::seeds) was called.
     has_seeds: bool,
     time_limit: Option<Duration>,
+}
+
+impl fmt::Debug for Sweep<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Sweep")
+            .field("seeds", &self.seeds)
+            .field("duration", &self.duration)
+            .field("properties", &self.experiment.properties)
+            .field("promises", &self.experiment.promises)
+            .finish_non_exhaustive()
+    }
 }
 
 #[doc(hidden)]

@@ -24,7 +24,7 @@ pub struct Report {
     /// The violation of the lowest failing seed, or one that another search strategy has found before it.
     pub violation: Option<Violation>,
     /// Reachable properties that no seed reached, and other checks that no seed
-    /// [judged](crate::judge::Checked::is_judged) or that had nothing to check: no node of their types, or no operation. Also
+    /// decided or that had nothing to check: no node of their types, or no operation. Also
     /// describes requests without any answer, and unreadable records. Empty if there is a violation.
     pub unreached: Vec<String>,
     /// The [kinds of faults](crate::nemesis::Nemesis::kinds) that made no difference under any seed. Empty if

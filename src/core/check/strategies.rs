@@ -2,8 +2,8 @@
 //! to fewer, shorter and earlier faults, smaller partitions, and fewer operations. (Feature `proptest`.)
 //!
 //! ```
+//! use netsplit::check::strategies::{crashes, fault_plans, partitions};
 //! use netsplit::prelude::*;
-//! use netsplit::strategies::{crashes, fault_plans, partitions};
 //! use proptest::prelude::*;
 //! # #[derive(Clone, Debug, Default, Hash)]
 //! # struct Replica;

@@ -47,6 +47,7 @@ use crate::judging::property::{Answer, Property};
 use crate::protocol::process::{Process, Value};
 use crate::simulation::Engine;
 use crate::world::World;
+use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -120,6 +121,17 @@ pub struct Exploration<'a> {
     /// The names of the properties that a partial-order reduction preserves.
     reducible: Vec<String>,
     watch: Option<Watch<'a>>,
+}
+
+impl fmt::Debug for Exploration<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Exploration")
+            .field("start", &self.start)
+            .field("max_states", &self.max_states)
+            .field("properties", &self.properties)
+            .field("eventual", &self.eventual)
+            .finish_non_exhaustive()
+    }
 }
 
 /// Creates a search of every run of the simulation that `scenario` returns. The seed passed to it is 0 and has no
@@ -278,6 +290,7 @@ impl<'a> Exploration<'a> {
 
     /// Reports progress to `watch` from time to time. The search stops when `watch` returns false.
     #[must_use]
+    #[doc(hidden)]
     pub fn watch(mut self, watch: impl Fn(&Progress) -> bool + 'a) -> Self {
         self.watch = Some(Box::new(watch));
         self

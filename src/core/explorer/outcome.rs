@@ -26,7 +26,7 @@ pub enum Bound {
     Depth,
     /// The maximum memory.
     Memory,
-    /// The callback of [`watch`](super::Exploration::watch) returned false.
+    /// The command was interrupted, or ran out of time.
     Interrupted,
 }
 
@@ -43,6 +43,7 @@ impl fmt::Display for Bound {
 
 /// The progress of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Progress {
     /// The number of distinct states found.
     pub distinct: usize,

@@ -147,7 +147,7 @@ impl<'a> Promise<'a> {
         Promise {
             name: name.to_string(),
             part: None,
-            call: format!("promises([netsplit::promise::Promise::of({name:?}, {judges})])"),
+            call: format!("promises([netsplit::check::Promise::of({name:?}, {judges})])"),
             holds_before: false,
             watch: Duration::MAX,
             observer: |keeps_server_calls| {

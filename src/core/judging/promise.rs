@@ -7,6 +7,7 @@ use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
 use crate::world::World;
 use std::any::Any;
+use std::fmt;
 use std::sync::Arc;
 
 type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Decision + Send + Sync + 'a>;
@@ -48,6 +49,12 @@ pub struct Promise<'a> {
     pub(super) may_be_empty: bool,
 }
 
+impl fmt::Debug for Promise<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Promise").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
 impl Promise<'_> {
     /// The word for when a promise must hold.
     pub const WHEN: &'static str = "history";
@@ -71,7 +78,7 @@ impl Promise<'_> {
         Promise {
             name: "no read is stale".to_string(),
             part: None,
-            call: "promises([netsplit::promise::Promise::no_read_is_stale()])".to_string(),
+            call: "promises([netsplit::check::Promise::no_read_is_stale()])".to_string(),
             holds_before: false,
             watch: Duration::ZERO,
             observer,
@@ -103,7 +110,7 @@ impl Promise<'_> {
     fn call_with(&self, method: &str) -> String {
         let listed = self.call.strip_prefix("promises([").and_then(|rest| rest.strip_suffix("])"));
         let promise =
-            listed.map_or_else(|| format!("netsplit::promise::Promise::{}", self.call), str::to_string);
+            listed.map_or_else(|| format!("netsplit::check::Promise::{}", self.call), str::to_string);
         format!("promises([{promise}.{method}])")
     }
 

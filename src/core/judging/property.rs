@@ -12,6 +12,7 @@ use crate::world::{Checkpoint, World};
 use liveness::Liveness;
 pub use liveness::Phase;
 use std::any::Any;
+use std::fmt;
 use std::sync::Arc;
 
 type Condition<'a> = Box<dyn Fn(&mut Memory, &World) -> Result<(), String> + Send + Sync + 'a>;
@@ -21,7 +22,7 @@ type Precondition<'a> = Box<dyn Fn(&World) -> Result<(), String> + Send + Sync +
 ///
 /// ```
 /// # use netsplit::prelude::*;
-/// use netsplit::property::Property;
+/// use netsplit::check::Property;
 /// # #[derive(Clone, Debug, Hash)]
 /// # struct Replica { leads: bool }
 /// # impl Process for Replica {
@@ -100,6 +101,12 @@ pub struct Property<'a> {
     /// See [`exercised_if`](Self::exercised_if).
     precondition: Option<Precondition<'a>>,
     pub(crate) liveness: Option<Liveness<'a>>,
+}
+
+impl fmt::Debug for Property<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Property").field("name", &self.name).field("when", &self.when).finish_non_exhaustive()
+    }
 }
 
 /// The value that a property carries from one evaluation to the next, if it does.
@@ -206,7 +213,7 @@ impl<'a> Property<'a> {
     ///
     /// ```
     /// # use netsplit::prelude::*;
-    /// use netsplit::property::Property;
+    /// use netsplit::check::Property;
     /// # #[derive(Clone, Debug, Hash)]
     /// # struct Replica { applied: u64, committed: u64 }
     /// # impl Process for Replica {
@@ -236,7 +243,7 @@ impl<'a> Property<'a> {
     ///
     /// ```
     /// # use netsplit::prelude::*;
-    /// use netsplit::property::Property;
+    /// use netsplit::check::Property;
     /// # #[derive(Clone, Debug, Hash)]
     /// # struct Replica { leads: bool }
     /// # impl Process for Replica {

@@ -10,7 +10,7 @@ impl<'a> Property<'a> {
     ///
     /// ```
     /// # use netsplit::prelude::*;
-    /// use netsplit::property::Property;
+    /// use netsplit::check::Property;
     /// # #[derive(Clone, Debug, Hash)]
     /// # struct Backend { requests: u64 }
     /// # impl Process for Backend {
@@ -52,7 +52,7 @@ impl<'a> Property<'a> {
     ///
     /// ```
     /// # use netsplit::prelude::*;
-    /// use netsplit::property::Property;
+    /// use netsplit::check::Property;
     /// # #[derive(Clone, Debug, Hash)]
     /// # struct Replica { leads: bool }
     /// # impl Process for Replica {

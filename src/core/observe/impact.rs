@@ -70,6 +70,7 @@ impl Impact {
     }
 
     /// Returns whether a fault drawn by a nemesis happened, and whether it had an effect.
+    #[doc(hidden)]
     pub fn of_drawn(&self, Origin { at, kind, fault, .. }: &Origin) -> (bool, bool) {
         let is_it = |applied: &&Applied| {
             let same = fault.as_ref().is_none_or(|fault| applied.fault == *fault);

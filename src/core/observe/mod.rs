@@ -1,4 +1,7 @@
 //! Records of a run, and the observers that read them.
+//!
+//! Attach an observer with [`observe`](crate::simulation::Engine::observe) before the run, and read it with
+//! [`observer`](crate::simulation::Engine::observer). [`Metrics`](metrics::Metrics) has latency and availability.
 
 pub(crate) mod diagram;
 pub mod digest;

@@ -182,6 +182,7 @@ pub trait Observer: Any {
 ///
 /// Call [`invoked`](Self::invoked) and [`responded`](Self::responded) in the order of the records.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct ClientNumbers {
     /// Indexed by node.
     numbers: Vec<Vec<Number>>,
@@ -219,6 +220,7 @@ impl ClientNumbers {
 }
 
 /// Returns the kind of a message: the first word of its `Debug` output. The rest is not formatted.
+#[doc(hidden)]
 pub fn kind_of(message: &(impl Debug + ?Sized)) -> String {
     let mut kind = String::new();
     write_kind(message, &mut kind);
@@ -238,7 +240,7 @@ pub fn kind_of(message: &(impl Debug + ?Sized)) -> String {
 ///         if f.sign_minus() { Ok(()) } else { f.write_str("Ack") }
 ///     }
 /// }
-/// assert!(netsplit::record::is_minor(&Ack) && !netsplit::record::is_minor(&"Ack"));
+/// assert!(netsplit::observe::record::is_minor(&Ack) && !netsplit::observe::record::is_minor(&"Ack"));
 /// ```
 pub fn is_minor(value: &(impl Debug + ?Sized)) -> bool {
     struct Nothing;
@@ -252,6 +254,7 @@ pub fn is_minor(value: &(impl Debug + ?Sized)) -> bool {
 
 /// Returns the `Debug` output of a value, with an ellipsis if it is longer than `longest` bytes. The time is bounded, too: the rest
 /// of a long list or map is not visited.
+#[doc(hidden)]
 pub fn text_up_to(value: &dyn Debug, longest: usize) -> String {
     let mut text = String::new();
     if !print(value, &mut text, longest) {

@@ -1,8 +1,8 @@
 //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
 //!
 //! ```
-//! use netsplit::page::{Page, Recording, Run};
 //! use netsplit::prelude::*;
+//! use netsplit::simulation::page::{Page, Recording, Run};
 //!
 //! let mut sim = Simulation::<()>::new(7);
 //! let recording = sim.observe(Recording::default());
@@ -75,14 +75,16 @@ mod measures;
 mod recording;
 
 use crate::judging::judge::{CUT, Checked, without_reason};
+#[doc(hidden)]
 pub use account::{Entry, EntryKind};
 pub use export::Format;
 use json::Json;
+#[doc(hidden)]
 pub use lesson::{Caption, Moment, Point, Price, Task};
 pub use recording::Recording;
 
 /// A run and what is known about it.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Run {
     /// The name of its tab, if a page has several runs.
     pub name: String,
@@ -97,23 +99,28 @@ pub struct Run {
     /// The source of a test that repeats it.
     pub test: String,
     /// The verdicts.
+    #[doc(hidden)]
     pub checks: Vec<Checked>,
     /// Figures, by their names.
     pub figures: Vec<(String, String)>,
     /// The point of the run, if it is that of a lesson.
+    #[doc(hidden)]
     pub point: Option<Point>,
     /// Questions to a class.
+    #[doc(hidden)]
     pub moments: Vec<Moment>,
     /// What was not promised, and happened.
+    #[doc(hidden)]
     pub prices: Vec<Price>,
     /// Tasks for the reader, who can change the run in `netsplit lab` and on the site.
+    #[doc(hidden)]
     pub tasks: Vec<Task>,
     /// What happened.
     pub recording: Recording,
 }
 
 /// A page with one or more runs of a scenario.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Page {
     /// The title.
     pub title: String,
@@ -126,13 +133,16 @@ pub struct Page {
     /// The names and addresses of other pages.
     pub links: Vec<(String, String)>,
     /// The parameters of the scenario, if the page is served by `netsplit lab`. Empty otherwise.
+    #[doc(hidden)]
     pub parameters: Vec<Parameter>,
     /// The simulator, if the page runs it in the browser.
+    #[doc(hidden)]
     pub engine: Option<Engine>,
 }
 
 /// The simulator as WebAssembly.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Engine {
     /// The address of the file, relative to the page.
     pub url: String,
@@ -141,7 +151,8 @@ pub struct Engine {
 }
 
 /// A parameter that the reader of a page can change.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Parameter {
     /// The name, as in `--set NAME=VALUE`.
     pub name: String,

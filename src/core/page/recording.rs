@@ -17,7 +17,7 @@ use crate::protocol::client::RequestId;
 use crate::protocol::process::{Mark, Outcome, Status};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{Debug, Write};
+use std::fmt::{self, Debug, Write};
 use std::sync::{Arc, OnceLock};
 
 /// A recorded run.
@@ -53,6 +53,15 @@ pub struct Recording {
     formatted: String,
     has_no_states: bool,
     metrics: Metrics,
+}
+
+impl fmt::Debug for Recording {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Recording")
+            .field("events", &self.rows.len())
+            .field("end", &self.end)
+            .finish_non_exhaustive()
+    }
 }
 
 /// What is known of a node.
@@ -197,6 +206,7 @@ impl Recording {
     }
 
     /// Sets the account with which the page of a failure begins.
+    #[doc(hidden)]
     pub fn set_account(&mut self, account: Vec<Entry>) {
         self.account = account;
     }

@@ -3,7 +3,7 @@
 //! A [`Driver`] does no I/O. Its caller has the sockets, the clock and the file:
 //!
 //! ```no_run
-//! # use netsplit::{driver::{Driver, Effect, Event}, prelude::*, storage::Storage, time::Time};
+//! # use netsplit::{process::driver::{Driver, Effect, Event}, prelude::*, process::storage::Storage, simulation::time::Time};
 //! # use std::time::Duration;
 //! # #[derive(Clone, Debug, Hash)]
 //! # struct Replica;

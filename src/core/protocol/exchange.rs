@@ -6,7 +6,7 @@ use crate::base::node::NodeId;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-/// A request that nodes can [call](crate::service::Node::call) and [serve](crate::service::Node::serve).
+/// A request that nodes can [call](crate::service::Node::call) and [serve](crate::service::Node::server).
 ///
 /// By default, each response says that the request has taken effect. An error must say whether that is still possible:
 ///

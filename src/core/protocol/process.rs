@@ -1,7 +1,4 @@
 //! The interface that protocols are written against: [`Process`] and [`Context`].
-//!
-//! A process does no I/O and reads no clock of its own. It sees its surroundings only through [`Context`], so
-//! the same process runs in timed simulation and under exhaustive search.
 
 use super::calls::Calls;
 pub use super::disk::{Disk, DiskEvent};
@@ -18,7 +15,7 @@ use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
 use serde::{Serialize, de::DeserializeOwned};
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -187,6 +184,12 @@ pub struct Context<'a, P: Process> {
     pub(crate) timers: &'a mut Timers<P::Timer>,
     pub(crate) mail: &'a mut Mail<P::Message>,
     pub(crate) calls: &'a mut Calls,
+}
+
+impl<P: Process> fmt::Debug for Context<'_, P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Context").field("id", &self.id()).finish_non_exhaustive()
+    }
 }
 
 impl<P: Process> Context<'_, P> {

@@ -18,6 +18,7 @@ impl<T: Clone + Debug + Hash + Send + Sync + 'static> Value for T {}
 /// `dyn AnyValue` must not implement `Hash`: an `Arc` of it would then be a [`Value`] itself, and `to_shared` would wrap it.
 pub trait AnyValue: Any + Debug + Send + Sync {
     /// Feeds the value to a hasher.
+    #[doc(hidden)]
     fn feed(&self, hasher: &mut Fingerprinter);
     /// Returns a copy.
     fn to_shared(&self) -> Arc<dyn AnyValue>;

@@ -10,6 +10,7 @@ use crate::protocol::process::{Context, Mark, Outcome, Process, Value};
 /// The process of a client whose operations are invoked by the scenario, with [`call`](Simulation::call). They are part
 /// of the history, like those of a [`Client`](crate::client::Client).
 #[derive(Clone, Debug, Hash)]
+#[doc(hidden)]
 pub struct Caller<P: Protocol> {
     protocol: P,
     /// The latest answer, with the number of its operation.
@@ -18,6 +19,7 @@ pub struct Caller<P: Protocol> {
 
 /// Why a [call](Simulation::call) failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Unanswered<R> {
     /// The operation did not take effect and never will, for this reason.
     Rejected(R),
@@ -53,6 +55,7 @@ const PATIENCE: Duration = seconds(1);
 
 impl<M: Value> Simulation<M> {
     /// Adds a client for [`call`](Self::call).
+    #[doc(hidden)]
     pub fn add_caller<P: Protocol<Message = M>>(&mut self, name: &str, protocol: P) -> Handle<Caller<P>> {
         self.add_single(name, true, Caller { protocol, answer: None })
     }
@@ -107,6 +110,7 @@ impl<M: Value> Simulation<M> {
     /// # Panics
     /// Panics if there is no such server, or if the caller is crashed.
     #[track_caller]
+    #[doc(hidden)]
     pub fn call<P: Protocol<Message = M>>(
         &mut self,
         caller: Handle<Caller<P>>,

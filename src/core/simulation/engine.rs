@@ -28,6 +28,7 @@ use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Process;
 use crate::world::{InitialProcesses, World};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::ops::Index;
 use std::time::Duration;
 
@@ -95,10 +96,25 @@ pub struct Engine {
     pub(super) next_nodes: Vec<NodeId>,
 }
 
+impl fmt::Debug for Engine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.debug_as("Engine", f)
+    }
+}
+
 /// The number of events after which [`Engine::run`] gives up.
 const STEP_LIMIT: u64 = 10_000_000;
 
 impl Engine {
+    pub(super) fn debug_as(&self, name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct(name)
+            .field("seed", &self.seed())
+            .field("now", &self.now())
+            .field("nodes", &self.world.ids().count())
+            .field("pending_events", &self.pending_events())
+            .finish_non_exhaustive()
+    }
+
     /// Creates a simulation without nodes. `mail` determines the type of its messages.
     pub(super) fn new(seed: u64, mail: Box<dyn AnyMail>) -> Self {
         let mut sim = Engine {

@@ -32,6 +32,7 @@ mod bounds;
 mod caller;
 mod caveats;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod cues;
 mod disks;
 mod drain;
@@ -53,6 +54,7 @@ mod overtime;
 mod parts;
 mod pending;
 #[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
 pub mod programs;
 #[cfg(feature = "explorer")]
 mod rehearsal;
@@ -62,6 +64,12 @@ mod search_start;
 mod start_up;
 mod transmission;
 
+pub use crate::base::node::{Group, Handle, NodeId, Nodes};
+pub use crate::base::{clock, time};
+#[doc(inline)]
+pub use crate::page;
+#[doc(inline)]
+pub use crate::world::{Checkpoint, World};
 pub use caller::{Caller, Unanswered};
 pub use caveats::Caveats;
 pub use engine::Engine;
@@ -71,11 +79,11 @@ pub use pending::Target;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;
 
-use crate::base::node::{Handle, NodeId};
 use crate::protocol::mail::Mail;
 use crate::protocol::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
 use std::any::Any;
+use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Deref, DerefMut};
 
@@ -89,6 +97,12 @@ use std::ops::{Deref, DerefMut};
 pub struct Simulation<M: Value = AnyMessage> {
     engine: Engine,
     messages: PhantomData<fn(M) -> M>,
+}
+
+impl<M: Value> fmt::Debug for Simulation<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.engine.debug_as("Simulation", f)
+    }
 }
 
 /// The process of a client that is controlled by the scenario. It keeps the messages that it receives.
@@ -148,12 +162,14 @@ impl<M: Value> Simulation<M> {
         self.add_mailbox(name)
     }
 
-    /// Adds a client called `name` that runs a process of its own.
+    /// Adds a client called `name` that runs a process: an [`Async`](crate::service::Async) node, a state machine, or the load
+    /// generator [`Client`](crate::client::Client). Further clients of the same name are called `name-1`, `name-2` and so on.
     pub fn add_client_running<P: Process<Message = M>>(&mut self, name: &str, process: P) -> Handle<P> {
         self.add_single(name, true, process)
     }
 
     /// Adds `count` clients that run processes of their own, such as [`Client`](crate::client::Client).
+    #[doc(hidden)]
     pub fn add_clients<P: Process<Message = M>>(
         &mut self,
         role: &str,

@@ -8,12 +8,19 @@ use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
 use crate::world::World;
 use std::any::Any;
+use std::fmt;
 use std::marker::PhantomData;
 
 /// A handle to an attached observer; see [`Engine::observer`].
 pub struct Observed<O> {
     index: usize,
     observer: PhantomData<fn() -> O>,
+}
+
+impl<O> fmt::Debug for Observed<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Observed").field("index", &self.index).finish_non_exhaustive()
+    }
 }
 
 impl<O> Clone for Observed<O> {
@@ -32,7 +39,7 @@ impl Engine {
     /// Returns an attached observer.
     ///
     /// # Panics
-    /// Panics if it was attached to another simulation, or detached by [`detach_all`](Self::detach_all).
+    /// Panics if it was attached to another simulation.
     #[track_caller]
     pub fn observer<O: Observer>(&self, observed: Observed<O>) -> &O {
         self.observer_at(observed.index).downcast_ref().expect("the observer is attached to this simulation")
@@ -59,6 +66,7 @@ impl Engine {
 
     /// Detaches all observers, including the built-in one that draws the end of a failing run. The simulation
     /// runs fastest without observers.
+    #[doc(hidden)]
     pub fn detach_all(&mut self) {
         self.observers.clear();
         self.wants_states = false;

@@ -9,6 +9,7 @@ use crate::protocol::process::Value;
 use crate::protocol::service::{Async, Node};
 use crate::world::World;
 use std::any::TypeId;
+use std::fmt;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -27,6 +28,15 @@ pub struct Checks {
     #[doc(hidden)]
     pub targets: Vec<(String, Target)>,
     pub(crate) finders: Vec<(String, Finder)>,
+}
+
+impl fmt::Debug for Checks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Checks")
+            .field("properties", &self.properties)
+            .field("promises", &self.promises)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Checks {

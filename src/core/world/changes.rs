@@ -80,7 +80,7 @@ impl World {
     ///
     /// ```
     /// use netsplit::prelude::*;
-    /// use netsplit::world::Checkpoint;
+    /// use netsplit::simulation::Checkpoint;
     /// use std::collections::BTreeMap;
     /// # #[derive(Clone, Debug, Hash)]
     /// # struct Replica { leads: Option<u64> }

@@ -6,6 +6,7 @@ use netsplit::time::Time;
 use netsplit::world::World;
 use netsplit_linux::internal::Event;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -15,6 +16,12 @@ pub(super) const TICK: Duration = Duration::from_millis(10);
 /// The assertions and test commands of one run. Copies share them, so make a new one for each simulation.
 #[derive(Clone, Default)]
 pub struct Harness(Arc<Mutex<State>>);
+
+impl fmt::Debug for Harness {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Harness").finish_non_exhaustive()
+    }
+}
 
 /// The results of one assertion or test command in a run.
 #[derive(Clone, Copy, Debug, Default)]

@@ -6,8 +6,8 @@ use crate::openraft::runtime::{Moment, Runtime, Sleep, Tasks, TimedOut, Timeout}
 use futures_util::{Stream, StreamExt};
 use netsplit::check::Sweep;
 use netsplit::distribution::uniform;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use openraft::AsyncRuntime as _;
 use openraft_new::async_runtime::watch::WatchReceiver;
 use openraft_new::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};

@@ -4,8 +4,8 @@
 use crate::common::agree;
 use netsplit::check::Sweep;
 use netsplit::distribution::uniform;
-use netsplit::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{ByDebug, Foreign, Replayed};
 use raft::eraftpb::{Entry, HardState, Message};
 use raft::storage::MemStorage;
 use raft::{Config, RawNode, StateRole};

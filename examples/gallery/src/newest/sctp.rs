@@ -4,8 +4,8 @@
 use crate::common::instant;
 use netsplit::check::Sweep;
 use netsplit::distribution::uniform;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use rand::{RngCore, SeedableRng, rngs::SmallRng};
 use sctp_proto::{
     Association, AssociationHandle, ClientConfig, DatagramEvent, Endpoint, EndpointConfig, Event, Payload,

@@ -1,8 +1,8 @@
 //! `yrs` 0.28.2, the Rust port of Yjs: three editors share a text. They crash, and each stores its document in one of two ways.
 
 use netsplit::check::Sweep;
-use netsplit::foreign::{ByDebug, Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{ByDebug, Foreign, Replayed};
 use std::fmt::Debug;
 use std::hash::Hash;
 use yrs::sync::{Awareness, DefaultProtocol, Message, Protocol, SyncMessage};

@@ -1,8 +1,8 @@
 //! Remote calls between the nodes of `openraft`: a task sends a call, and waits for the answer.
 
 use super::runtime::Tasks;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Display};
 use std::hash::{Hash, Hasher};

@@ -1,7 +1,7 @@
 //! An asynchronous runtime for `openraft`, on the simulator's clock and timers. Each node has tasks of its own, which run in one
 //! thread, in the order in which they are woken.
 
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use openraft::async_runtime::{AsyncRuntime, TokioOneShotSender};
 use rand::rngs::SmallRng;
 use rand::{RngCore, SeedableRng};

@@ -35,7 +35,7 @@ pub struct Explained {
 }
 
 /// The first parts of an [`Explained`].
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Partial<'p> {
     failure: &'p Failure,

@@ -26,6 +26,7 @@ use super::shrink::{Case, Redraw, Spell};
 use crate::base::time::Time;
 use crate::faults::fault::Edit;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 /// How the runs of an explanation are executed.
@@ -35,6 +36,12 @@ pub struct Effort<'e> {
     pub threads: usize,
     /// Called before each run. The search ends early if it returns false.
     pub goes_on: &'e (dyn Fn() -> bool + Sync),
+}
+
+impl fmt::Debug for Effort<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Effort").field("threads", &self.threads).finish_non_exhaustive()
+    }
 }
 
 /// Returns a time rounded down to microseconds, for people to read.

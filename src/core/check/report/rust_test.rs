@@ -175,10 +175,10 @@ fn call_of_liveness(property: &Property<'_>, liveness: &Liveness<'_>) -> String 
         }
     };
     if liveness.phase != liveness.kind.default_phase() {
-        call += &format!(".during(netsplit::property::Phase::{:?})", liveness.phase);
+        call += &format!(".during(netsplit::check::Phase::{:?})", liveness.phase);
     }
     if let Some(within) = liveness.within {
         call += &format!(".within({})", span(within));
     }
-    format!(".properties([netsplit::property::Property::{call}])")
+    format!(".properties([netsplit::check::Property::{call}])")
 }

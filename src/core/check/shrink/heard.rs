@@ -14,6 +14,7 @@ use std::time::Duration;
 /// An observer that records messages and operations. Attach it before the first step. It misses the fate of
 /// messages that were sent earlier.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Listener {
     messages: Vec<Message>,
     /// The first arrival of each message.
@@ -32,7 +33,7 @@ pub struct Listener {
 pub struct Message {
     /// The address.
     pub address: Address,
-    /// The [kind](kind_of).
+    /// The first word of its `Debug` text, such as the name of its variant.
     pub kind: String,
     /// When it was sent.
     pub sent: Time,
@@ -42,6 +43,7 @@ pub struct Message {
 
 /// The recording of a run.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Heard {
     /// All messages, in the order of sending.
     pub messages: Vec<Message>,

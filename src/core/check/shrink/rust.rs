@@ -55,14 +55,14 @@ pub fn commands(case: &Case) -> Vec<String> {
 pub fn test(name: &str, how: &str, lines: &[String]) -> String {
     let are_used = |used: &[&str]| used.iter().any(|used| lines.iter().any(|line| line.contains(used)));
     let paths: [(&str, &[&str]); 8] = [
-        ("clock::Offset", &["Offset::"]),
         ("fault::DiskFault", &["DiskFault::"]),
         ("fault::Edit", &["Edit::"]),
         ("fault::Fault", &["Fault::"]),
         ("fault::LinkFault", &["LinkFault::"]),
-        ("links::Links", &["Links {"]),
         ("network::Network", &["Network::"]),
+        ("network::links::Links", &["Links {"]),
         ("prelude::*", &["seconds(", "NodeId::"]),
+        ("simulation::clock::Offset", &["Offset::"]),
     ];
     // A drawing of the history may follow the first line.
     let mut test = format!("/// {}.\n", how.lines().next().unwrap_or_default());

@@ -16,8 +16,8 @@
 //! A specification takes about twenty lines:
 //!
 //! ```
+//! use netsplit::checker::history::History;
 //! use netsplit::checker::{Budget, Specification, Verdict, linearizable};
-//! use netsplit::history::History;
 //! use netsplit::process::Outcome;
 //!
 //! /// A switch that returns its previous position.
@@ -95,6 +95,7 @@ mod transitions;
 mod verdict;
 mod witness;
 
+pub use super::history;
 pub use check::{is_linearizable, linearizable, sequentially_consistent};
 pub use map_calls::{MapAccess, MapCalls};
 pub use specification::{Entry, EntryOf, HistoryOf, Specification};

@@ -97,6 +97,15 @@ pub struct Budget<'a> {
     pub stop: Option<&'a dyn Fn() -> bool>,
 }
 
+impl fmt::Debug for Budget<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Budget")
+            .field("steps", &self.steps)
+            .field("bytes", &self.bytes)
+            .finish_non_exhaustive()
+    }
+}
+
 impl Default for Budget<'_> {
     /// Twenty million steps and 1 GiB: less than a minute.
     fn default() -> Self {

@@ -18,6 +18,7 @@ pub mod recorded;
 mod text_log;
 
 pub use datum::Datum;
+#[doc(no_inline)]
 pub use recorded::{Kind, Recorded, RecordedHistory};
 
 use crate::base::names;

@@ -224,6 +224,7 @@ pub fn throttles() -> Nemesis {
 
 /// The faults that a nemesis has drawn.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Drawn {
     /// The faults without a target, and their repairs.
     pub(crate) plan: FaultPlan,
@@ -235,6 +236,7 @@ pub struct Drawn {
 
 /// Which part of a nemesis has drawn a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Origin {
     /// One of [`Nemesis::kinds`].
     pub name: String,

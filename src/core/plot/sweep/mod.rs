@@ -103,11 +103,13 @@ impl SweepData<'_> {
 }
 
 /// Returns the names of all presets.
+#[doc(hidden)]
 pub fn names() -> Vec<&'static str> {
     PRESETS.map(|(name, _)| name).into()
 }
 
 /// Returns the names of the presets that are useful for `sweep`.
+#[doc(hidden)]
 pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
     let (is_few, gauges) = (sweep.settings.len() <= COLOURS, sweep.names("gauge").len());
     let loads = || sweep.settings.iter().filter_map(|runs| Some(runs.load()?.median));

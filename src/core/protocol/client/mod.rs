@@ -17,8 +17,8 @@
 //! **Randomness.** Random numbers are addressed by client, operation and attempt, so an operation and its
 //! arrival do not depend on the outcome of earlier ones.
 //!
-//! **Client numbers.** Checkers that expect clients with one operation at a time get them from
-//! [`ClientNumbers`](crate::record::ClientNumbers), which computes them from the records, as in Jepsen.
+//! **Client numbers.** Checkers that expect clients with one operation at a time get numbers that are
+//! computed from the records, as in Jepsen.
 
 mod options;
 mod workload;

@@ -7,6 +7,7 @@ use crate::base::random::{NEXT_WRITTEN, OPEN_WRITTEN, TIME_WRITTEN, scale};
 use crate::base::time::Time;
 use crate::protocol::effect::Environment;
 use crate::protocol::process::{Context, Process, Value};
+use std::fmt;
 use std::time::Duration;
 
 /// Generates the operations of a client.
@@ -31,6 +32,12 @@ pub trait Workload: Value {
 pub struct Draws<'a> {
     environment: &'a mut dyn Environment,
     address: u64,
+}
+
+impl fmt::Debug for Draws<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Draws").finish_non_exhaustive()
+    }
 }
 
 /// The first slots for drawing an operation, and for drawing when it is invoked.

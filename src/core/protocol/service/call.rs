@@ -9,6 +9,7 @@ use crate::protocol::exchange::{Answer, Call, Exchange, Request, TimedOut};
 use crate::protocol::mail::AnyMail;
 use crate::protocol::process::{AnyMessage, Context, Process};
 use std::any::type_name;
+use std::fmt;
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::pin::Pin;
@@ -25,6 +26,12 @@ pub struct PendingCall<R, C = Awaited> {
     call: Option<Box<Open>>,
     caller: C,
     request: PhantomData<fn() -> R>,
+}
+
+impl<R, C> fmt::Debug for PendingCall<R, C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PendingCall").finish_non_exhaustive()
+    }
 }
 
 /// The caller of a [`PendingCall`] that is a future.

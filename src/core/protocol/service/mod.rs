@@ -17,6 +17,7 @@ mod task;
 mod workers;
 
 pub use crate::protocol::exchange::{Call, Exchange, Request, TimedOut};
+#[doc(no_inline)]
 pub use crate::protocol::value::AnyMessage;
 pub use call::{Awaited, PendingCall, Rpc};
 pub use combinators::{join, select};

@@ -24,7 +24,7 @@ pub use cell::{Cell, CellOperation, CellResponse};
 pub use counter::{Counter, CounterOperation, CounterResponse};
 pub use keyed::{Keyed, OnKey};
 pub use log::{Log, LogOperation, LogResponse};
-pub use mutex::{Mutex, MutexOperation, MutexResponse};
+pub use mutex::{Mutex, MutexOperation, MutexResponse, MutexState};
 pub use priority_queue::PriorityQueue;
 pub use queue::Queue;
 pub use queue_operation::{QueueOperation, QueueResponse};

@@ -7,8 +7,8 @@
 //! what they saw. A level holds only if an order exists.
 //!
 //! ```
+//! use netsplit::checker::history::{Datum, History};
 //! use netsplit::checker::transactions::{Isolation, Step, check};
-//! use netsplit::history::{Datum, History};
 //! use netsplit::process::Outcome;
 //!
 //! // Each transaction appends to the list that the other one found empty.
@@ -35,7 +35,7 @@
 //! respects the order of a client's transactions. A witness names the weakest level that was found to fail; to learn whether
 //! a weaker one holds, check that one.
 //!
-//! # Search
+//! # The search
 //!
 //! Reads of a list show the order of its versions, so cycles are found in about linear time. Writes to a register without
 //! a read leave that order open, and so do appends that nobody reads. From snapshot isolation on, such a history is searched.
@@ -180,7 +180,7 @@ pub fn check(history: &TransactionHistory, isolation: Isolation) -> Result<Verdi
     check_within(history, isolation, &Budget::default())
 }
 
-/// Like [`check`], with a budget for the [search](self#search).
+/// Like [`check`], with a budget for the [search](self#the-search).
 ///
 /// # Errors
 /// As for [`check`].
