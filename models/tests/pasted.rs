@@ -271,7 +271,7 @@ fn reads_are_linearizable_seed_0() {
     .run();
 }
 
-/// client: Draw: 7 at 0.02s, which no linearization allows.
+/// client: Draw: 7 at 0.012s, which no linearization allows.
 #[test]
 #[should_panic(expected = "is violated")]
 fn tickets_count_seed_0() {
@@ -281,7 +281,7 @@ fn tickets_count_seed_0() {
     netsplit::check(|seed| {
         let mut sim = tickets_beside_raft(seed);
         *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
+        sim.set_delay(milliseconds(6));
         sim
     })
     .seeds(0..1)
@@ -294,15 +294,17 @@ fn tickets_count_seed_0() {
     .run();
 }
 
-/// key "key": client read Some(Draw) at 0.016192s, but nobody had written it.
+/// key "key": client read Some(Draw) at 0.01s, but nobody had written it.
 #[test]
 #[should_panic(expected = "is violated")]
 fn calls_are_linearizable_seed_0() {
+    use netsplit::network::Network;
     use netsplit::prelude::*;
     // Needs the crate `netsplit`, with the feature `checker`.
     netsplit::check(|seed| {
         let mut sim = inventive_map(seed);
-        sim.network_mut().lose_nothing();
+        *sim.network_mut() = Network::default();
+        sim.set_delay(milliseconds(5));
         sim
     })
     .seeds(0..1)

@@ -87,7 +87,7 @@ fn experiment(set_up: impl Fn(&mut Simulation) + Sync + 'static) -> Experiment<'
     }
 }
 
-/// Fills the cache with a lease, if one is given. Returns the cached value, or else a lease.
+/// Both requests return the cached value, or else a lease.
 #[derive(Clone, Debug, Hash)]
 enum Cache {
     Lookup,
@@ -211,6 +211,9 @@ struct Renew;
 
 impl Request for Renew {
     type Response = bool;
+    fn is_failure(is_granted: &bool) -> bool {
+        !is_granted
+    }
 }
 
 async fn member(node: Node<bool>, metadata: NodeId, version: Version) {

@@ -84,7 +84,7 @@ impl Experiment<'_> {
         let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits };
 
         let minimize = |case: &Case| match sim.world().styles().any(|style| matches!(style, Style::Async)) {
-            true => self.shrink_service(subject, case, violated, sim.world(), shrinking),
+            true => self.shrink_service(subject, case, violated, &sim, shrinking),
             false => shrink(&subject, case, options, progress, is_stopped),
         };
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {

@@ -12,29 +12,32 @@ use super::shrink::{
 };
 use crate::base::caught::caught;
 use crate::base::time::{Duration, Time};
-use crate::faults::fault::Change;
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::Phase;
+use crate::network::{Address, Fate};
 use crate::simulation::Engine;
 use crate::world::World;
 
 /// The max number of runs that look for an earlier violation.
 const MAX_RUNS: u64 = 400;
+/// The number of samples that show the range of delays.
+const DELAYS: u64 = 1_000;
 
 impl Experiment<'_> {
-    /// Shrinks a case of a scenario that begins with `world`. Returns `None` if it does not fail.
+    /// Shrinks a case of a scenario that sets up `sim`. Returns `None` if it does not fail.
     pub(super) fn shrink_service(
         &self,
         subject: Subject<'_>,
         case: &Case,
         violated: &Checked,
-        world: &World,
+        sim: &Engine,
         shrinking: &Shrinking<'_>,
     ) -> Option<Shrunk> {
+        let world = sim.world();
         let (target, heard) = (subject.run)(case, true);
         let (target, bounds) = (target?, Bounds::of(self, case, world));
-        let delays = delays(&heard);
+        let delays = delays(sim, &heard);
         let run = |candidate: &Case, listens| {
             if !is_possible(candidate, case, &bounds, &delays) {
                 return Default::default();
@@ -59,24 +62,28 @@ impl Experiment<'_> {
         if may_shorten {
             search.shorten(&bounds, search.runs + MAX_RUNS.min(budget * 2 / 5));
             if search.best.case != first.case || !first.is_minimal {
-                last = search.minimize(budget, search.limit())?;
+                // It has no result if it is cancelled.
+                last =
+                    search.minimize(budget, search.limit()).unwrap_or(Shrunk { is_minimal: false, ..last });
             }
             last.after.clients -= search.remove_clients();
         }
 
         let Best { case, failure, calls } = search.best;
+        let after =
+            Size { faults: case.faults.len(), edits: case.edits.len(), operations: calls, ..last.after };
         Some(Shrunk {
             case,
             failure,
             before: Size { operations: before, ..first.before },
-            after: Size { operations: calls, ..last.after },
+            after,
             runs: search.runs,
             is_minimal: last.is_minimal,
         })
     }
 }
 
-/// Returns whether the sweep of the `original` case could have a run like `case`. Its messages have had these `delays`.
+/// Returns whether the sweep of the `original` case could have a run like `case`. Its network has these `delays`.
 fn is_possible(case: &Case, original: &Case, bounds: &Bounds, delays: &[Duration]) -> bool {
     let is_bounded = |spell: &Spell| {
         let lasted = |other: &Spell| other.until.is_none() && other.fault.kind() == spell.fault.kind();
@@ -91,12 +98,14 @@ fn is_possible(case: &Case, original: &Case, bounds: &Bounds, delays: &[Duration
         && (is_usual || case.base == original.base)
 }
 
-/// Returns the delays of all messages, in ascending order.
-fn delays(heard: &Heard) -> Vec<Duration> {
-    let mut delays = Vec::from_iter(heard.delays.iter().filter_map(|edit| match edit.change {
-        Change::Delay(delay) => Some(delay),
-        _ => None,
-    }));
+/// Returns a sample of the delays on the links that a run has used, in ascending order.
+fn delays(sim: &Engine, heard: &Heard) -> Vec<Duration> {
+    let mut delays = Vec::new();
+    for (number, message) in (1..=DELAYS).zip(heard.messages.iter().cycle()) {
+        if let Fate::Arrives { after, .. } = sim.drawn_fate(Address { number, ..message.address }) {
+            delays.push(Duration::from_nanos(after));
+        }
+    }
     delays.sort_unstable();
     delays
 }
@@ -170,7 +179,8 @@ impl Search<'_> {
             if self.runs >= budget || self.best.calls <= 1 || (self.shrinking.is_stopped)() {
                 return;
             }
-            let seed = if attempt < EARLIER.len() as u64 { kept.case.seed } else { attempt };
+            let other = kept.case.seed.wrapping_mul(1_000).wrapping_add(attempt);
+            let seed = if attempt < EARLIER.len() as u64 { kept.case.seed } else { other };
             if seed != kept.case.seed && (is_aimed || !self.allows(seed)) {
                 continue;
             }

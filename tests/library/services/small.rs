@@ -219,8 +219,7 @@ fn a_kept_reply_is_found_among_the_replies_to_other_requests() {
 fn a_target_can_capture() {
     let name = String::from("server");
     let sweep = netsplit::check(|seed| unwrapping(seed, 1)).faults(nemesis::pauses().at("victim"));
-    let small = shrunk(&sweep.target("victim", move |world| world.find(&name)));
-    assert_has(&small.shrunk.case.to_string(), "pause n0");
+    assert_has(&panic_of(|| sweep.target("victim", move |world| world.find(&name)).run()), "pause server at");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Gives the seeds of a [`Sweep`] to the driver, and collects the results.
 
+use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::check::driver::{Counted, Driver, Ending, Event, FailFast, Job, Outcome, Remark};
 use crate::check::experiment::{Run, Stop, Trial};
@@ -85,8 +86,10 @@ impl Sweep<'_> {
         assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
         let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
         for target in nemesis.iter().flat_map(Nemesis::targets) {
+            // If the scenario panics, its runs report that.
+            let is_known = caught(|| (self.experiment.scenario)(0).target(target, targets).is_some());
             assert!(
-                targets.iter().any(|(name, _)| name == target),
+                is_known.unwrap_or(true),
                 "check: the nemesis is aimed at `{target}`: no target has this name; \
                  add one with `.target(\"{target}\", find)`"
             );

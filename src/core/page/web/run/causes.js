@@ -116,7 +116,7 @@ export function causesOf(known, step, others) {
     if (status) for (const before of pathTo(known, recording.step[status.row])) steps.add(before);
   }
   const opposing = others.length ? others : [...contradicted(known, step), ...sameField(recording, step)];
-  for (const other of opposing) for (const at of pathTo(known, other)) steps.add(at);
+  for (const other of [...opposing, ...writesBesideParts(recording, path)]) for (const at of pathTo(known, other)) steps.add(at);
   const { first, node, time } = recording;
   const begin = time[first[Math.min(...steps)]];
   const nodes = new Set([...steps].map((at) => node[first[at]]));
@@ -129,6 +129,22 @@ export function causesOf(known, step, others) {
   }
   for (const at of steps) if (at !== step && isWithinPart(known, at)) steps.delete(at);
   return steps;
+}
+
+/**
+ * Returns the last change of each node before its steps on a path, such as the write that a cache serves. Only runs with folded parts
+ * have room for them.
+ * @param {Recording} recording
+ * @param {number[]} path
+ */
+function writesBesideParts({ first, kind, node, nodes, step }, path) {
+  if (!nodes.some(({ folded }) => folded)) return [];
+  return path.flatMap((at) => {
+    const own = node[first[at]];
+    let row = first[at];
+    while (row >= 0 && (kind[row] !== ROW.field || node[row] !== own)) row--;
+    return row < 0 || nodes[own].folded || kind[first[step[row]]] === ROW.started ? [] : [step[row]];
+  });
 }
 
 /**
