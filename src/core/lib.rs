@@ -90,13 +90,15 @@ pub mod guide;
 mod judging;
 pub mod network;
 pub mod observe;
-#[doc(hidden)]
-pub mod page;
 #[cfg(feature = "plot")]
 pub mod plot;
 mod protocol;
 pub mod simulation;
-#[doc(hidden)]
+
+// `simulation` shows their items. Rustdoc's JSON would lose those, so `.ci/compatibility` needs the modules visible.
+#[cfg_attr(not(api_listing), doc(hidden))]
+pub mod page;
+#[cfg_attr(not(api_listing), doc(hidden))]
 pub mod world;
 
 pub use base::{ENGINE, InvalidValue, distribution};

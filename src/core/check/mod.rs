@@ -32,7 +32,6 @@ mod released;
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod report;
 mod reproduce;
-#[doc(hidden)]
 pub mod scene;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
@@ -63,7 +62,6 @@ pub use crate::judging::property::{Answer, Phase, Property, When};
 pub use released::{Report, Small, Violation, Way};
 #[doc(hidden)]
 pub use released::{opening, spread};
-#[doc(inline)]
 pub use scene::Scene;
 
 use crate::base::caught::caught;
