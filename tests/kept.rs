@@ -111,7 +111,7 @@ fn service(edits: &str) -> netsplit::check::Sweep<'_> {
             node.write("keys", &order);
             node.sync().await;
         };
-        node.serve(charge).await;
+        node.server(charge).await;
     };
     let relay = async move |node: Node| {
         for order in 1.. {

@@ -26,7 +26,7 @@ impl Specification for Counts {
 fn proxied(seed: u64) -> Simulation {
     let mut sim = Simulation::new(seed);
     let server = sim.add("server", counter());
-    let proxy = Async::new(move |node| node.serve(async move |Add| node.call(server, Add).await.unwrap()));
+    let proxy = Async::new(move |node| node.server(async move |Add| node.call(server, Add).await.unwrap()));
     let proxy = sim.add("proxy", proxy);
     sim.add_client_running("client", Async::new(async move |node| _ = node.call(proxy, Add).await));
     sim
