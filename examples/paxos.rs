@@ -10,16 +10,19 @@ impl Request for Ballot {
     type Response = (u32, Option<(u32, u32)>);
 }
 
-async fn vote(node: Node, Ballot(ballot, value): Ballot) -> (u32, Option<(u32, u32)>) {
-    let (mut promised, mut voted) = node.read("state").unwrap().unwrap_or((0, None));
-    if ballot >= promised {
-        (promised, voted) = (ballot, value.map(|value| (ballot, value)).or(voted));
-        node.write("state", &(promised, voted));
-    }
-    if std::env::var("BUG").is_err() {
-        node.sync().await;
-    }
-    (promised, voted)
+async fn acceptor(node: Node) {
+    node.server(async move |Ballot(ballot, value)| {
+        let (mut promised, mut voted) = node.read("state").unwrap().unwrap_or((0, None));
+        if ballot >= promised {
+            (promised, voted) = (ballot, value.map(|value| (ballot, value)).or(voted));
+            node.write("state", &(promised, voted));
+        }
+        if std::env::var("BUG").is_err() {
+            node.sync().await;
+        }
+        (promised, voted)
+    })
+    .await
 }
 
 async fn proposer(node: Node<Option<u32>>, own: u32) {
@@ -45,7 +48,7 @@ fn proposers_agree() {
     let chose = |world: &World, value| world.each::<Async<Option<u32>>>().any(|it| **it == Some(value));
     netsplit::check(|seed| {
         let mut sim = Simulation::new(seed);
-        sim.add_group("acceptor", 3, |_, _| Async::new(|node| node.server(move |it| vote(node, it))));
+        sim.add_group("acceptor", 3, |_, _| Async::new(acceptor));
         sim.add_client_running("ann", Async::with_state(None, |node| proposer(node, 1)));
         sim.add_client_running("bob", Async::with_state(None, |node| proposer(node, 2)));
         sim

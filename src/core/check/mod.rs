@@ -203,7 +203,8 @@ impl<'a> Sweep<'a> {
 
     /// Generates random faults from `nemesis` for each seed, in place of an earlier one: [`Nemesis::and`] combines them.
     ///
-    /// The first phase lasts until its end, or for the [`duration`](Self::duration). Only a longer [`Nemesis::until`] extends that.
+    /// The first phase lasts until its end, or for the [`duration`](Self::duration). If that contradicts a longer
+    /// [`Nemesis::until`], the later call counts.
     #[must_use]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
         let has_end = nemesis.has_end();

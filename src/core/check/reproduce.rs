@@ -7,7 +7,6 @@ use crate::base::time::{Time, seconds};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
-use crate::protocol::process::Style;
 
 impl Experiment<'_> {
     /// Returns the parameters of a run that is to violate `violated` again. If the property must always hold, the run ends
@@ -83,7 +82,7 @@ impl Experiment<'_> {
         let phase = self.phase_of(&violated.name);
         let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits };
 
-        let minimize = |case: &Case| match sim.world().styles().any(|style| matches!(style, Style::Async)) {
+        let minimize = |case: &Case| match sim.world().has_async_nodes() {
             true => self.shrink_service(subject, case, violated, &sim, shrinking),
             false => shrink(&subject, case, options, progress, is_stopped),
         };

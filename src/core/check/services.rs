@@ -5,7 +5,6 @@
 //! violation happen earlier.
 
 use super::experiment::{End, Experiment, Stop, Trial};
-use super::overtime::CLIENTS_FINISH;
 use super::regressions::{Bounds, EARLIER};
 use super::shrink::{
     Base, Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Size, Spell, Subject, shrink,
@@ -55,7 +54,7 @@ impl Experiment<'_> {
         let best = Best { case: case.clone(), failure: target.clone(), calls: before };
         let mut search = Search { experiment: self, subject, violated, world, shrinking, best, runs: 0 };
         let budget = shrinking.options.runs;
-        let may_shorten = has_clients && (self.is_unsafe(violated) || violated.name == CLIENTS_FINISH);
+        let may_shorten = has_clients && self.is_unsafe(violated);
 
         let first = search.minimize(if may_shorten { budget.div_ceil(2) } else { budget }, Time::MAX)?;
         let mut last = first.clone();
@@ -163,7 +162,7 @@ impl Search<'_> {
     /// Returns the time by which a smaller case fails. It leaves room for rounding.
     fn limit(&self) -> Time {
         let time = self.best.failure.time;
-        if self.violated.name == CLIENTS_FINISH { Time::MAX } else { time + time.since(Time::ZERO) / 20 }
+        time + time.since(Time::ZERO) / 20
     }
 
     /// Tries the faults at earlier events, under the same seed and then under others, up to run number `budget`.
@@ -171,9 +170,13 @@ impl Search<'_> {
         let (experiment, name) = (self.experiment, &self.violated.name);
         let Ok(kept) = experiment.keep(&self.best.case, name) else { return };
 
-        // Under another seed, a target may be another node.
+        // At another time, a target may be another node, and a planned fault is not the user's any more.
         let allowed = experiment.faults.allowed(self.world);
-        let is_aimed = !kept.case.faults.iter().all(|spell| allowed.permits(&spell.fault));
+        let is_planned =
+            |spell: &Spell| experiment.faults.plan.iter().any(|it| it.fault.kind() == spell.fault.kind());
+        if kept.case.faults.iter().any(|spell| !allowed.permits(&spell.fault) || is_planned(spell)) {
+            return;
+        }
 
         for (attempt, percent) in (0..budget).zip(EARLIER.into_iter().cycle()) {
             if self.runs >= budget || self.best.calls <= 1 || (self.shrinking.is_stopped)() {
@@ -181,7 +184,7 @@ impl Search<'_> {
             }
             let other = kept.case.seed.wrapping_mul(1_000).wrapping_add(attempt);
             let seed = if attempt < EARLIER.len() as u64 { kept.case.seed } else { other };
-            if seed != kept.case.seed && (is_aimed || !self.allows(seed)) {
+            if seed != kept.case.seed && !self.allows(seed) {
                 continue;
             }
 

@@ -3,7 +3,7 @@
 //! Triggers stay active while the rest shrinks, so their faults happen only when their conditions hold. Then the case lists the
 //! faults that it needs, and cancels the triggers.
 
-use super::experiment::Experiment;
+use super::experiment::{Experiment, Stop, Trial};
 use super::shrink::{Case, Redraw, Shrunk, Spell};
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
@@ -23,6 +23,25 @@ impl Experiment<'_> {
         let mut shrunk = shrink(&rest)?;
         shrunk.before.faults += triggered.len();
         Some(self.list_triggered(shrunk.clone(), violated).unwrap_or(shrunk))
+    }
+
+    /// Returns a case with active triggers in place of their faults, for a regression test. After a fix, the conditions may hold at
+    /// other times, and a fault at the old time could fail a correct system.
+    pub(super) fn with_triggers(&self, listed: &Case, check: &str) -> Case {
+        let mut case = listed.clone();
+        case.redraws.retain(|redraw| *redraw != Redraw::NO_TRIGGERS);
+        if case == *listed {
+            return case;
+        }
+
+        let fails = |case: &Case| {
+            let run = self
+                .run_with_ids(&Trial { stop: Stop::At(check), ..Trial::case(case) }, &mut Engine::detach_all);
+            run.is_ok_and(|(_, checks)| checks.iter().any(|it| it.name == check && !it.holds()))
+        };
+        // The triggered faults are listed last.
+        let prefix = |count: usize| Case { faults: case.faults[..count].to_vec(), ..case.clone() };
+        (0..=case.faults.len()).map(prefix).find(fails).unwrap_or_else(|| listed.clone())
     }
 
     /// Returns `None` if there is nothing to list, or if the violation needs the triggers themselves.

@@ -86,20 +86,20 @@ impl Experiment<'_> {
     /// # Errors
     /// Returns a failed check if the scenario cannot be set up.
     pub fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
-        let Some(difference) = self.first_difference(trial, false, &|_| {})? else { return Ok(None) };
+        let Some(difference) = self.first_difference(trial, false, [&|_| {}; 2])? else { return Ok(None) };
         // Details only locate a difference. If nothing else differs, they do not count.
-        Ok(self.first_difference(trial, true, &|_| {})?.or(Some(difference)))
+        Ok(self.first_difference(trial, true, [&|_| {}; 2])?.or(Some(difference)))
     }
 
-    /// `change` prepares the second run.
+    /// Each of `changes` prepares one run.
     pub(super) fn first_difference(
         &self,
         trial: &Trial<'_>,
         in_detail: bool,
-        change: &dyn Fn(&mut Engine),
+        changes: [&dyn Fn(&mut Engine); 2],
     ) -> Result<Option<Difference>, Checked> {
-        let (one, sim) = self.transcript(trial, in_detail, &|_| {})?;
-        let (other, _) = self.transcript(trial, in_detail, change)?;
+        let (one, sim) = self.transcript(trial, in_detail, changes[0])?;
+        let (other, _) = self.transcript(trial, in_detail, changes[1])?;
         let differs = |place: &usize| one.get(*place) != other.get(*place);
         let Some(place) = (0..one.len().max(other.len())).find(differs) else { return Ok(None) };
         let found = [one.get(place), other.get(place)];

@@ -141,6 +141,8 @@ pub struct Unfinished {
     pub(crate) at: &'static std::panic::Location<'static>,
     /// Whether a timer is going to wake it.
     pub(crate) is_sleeping: bool,
+    /// Whether it has asked if the run is draining.
+    pub(crate) awaits_drain: bool,
 }
 
 /// The part of a fault that the node itself carries out. See [`Process::on_notice`].

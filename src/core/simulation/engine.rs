@@ -320,9 +320,9 @@ impl Engine {
         self.processing.insert(role.to_string(), time);
     }
 
-    /// See [`World::restart_like`].
-    pub(crate) fn restart_like(&mut self, twin: &Engine) {
-        self.world.restart_like(&twin.world);
+    /// See [`World::isolate_memory`].
+    pub(crate) fn isolate_memory(&mut self, twin: &dyn Fn() -> Engine, is_volatile: bool) {
+        self.world.isolate_memory(&|| twin().world.clone(), is_volatile, &*self.mail);
     }
 
     /// Overrides the fate of a message that has not been sent yet.

@@ -147,16 +147,6 @@ impl World {
         self.styles().any(|style| matches!(style, Style::Async))
     }
 
-    /// See [`Process::may_keep_memory`](crate::process::Process::may_keep_memory).
-    pub(crate) fn servers_may_keep_memory(&self) -> bool {
-        self.roster.servers_may_keep_memory()
-    }
-
-    /// Makes restarts begin with the processes that were added to `twin`, which has the same nodes.
-    pub(crate) fn restart_like(&mut self, twin: &World) {
-        self.roster = twin.roster.clone();
-    }
-
     /// Returns the state of the process as it was added.
     pub(crate) fn initial_state(&self, node: NodeId) -> String {
         format!("{:?}", self.roster.process(node.index()).process())

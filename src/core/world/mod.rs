@@ -11,6 +11,7 @@ mod health;
 mod inspect;
 mod links;
 mod lookups;
+mod memory;
 mod node;
 mod process;
 mod roster;

@@ -202,10 +202,16 @@ impl Roster {
         group.key.of(group.index + at)
     }
 
-    pub(super) fn servers_may_keep_memory(&self) -> bool {
-        self.groups
-            .iter()
-            .any(|Placed { group, .. }| !group.client && group.initial_processes.may_keep_memory())
+    /// Returns the indices of the groups of servers that [may keep memory](Process::may_keep_memory).
+    pub(super) fn groups_with_memory(&self) -> Vec<usize> {
+        let has_memory = |group: &Group| !group.client && group.initial_processes.may_keep_memory();
+        (0..self.groups.len()).filter(|index| has_memory(&self.groups[*index].group)).collect()
+    }
+
+    /// Replaces a group by that of `twin`, and returns its nodes.
+    pub(super) fn adopt(&mut self, group: usize, twin: &Roster) -> Range<usize> {
+        self.groups[group] = twin.groups[group].clone();
+        self.groups[group].nodes.clone()
     }
 
     /// Returns the initial process of `node`, without timers.

@@ -5,9 +5,11 @@ mod socket;
 use crate::names::address;
 use netsplit::process::Value;
 use netsplit::service::Node;
+use netsplit::simulation::programs::{Contact, Reach};
 use netsplit_linux::internal::TcpStack;
 use socket::Socket;
 use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// A TCP connection of an async node, with the errors and timeouts that a program would get. Dropping it closes the connection.
 #[derive(Debug)]
@@ -24,7 +26,13 @@ impl TcpStream {
     pub async fn connect<S: Value>(node: Node<S>, host: &str, port: u16) -> io::Result<TcpStream> {
         let to = (address(node.find(host)), port).into();
         let socket = Socket::open(node);
-        socket.call(|stack, number| stack.connect(number, to)).await?;
+
+        report(node, Contact::new(Reach::Connecting, format!("{host}:{port}: no answer")));
+        if let Err(error) = socket.call(|stack, number| stack.connect(number, to)).await {
+            report(node, Contact::new(Reach::NotConnected, format!("{host}:{port}: {}", error.kind())));
+            return Err(error);
+        }
+        report(node, Contact::new(Reach::Connected, ""));
         Ok(TcpStream { socket, unread: Vec::new() })
     }
 
@@ -61,6 +69,16 @@ impl TcpStream {
             }
             self.unread.extend(data);
         }
+    }
+}
+
+/// Reports how far the node has got, so that a sweep does not pass if its client never connects.
+fn report<S: Value>(node: Node<S>, contact: Contact) {
+    let furthest = node.local(Arc::<Mutex<Reach>>::default);
+    let mut furthest = furthest.lock().unwrap_or_else(PoisonError::into_inner);
+    if contact.reach > *furthest {
+        *furthest = contact.reach;
+        node.report_fact(contact);
     }
 }
 

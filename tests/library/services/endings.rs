@@ -56,17 +56,32 @@ fn a_stuck_client_fails_with_its_line_although_other_tasks_go_on() {
 }
 
 #[test]
-fn endless_clients_pass() {
-    #[derive(Clone, Debug, Hash)]
-    struct Callback;
-    impl Request for Callback {
-        type Response = ();
+fn clients_that_drain_serve_or_sleep_for_long_reach_their_last_assertion() {
+    let draining = Async::new(async |node| {
+        while !node.is_draining() {
+            node.sleep(milliseconds(100)).await;
+        }
+        panic!("the end");
+    });
+    let serving = Async::new(async |node| {
+        select(node.server(async |super::Add| 0), node.sleep(seconds(15))).await;
+        panic!("the end");
+    });
+    let sleeping = Async::new(async |node| {
+        node.sleep(seconds(600)).await;
+        panic!("the end");
+    });
+    for client in [draining, serving, sleeping] {
+        assert!(violation(sweep(true, client).seeds(0..100)).contains("the end"));
     }
+}
 
+#[test]
+fn endless_clients_pass() {
     let clients = [
         Async::new(tick),
         Async::new(async |node| node.spawn(tick(node)).await),
-        Async::new(|node| node.server(async |Callback| ())),
+        Async::new(|node| node.server(async |super::Add| 0)),
         Async::new(|_| std::future::pending()),
     ];
     for client in clients {

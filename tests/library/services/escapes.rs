@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 type Memory = Arc<Mutex<Counter>>;
 
-/// The client also reads the memory, as a test reads what it has recorded.
+/// The client also uses the memory, as a test uses a recorder or a switch.
 fn sweep(answer: fn(&Memory) -> u64) -> Sweep<'static> {
     let scenario = move |seed| {
         let mut sim = Simulation::new(seed);
@@ -18,7 +18,7 @@ fn sweep(answer: fn(&Memory) -> u64) -> Sweep<'static> {
             for _ in 0..20 {
                 node.sleep(milliseconds(200)).await;
                 _ = node.call(server, Add).await;
-                node.state(|seen| *seen = recorded.lock().unwrap().total);
+                node.state(|seen| *seen = recorded.lock().unwrap().add());
             }
         });
         sim.add_client_running("client", client);
@@ -39,7 +39,8 @@ fn memory_that_survives_a_crash_fails_unless_it_is_allowed() {
 }
 
 #[test]
-fn a_server_may_record_for_the_test() {
+fn a_server_may_record_for_the_test_and_read_its_switch() {
+    sweep(|memory| memory.lock().unwrap().total).run();
     sweep(|memory| memory.lock().unwrap().add().min(1)).run();
 }
 

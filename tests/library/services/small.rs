@@ -44,8 +44,9 @@ impl<const UNKNOWN: bool> Specification for Forward<UNKNOWN> {
 
 fn add_gateway<const UNKNOWN: bool>(sim: &mut Simulation, timeout: Duration) -> NodeId {
     let server = sim.add("server", counter());
-    let gateway =
-        move |node: Node| node.server(move |_: Forward<UNKNOWN>| node.call(server, Add).timeout(timeout));
+    let gateway = move |node: Node| {
+        node.server(async move |_: Forward<UNKNOWN>| node.call(server, Add).timeout(timeout).await)
+    };
     sim.add("gateway", Async::new(gateway)).id()
 }
 
@@ -238,7 +239,12 @@ fn a_shrunk_case_lists_the_triggered_faults_that_it_needs() {
     let case: Case = small.shrunk.case.to_string().parse().unwrap();
     assert_eq!(case, small.shrunk.case);
     assert_eq!(Vec::from_iter(case.faults.iter().map(|it| &it.fault)), [&Fault::Crash(server)]);
-    assert_has(&small.test, "sim.cancel_triggers();");
+    for test in [&small.test, &keep(&experiment(scenario), &case)] {
+        assert!(
+            !test.contains("cancel") && !test.to_lowercase().contains("crash"),
+            "the triggers decide in:\n{test}"
+        );
+    }
 
     assert_has(&panic_of(|| pasted(scenario, &case).run()), "TimedOut");
     assert!(fails_again(&experiment(scenario), &keep(&experiment(scenario), &case)));

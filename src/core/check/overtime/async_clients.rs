@@ -14,6 +14,9 @@ pub(crate) const CLIENTS_FINISH: &str = "all clients finish";
 /// Reading the tasks of all clients takes longer than an event.
 const EVENTS_PER_LOOK: usize = 16;
 
+/// The last of so many seeds waits longer, to tell slow clients from load generators. A low seed would often have to be shrunk.
+const SEEDS_PER_LONG_WAIT: u64 = 100;
+
 /// Tells the judge if a client is stuck. Each gets at least `within`.
 pub(crate) fn finish_clients(
     sim: &mut Engine,
@@ -29,6 +32,7 @@ pub(crate) fn finish_clients(
     }
 
     sim.end_random_faults();
+    let waits_long = sim.seed() % SEEDS_PER_LONG_WAIT == SEEDS_PER_LONG_WAIT - 1;
     let mut patience = Patience::new(sim, judge.events());
     let mut clients: Vec<(NodeId, Unfinished, Moment)> =
         unfinished.into_iter().map(|(node, state)| (node, state, patience.now)).collect();
@@ -47,8 +51,11 @@ pub(crate) fn finish_clients(
                 if is_overdue && !state.is_sleeping && sim.world().is_whole() {
                     judge.stuck.get_or_insert_with(|| describe(*node, state, sim, &patience, *since));
                 }
-                !(is_active && patience.is_endless(within))
+                !(is_active && patience.is_endless(within, waits_long))
             });
+            if clients.iter().any(|(_, state, _)| state.awaits_drain) {
+                sim.stop_clients();
+            }
         }
         if judge.stuck.is_some() || clients.is_empty() || patience.is_at_rest() || patience.is_spent() {
             return;

@@ -98,9 +98,10 @@ impl Patience {
     }
 
     /// Returns whether a client that is still active counts as endless. Each run with a load generator takes this long.
-    pub(super) fn is_endless(&self, within: Duration) -> bool {
+    pub(super) fn is_endless(&self, within: Duration, waits_long: bool) -> bool {
         let (time, events) = (self.now.time - self.start.time, self.now.events);
-        time >= within && (events >= self.stable_events || time >= LONG_WAIT)
+        let enough = if waits_long { MANY_EVENTS } else { self.stable_events };
+        time >= within && (events >= enough || time >= LONG_WAIT)
     }
 
     pub(super) fn is_spent(&self) -> bool {

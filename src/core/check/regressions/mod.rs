@@ -78,6 +78,7 @@ impl Experiment<'_> {
     /// # Errors
     /// If the case does not fit the scenario.
     pub fn keep(&self, case: &Case, property: &str) -> Result<Kept, Misfit> {
+        let case = &self.with_triggers(case, property);
         let (run, timeline) = self.run_timed(&Trial { stop: Stop::At(property), ..Trial::case(case) })?;
         let violated = run.checks.into_iter().find(|check| check.name == property);
         Ok(Kept {

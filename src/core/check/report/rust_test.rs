@@ -27,6 +27,7 @@ struct Selection {
 impl Sweep<'_> {
     /// Returns the test as source code.
     pub(crate) fn as_test(&self, case: &Case, failure: &Failure) -> String {
+        let case = &self.experiment.with_triggers(case, &failure.property);
         let Selection { properties, promises } = self.needed(case, failure).unwrap_or_default();
         let features = if promises.is_empty() { "its default features" } else { "the feature `checker`" };
         let mut lines = vec![format!("// Needs the crate `netsplit`, with {features}.")];

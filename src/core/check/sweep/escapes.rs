@@ -13,7 +13,7 @@ const SURVIVES: &str = "its function captures something like an Arc<Mutex>, so c
      function, or use node.state()";
 
 impl Sweep<'_> {
-    /// Repeats at most a fifth of the seeds that have `passed`, and restarts their nodes with functions that have never run.
+    /// Repeats at most a fifth of the seeds that have `passed`.
     #[track_caller]
     pub(super) fn assert_no_escape(&self, passed: u64) {
         if self.allows_escapes || passed < 5 {
@@ -24,32 +24,37 @@ impl Sweep<'_> {
             return;
         }
 
-        let count = if sim.world().servers_may_keep_memory() { SEEDS_WITH_MEMORY } else { SEEDS };
-        let mut seeds = self.seeds.start..self.seeds.start + count.min(passed / 5);
-        if let Some(escape) = seeds.find_map(|seed| self.escape(seed)) {
+        let seeds = |count: u64| self.seeds.start..self.seeds.start + count.min(passed / 5);
+        let with_memory = if sim.world().servers_may_keep_memory() { SEEDS_WITH_MEMORY } else { 0 };
+        let escape = seeds(SEEDS).find_map(|seed| self.nondeterminism(seed));
+        if let Some(escape) =
+            escape.or_else(|| seeds(with_memory).find_map(|seed| self.surviving_memory(seed)))
+        {
             let advice = "if this is intended, call `.allow_escapes()`";
             terminal::fail(&Document::from(format!("netsplit: {escape}\n  {advice}")));
         }
     }
 
-    fn escape(&self, seed: u64) -> Option<String> {
-        let trial = Trial::of(seed);
-        let forget = |sim: &mut Engine| sim.restart_like(&(self.experiment.scenario)(seed));
-        let usual = self.signature(&trial, &|_| {});
-        if usual == self.signature(&trial, &forget) {
+    fn nondeterminism(&self, seed: u64) -> Option<String> {
+        let signature = || self.signature(&Trial::of(seed), &|_| {});
+        (signature() != signature()).then(|| self.describe_nondeterminism(seed))
+    }
+
+    /// Both runs cut the servers off from other nodes' memory, since a test may well share a recorder or a switch with them.
+    fn surviving_memory(&self, seed: u64) -> Option<String> {
+        let (trial, twin) = (Trial::of(seed), || (self.experiment.scenario)(seed));
+        let keeps = |sim: &mut Engine| sim.isolate_memory(&twin, false);
+        let forgets = |sim: &mut Engine| sim.isolate_memory(&twin, true);
+        if self.signature(&trial, &keeps) == self.signature(&trial, &forgets) {
             return None;
         }
 
         // Two runs may agree by chance.
-        if (0..5).any(|_| usual != self.signature(&trial, &|_| {})) {
-            return Some(self.describe_nondeterminism(seed));
+        if let Some(nondeterminism) = (0..5).find_map(|_| self.nondeterminism(seed)) {
+            return Some(nondeterminism);
         }
 
-        // A client may well read what the test has recorded in a server.
-        let difference = self.experiment.first_difference(&trial, true, &forget).ok()??;
-        let sim = (self.experiment.scenario)(seed);
-        let world = sim.world();
-        world.ids().find(|node| world.name(*node) == difference.node && !world.is_client(*node))?;
+        let difference = self.experiment.first_difference(&trial, true, [&keeps, &forgets]).ok()??;
         Some(format!(
             "a node keeps memory through a crash: seed {seed} runs differently if it is erased\n{}\n  {SURVIVES}",
             twice::locate(&difference)

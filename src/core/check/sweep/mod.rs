@@ -70,6 +70,9 @@ impl Sweep<'_> {
         }
         self.assert_evidence(&tally, extent);
         self.assert_no_escape(tally.seeds);
+        if !tally.unfinished.is_empty() && !replay::is_generated() {
+            terminal::warn(&summary::describe_unfinished(&tally));
+        }
         if extent == Extent::Whole {
             terminal::say(&self.summary(&tally, &remarks));
         }

@@ -101,21 +101,15 @@ impl Sweep<'_> {
         let count = |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         let (passed, others): (Vec<_>, Vec<_>) =
             tally.checks.iter().partition(|it| it.verdict() == Verdict::Holds);
-        let mut parts = vec![format!(
-            "{} passed under {}",
-            count(passed.len() as u64, "check"),
-            count(tally.seeds, "seed")
-        )];
+        let result = match passed.len() {
+            0 => "nothing panicked".to_string(),
+            checks => format!("{} passed", count(checks as u64, "check")),
+        };
+        let mut parts = vec![format!("{result} under {}", count(tally.seeds, "seed"))];
         for check in passed.iter().filter(|check| check.exercised < tally.seeds) {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
         parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
-        if !tally.unfinished.is_empty() {
-            let clients = quoted(tally.unfinished.keys().map(String::as_str));
-            parts.push(format!(
-                "{clients} did not return: use within() to wait longer, or endless() not to wait"
-            ));
-        }
 
         let kinds = tally.faults.keys().map(String::as_str);
         let (inert, effective): (Vec<&str>, Vec<&str>) =
@@ -143,6 +137,15 @@ impl Sweep<'_> {
         );
         format!("netsplit: {}", parts.join("; ")).into()
     }
+}
+
+/// Names the async clients that a passing sweep has taken for load generators.
+#[track_caller]
+pub(super) fn describe_unfinished(tally: &Tally) -> Document {
+    let (at, clients) = (std::panic::Location::caller(), quoted(tally.unfinished.keys().map(String::as_str)));
+    let advice = "within() waits longer, and endless() declares a load generator";
+    format!("netsplit: warning: {at}: {clients} did not return, so later assertions never ran; {advice}")
+        .into()
 }
 
 pub(crate) fn describe_stuck(seed: u64) -> String {

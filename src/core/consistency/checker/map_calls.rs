@@ -89,7 +89,9 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
     /// Returns whether some call has observed the map. Writes alone are always linearizable.
     pub(crate) fn is_observed(&self, calls: &History<AnyMessage, AnyMessage>) -> bool {
         let answered = calls.operations().iter().filter(|call| call.response.is_some());
-        answered.filter_map(|call| self.access(call)).any(|access| !matches!(access, MapAccess::Write(..)))
+        answered
+            .filter_map(|call| self.access(call))
+            .any(|access| matches!(access, MapAccess::Read(..) | MapAccess::CompareAndSet(.., Some(_))))
     }
 
     pub(crate) fn linearizable(&self, calls: &History<AnyMessage, AnyMessage>) -> Verdict {

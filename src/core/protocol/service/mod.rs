@@ -11,7 +11,8 @@ pub mod map;
 mod node;
 mod process;
 mod runtime;
-mod server;
+// Not re-exported: users import `service::*` beside a `Server` of their own.
+pub mod server;
 mod slab;
 mod task;
 mod workers;
@@ -24,5 +25,4 @@ pub use combinators::{join, select};
 pub use node::Node;
 pub use process::Async;
 pub use runtime::Wakeup;
-pub use server::{Handler, Server};
 pub use task::Task;

@@ -200,11 +200,11 @@ impl<S: Value> Node<S> {
 
     /// Returns whether a client must begin no more work. See [`Context::is_draining`](crate::process::Context::is_draining).
     ///
-    /// A client that asks counts as [endless](super::Async::endless).
+    /// If a client asks, a sweep drains before it waits for that client to return.
     #[track_caller]
     pub fn is_draining(self) -> bool {
         with(|runtime| {
-            runtime.is_endless = true;
+            runtime.awaits_drain = true;
             runtime.forecast.is_draining
         })
     }
@@ -292,6 +292,13 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn note(self, text: impl Display) {
         observe(&|| Other::Note(names::note(&text)));
+    }
+
+    /// See [`Context::report_fact`](crate::process::Context::report_fact).
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn report_fact(self, fact: impl Value) {
+        observe(&|| Other::Fact(fact.to_shared()));
     }
 
     /// Sets the gauge `name` of this node. See [`Context::gauge`](crate::process::Context::gauge).

@@ -84,8 +84,10 @@ pub(super) struct Runtime {
     pub(super) locals: Vec<Arc<dyn Any + Send + Sync>>,
     /// The waits that the sync in progress ends. Those that begin later need the next one.
     syncing: Option<Vec<usize>>,
-    /// Whether a task has asked when to stop, as load generators do, or the main function serves.
-    pub(super) is_endless: bool,
+    /// Whether the main function has polled a server.
+    pub(super) is_serving: bool,
+    /// Whether a task has asked when to stop, as load generators do.
+    pub(super) awaits_drain: bool,
     /// The wakers of combinators that are to be woken.
     pub(super) woken: Vec<Waker>,
     /// Whether something outside the node has woken a task.
@@ -186,7 +188,8 @@ impl Runtime {
             pools: Vec::new(),
             locals: Vec::new(),
             syncing: None,
-            is_endless: false,
+            is_serving: false,
+            awaits_drain: false,
             woken: Vec::new(),
             is_disturbed: Arc::default(),
             is_ending: false,
@@ -353,9 +356,11 @@ impl Runtime {
 
     /// Returns the state of the main function, which must not have returned, unless it is evidently not meant to.
     pub(super) fn unfinished(&self) -> Option<Unfinished> {
-        let main = self.tasks.get(0).filter(|_| !self.is_endless)?;
+        let main = self.tasks.get(0)?;
 
-        let receivers = self.inbox.receivers.iter().map(|it| (&it.waiter, false));
+        // A server is meant to wait for messages for ever.
+        let receivers =
+            self.inbox.receivers.iter().filter(|_| !self.is_serving).map(|it| (&it.waiter, false));
         let waits = self.waits.iter().filter(|(_, wait)| !matches!(wait.kind, Kind::Join(_)));
         let waits = waits.map(|(_, wait)| (&wait.waiter, matches!(wait.kind, Kind::Sleep | Kind::Timeout)));
         let mut waiters: Vec<(&Waiter, bool)> = receivers.chain(waits).collect();
@@ -367,12 +372,13 @@ impl Runtime {
         } else if main.has_lent_waker() || self.waits.iter().any(|(_, wait)| wait.waiter.task == 0) {
             steps = self.tasks.iter().map(|(_, task)| task.polls).sum();
         } else {
-            // It awaits `future::pending()`.
+            // It awaits `future::pending()`, or only serves.
             return None;
         }
         Some(Unfinished {
             steps,
             at: waiters.first()?.0.at,
+            awaits_drain: self.awaits_drain,
             is_sleeping: waiters.iter().any(|(_, sleeps)| *sleeps),
         })
     }

@@ -1,7 +1,7 @@
 //! [`Server`]: answers the requests of one type, within a capacity.
 
 use super::node::{Node, poll_message, send, timer};
-use super::runtime::{Kind, Place, Receiving, Waiting, with};
+use super::runtime::{BoxFuture, Kind, Place, Receiving, with};
 use crate::base::distribution::Distribution;
 use crate::protocol::exchange::{Answer, Call, Request};
 use crate::protocol::value::Value;
@@ -10,6 +10,7 @@ use std::future::poll_fn;
 use std::panic::Location;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 /// A future that answers requests of type `R` for ever, each in a task of its own. [`Node::server`] creates it.
 ///
@@ -37,8 +38,9 @@ use std::task::{Context, Poll};
 /// assert_eq!(results, (Ok(Ok(())), Ok(Err("busy"))));
 /// ```
 #[must_use = "a server does nothing until it is awaited or spawned"]
-pub struct Server<R: Request, H> {
-    handler: H,
+pub struct Server<R: Request> {
+    // As a type parameter, an async closure crashes incremental builds with rustc 1.95.
+    handler: Box<dyn Fn(Call<R>) -> BoxFuture + Send>,
     /// The number of its pool in the runtime.
     workers: Option<usize>,
     service_time: Option<Distribution>,
@@ -50,27 +52,10 @@ pub struct Server<R: Request, H> {
     checkpoint: Option<Option<Place>>,
 }
 
-/// An async function from a request to its response, which can be cloned into a task. All such functions and closures implement it.
-// `AsyncFn` cannot require a future that is `Send`, and a direct bound of `FnOnce` would keep plain closures from being `AsyncFn`.
-pub trait Handler<R: Request>: Clone + Send + 'static {
-    /// Calls the function.
-    fn handle(self, request: R) -> impl Future<Output = R::Response> + Send;
-}
-
-impl<R: Request, H, F> Handler<R> for H
-where
-    H: FnOnce(R) -> F + Clone + Send + 'static,
-    F: Future<Output = R::Response> + Send + 'static,
-{
-    fn handle(self, request: R) -> impl Future<Output = R::Response> + Send {
-        self(request)
-    }
-}
-
 impl<S: Value> Node<S> {
     /// Answers requests of type `R` for ever: `node.server(async move |Get(key)| ..).await`. See [`Server`] to limit its capacity.
     ///
-    /// Requests run concurrently, so the handler cannot change or move the variables that it captures. Keep what changes in the
+    /// Requests run concurrently, so the handler is an async closure that cannot change or move the variables that it captures. Keep what changes in the
     /// [state](Self::state), or in an `Arc<Mutex<_>>` that the node's function creates.
     ///
     /// ```compile_fail,E0596
@@ -89,10 +74,12 @@ impl<S: Value> Node<S> {
     /// To see the ids of calls, [receive](Self::recv) a [`Call`] and [`reply`](Self::reply). A [checkpoint](Self::checkpoint) right
     /// before this future holds between all requests.
     #[track_caller]
-    pub fn server<R: Request, H>(self, handler: H) -> Server<R, H>
+    pub fn server<R: Request, H, F>(self, handler: H) -> Server<R>
     where
-        // `AsyncFn` and `Sync` rule out state in a clone.
-        H: AsyncFn(R) -> R::Response + Sync + Handler<R>,
+        // `AsyncFn` and `Sync` rule out state in a clone. Only `FnOnce` can name the future. Compile errors quote the next line.
+        H: AsyncFn(R) -> R::Response, // Write `async move |request| ..`, and keep state in `node.state`.
+        H: FnOnce(R) -> F + Clone + Send + Sync + 'static,
+        F: Future<Output = R::Response> + Send + 'static,
     {
         Server::new(handler)
     }
@@ -109,15 +96,22 @@ impl<S: Value> Node<S> {
     where
         F: Future<Output = R::Response> + Send + 'static,
     {
-        Server::<R, _>::new(handler)
+        Server::new(handler)
     }
 }
 
-impl<R: Request, H> Server<R, H> {
+impl<R: Request> Server<R> {
     #[track_caller]
-    fn new(handler: H) -> Self {
+    fn new<F>(handler: impl FnOnce(R) -> F + Clone + Send + 'static) -> Self
+    where
+        F: Future<Output = R::Response> + Send + 'static,
+    {
+        let answer = move |Call { id, request }| -> BoxFuture {
+            let handler = handler.clone();
+            Box::pin(async move { send(id.client, Answer::message(id, handler(request).await)) })
+        };
         Server {
-            handler,
+            handler: Box::new(answer),
             workers: None,
             service_time: None,
             limit: None,
@@ -145,7 +139,7 @@ impl<R: Request, H> Server<R, H> {
     /// # Panics
     /// Panics if `other` has no workers.
     #[track_caller]
-    pub fn workers_of<Q: Request, G>(mut self, other: &Server<Q, G>) -> Self {
+    pub fn workers_of<Q: Request>(mut self, other: &Server<Q>) -> Self {
         assert!(other.workers.is_some(), "workers_of: call `workers` on the other server first");
         self.workers = other.workers;
         self
@@ -160,7 +154,8 @@ impl<R: Request, H> Server<R, H> {
     /// Lets at most `length` requests wait for a [worker](Self::workers), and answers further ones at once with `rejection`.
     ///
     /// # Panics
-    /// Panics unless `rejection` is a [failure](Request::is_failure), since figures would count it as served.
+    /// Panics unless `rejection` is a [failure](Request::is_failure), since figures would count it as served. The first request
+    /// panics if there are no workers.
     #[track_caller]
     pub fn queue(mut self, length: usize, rejection: R::Response) -> Self {
         assert!(
@@ -179,48 +174,51 @@ impl<R: Request, H> Server<R, H> {
         };
         with(|runtime| runtime.is_queue_full(workers, *length)).then(|| rejection.clone())
     }
-}
 
-impl<R: Request, H: Handler<R>> Server<R, H> {
-    fn accept(&self, Call { id, request }: Call<R>) {
+    fn accept(&self, call: Call<R>) {
         if let Some(rejection) = self.rejection() {
-            return send(id.client, Answer::message(id, rejection));
+            return send(call.id.client, Answer::message(call.id, rejection));
         }
 
-        // The request queues here, since the seed decides the order in which tasks begin.
-        let (at, workers, handler) = (self.at, self.workers, self.handler.clone());
-        let queued = workers.and_then(|workers| with(|runtime| runtime.take_worker(workers, at)));
-        let service_time = self.service_time.as_ref().map(|time| Node::<()>::new().sample(time));
-
-        let task = Box::pin(async move {
-            if let Some(queued) = queued {
-                await_worker(queued, at).await;
-            }
-            if let Some(time) = service_time {
-                timer(Kind::Sleep, time, at).await;
-            }
-
-            send(id.client, Answer::message(id, handler.handle(request).await));
-            if let Some(workers) = workers {
-                with(|runtime| runtime.release_worker(workers));
-            }
-        });
-        with(|runtime| runtime.spawn(task, at));
+        let mut task = (self.handler)(call);
+        if let Some(time) = &self.service_time {
+            task = after(Node::<()>::new().sample(time), task, self.at);
+        }
+        if let Some(workers) = self.workers {
+            task = with_worker(workers, task, self.at);
+        }
+        with(|runtime| runtime.spawn(task, self.at));
     }
 }
 
-async fn await_worker(mut queued: Waiting, at: Place) {
-    poll_fn(|cx| with(|runtime| runtime.poll(&mut queued, (Kind::Worker, at), cx, &mut |_, _| {}))).await;
+fn after(time: Duration, task: BoxFuture, at: Place) -> BoxFuture {
+    Box::pin(async move {
+        timer(Kind::Sleep, time, at).await;
+        task.await;
+    })
 }
 
-impl<R: Request, H: Handler<R>> Future for Server<R, H> {
+fn with_worker(pool: usize, task: BoxFuture, at: Place) -> BoxFuture {
+    // The request queues at once, since the seed decides the order in which tasks begin.
+    let queued = with(|runtime| runtime.take_worker(pool, at));
+    Box::pin(async move {
+        if let Some(mut queued) = queued {
+            poll_fn(|cx| with(|runtime| runtime.poll(&mut queued, (Kind::Worker, at), cx, &mut |_, _| {})))
+                .await;
+        }
+        task.await;
+        with(|runtime| runtime.release_worker(pool));
+    })
+}
+
+impl<R: Request> Future for Server<R> {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let at = self.at;
         let checkpoint = *self.checkpoint.get_or_insert_with(|| {
             with(|runtime| {
-                runtime.is_endless |= runtime.current == 0;
+                runtime.is_serving |= runtime.current == 0;
                 runtime.checkpoint
             })
         });
@@ -234,9 +232,9 @@ impl<R: Request, H: Handler<R>> Future for Server<R, H> {
 }
 
 /// No field is pinned.
-impl<R: Request, H> Unpin for Server<R, H> {}
+impl<R: Request> Unpin for Server<R> {}
 
-impl<R: Request, H> fmt::Debug for Server<R, H> {
+impl<R: Request> fmt::Debug for Server<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Server").field("at", &format_args!("{}", self.at)).finish_non_exhaustive()
     }

@@ -43,6 +43,19 @@ fn an_async_client_finds_the_missing_sync_of_a_program() {
     assert!(report.contains("the count went back") && report.contains("client gets"), "{report}");
 }
 
+#[test]
+fn a_client_that_never_connects_fails_the_sweep() {
+    need_namespaces!();
+    let sweep = netsplit::check(|seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add_part(|sim| sim.add("server", counter().args(["serve", "7001"])));
+        sim.add_client_running("client", Async::new(async |node| _ = add(node).await));
+        sim
+    });
+    let report = panic_of(|| sweep.seeds(0..2).run());
+    assert!(report.contains("server:7000: connection refused"), "{report}");
+}
+
 async fn echo(node: Node) -> io::Result<()> {
     let listener = TcpListener::bind(node, 7000).await?;
     loop {
