@@ -166,7 +166,12 @@ impl Backlogs {
     }
 
     /// Returns the number of deferred events of nodes that may have become ready.
+    #[inline]
     pub(super) fn due(&self) -> usize {
+        // Usually there are none, and summing an empty deque takes 30 instructions.
+        if self.released.is_empty() {
+            return 0;
+        }
         self.released
             .iter()
             .filter_map(|node| self.existing(*node))
