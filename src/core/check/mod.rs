@@ -96,6 +96,8 @@ pub struct Sweep<'a> {
     allows_escapes: bool,
     twice: bool,
     shrinking: Search,
+    /// Whether [`shrink_runs`](Self::shrink_runs) was called.
+    has_shrink_runs: bool,
     regression_events: u64,
     /// How many states the first exhaustive search may visit. Zero leaves only the seeds.
     search_states: usize,
@@ -174,6 +176,7 @@ impl<'a> Sweep<'a> {
             allows_escapes: false,
             twice: false,
             shrinking: Search { runs: 1_000, ..Search::default() },
+            has_shrink_runs: false,
             regression_events: regressions::EVENTS,
             search_states: SEARCH_STATES,
             has_seeds: false,
@@ -334,11 +337,11 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. One thousand by default; zero
-    /// disables shrinking.
+    /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. One thousand by default, and down to
+    /// fifty if they are long. Zero disables shrinking.
     #[must_use]
     pub fn shrink_runs(mut self, runs: u64) -> Self {
-        self.shrinking.runs = runs;
+        (self.shrinking.runs, self.has_shrink_runs) = (runs, true);
         self
     }
 

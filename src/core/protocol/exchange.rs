@@ -3,12 +3,13 @@
 use super::request::{Reply, RequestId};
 use super::value::{AnyMessage, Value};
 use crate::base::node::NodeId;
+use std::any::type_name;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
 /// A request that nodes can [call](crate::service::Node::call) and [serve](crate::service::Node::server).
 ///
-/// By default, each response says that the request has taken effect. An error must say whether that is still possible:
+/// By default, each response but `Err(TimedOut)` says that the request has taken effect. Other errors must be declared:
 ///
 /// ```
 /// use netsplit::service::{Request, TimedOut};
@@ -25,11 +26,6 @@ use std::hash::{Hash, Hasher};
 ///
 ///     fn is_failure(response: &Self::Response) -> bool {
 ///         matches!(response, Ok(Err(Overdrawn)))
-///     }
-///
-///     /// The bank may have paid, although the gateway has had no reply.
-///     fn is_unknown(response: &Self::Response) -> bool {
-///         response.is_err()
 ///     }
 /// }
 /// ```
@@ -52,10 +48,10 @@ pub trait Request: Value {
     /// Returns whether a response leaves it open if the request takes effect, like the timeout of a gateway. The caller gets the
     /// response, but histories, metrics and progress count the call as [unknown](crate::process::Outcome::Unknown).
     ///
-    /// False by default. It takes precedence over [`is_failure`](Self::is_failure).
-    #[allow(unused_variables)]
+    /// By default, it is true for `Err(TimedOut)`. It takes precedence over [`is_failure`](Self::is_failure).
     fn is_unknown(response: &Self::Response) -> bool {
-        false
+        // No downcast matches `Result<T, TimedOut>` for every `T`.
+        type_name::<Self::Response>().ends_with("::TimedOut>") && format!("{response:?}") == "Err(TimedOut)"
     }
 
     /// Returns whether a [failure](Self::is_failure) is a [correct refusal](crate::process::Mark::Refused) rather than an error.

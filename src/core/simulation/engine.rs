@@ -117,6 +117,9 @@ impl Engine {
 
     /// Creates a simulation without nodes. `mail` determines the type of its messages.
     pub(super) fn new(seed: u64, mail: Box<dyn AnyMail>) -> Self {
+        #[cfg(feature = "tracing")]
+        super::logs::install();
+
         let mut sim = Engine {
             mail,
             random: Random::new(seed),

@@ -16,11 +16,17 @@ thread_local! {
     static LINES: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }
 
-/// With a single dispatcher, `tracing` disables for ever each call site that a thread without one reaches first.
-static DISPATCHERS: LazyLock<[Dispatch; 2]> = LazyLock::new(|| {
+static DISPATCHER: LazyLock<Dispatch> = LazyLock::new(|| {
     install_logger();
-    [Dispatch::new(Bridge), Dispatch::new(Bridge)]
+    // If the test has a subscriber of its own, that gets the events which are not captured.
+    _ = dispatcher::set_global_default(Dispatch::new(Bridge));
+    Dispatch::new(Bridge)
 });
+
+/// Enables all events in all runs. Otherwise, an argument with a side effect would make a report show another run.
+pub(super) fn install() {
+    LazyLock::force(&DISPATCHER);
+}
 
 fn install_logger() {
     match log::set_logger(&Bridge) {
@@ -49,7 +55,7 @@ impl<'a> Capture<'a> {
     pub(super) fn begin(observers: &'a mut [Box<dyn Observer>], node: NodeId, time: Time) -> Option<Self> {
         observers.iter().any(|observer| observer.wants_logs()).then(|| {
             LINES.set(Some(Vec::new()));
-            Capture { observers, node, time, _dispatcher: dispatcher::set_default(&DISPATCHERS[0]) }
+            Capture { observers, node, time, _dispatcher: dispatcher::set_default(&DISPATCHER) }
         })
     }
 }
@@ -63,6 +69,10 @@ impl Drop for Capture<'_> {
     }
 }
 
+fn is_captured() -> bool {
+    LINES.try_with(|lines| lines.borrow().is_some()).unwrap_or(false)
+}
+
 fn push(line: &str) {
     LINES.with_borrow_mut(|lines| lines.iter_mut().for_each(|lines| lines.push(line.replace('\n', " "))));
 }
@@ -71,11 +81,11 @@ struct Bridge;
 
 impl log::Log for Bridge {
     fn enabled(&self, _: &log::Metadata<'_>) -> bool {
-        LINES.try_with(|lines| lines.borrow().is_some()).unwrap_or(false)
+        true
     }
 
     fn log(&self, record: &log::Record<'_>) {
-        if log::Log::enabled(self, record.metadata()) {
+        if is_captured() {
             push(&format!("{} {}", record.level(), record.args()));
         }
     }
@@ -93,6 +103,10 @@ impl Subscriber for Bridge {
     }
 
     fn event(&self, event: &Event<'_>) {
+        if !is_captured() {
+            return;
+        }
+
         let mut line = event.metadata().level().to_string();
         event.record(&mut |field: &Field, value: &dyn Debug| {
             _ = match field.name() {

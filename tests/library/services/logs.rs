@@ -50,3 +50,16 @@ fn events_do_not_change_the_digest() {
     };
     assert_eq!(run(true), run(false));
 }
+
+#[test]
+fn arguments_are_evaluated_without_observers_too() {
+    let mut sim = Simulation::new(1);
+    let counter = Async::with_state(super::Counter::default(), async |node| {
+        tracing::trace!(total = node.state(super::Counter::add));
+        log::trace!("{}", node.state(super::Counter::add));
+    });
+    let counter = sim.add("counter", counter);
+    sim.detach_all();
+    sim.run();
+    assert_eq!(sim[counter].total, 2);
+}

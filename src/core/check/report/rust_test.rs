@@ -42,6 +42,7 @@ impl Sweep<'_> {
             calls => {
                 lines.push("netsplit::check(|seed| {".to_string());
                 lines.push(format!("    let mut sim = {scenario}(seed);"));
+                lines.extend(self.guard(case));
                 lines.extend(calls.iter().map(|call| format!("    {call}")));
                 lines.extend(["    sim".to_string(), "})".to_string()]);
             }
@@ -69,6 +70,18 @@ impl Sweep<'_> {
         let name = harness::test().unwrap_or_default();
         let name = format!("{} seed {}", name.rsplit("::").next().unwrap_or_default(), case.seed);
         test(&name, &failure.how, &lines)
+    }
+
+    /// Returns a line that fails if nodes get other numbers. The test would then hit the wrong ones, and pass.
+    fn guard(&self, case: &Case) -> Option<String> {
+        let sim = (self.experiment.scenario)(case.seed);
+        let faulty = case.faults.iter().flat_map(|spell| spell.fault.nodes());
+        let last =
+            faulty.chain(case.edits.iter().flat_map(|edit| [edit.address.from, edit.address.to])).max()?;
+        let (index, name) = (last.index(), sim.world().name(last));
+        Some(format!(
+            "    assert_eq!(sim.world().name(NodeId::new({index})), {name:?}, \"the nodes have changed\");"
+        ))
     }
 
     /// Returns the checks that a test must add to fail in the same way. Names do not tell, since two checks may have the same.

@@ -11,6 +11,11 @@ use crate::check::tally::Extent;
 use crate::check::{Sweep, harness};
 use crate::observe::story::Story;
 use crate::simulation::Engine;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+/// By default, shrinking takes about this many events, but at least so many runs. One run of a retry storm has 100,000.
+const SHRINK_EVENTS: u64 = 5_000_000;
+const MIN_SHRINK_RUNS: u64 = 50;
 
 impl Sweep<'_> {
     /// Shrinks a finding, saves it, and panics with it.
@@ -65,10 +70,11 @@ impl Sweep<'_> {
             return;
         }
 
+        let options = shrink::Options { runs: self.runs_to_shrink(finding), ..self.shrinking };
         let found = format!("found a violation of `{}` {}", finding.check(), finding.origin());
         let replay = replay::line(&finding.original(), place.number);
         let mut news = Document::default();
-        news.prose(format!("netsplit: {found}; shrinking it in at most {} runs", self.shrinking.runs));
+        news.prose(format!("netsplit: {found}; shrinking it in at most {} runs", options.runs));
         news.command("  replay  ", &replay);
         terminal::say(&news);
 
@@ -78,8 +84,24 @@ impl Sweep<'_> {
             log.tick(|_| format!("{found}; {items} faults are left after {runs} runs\n  replay  {replay}"));
         };
         let is_stopped = &|| time.is_some_and(|time| time.is_overdue());
-        let shrinking = Shrinking { options: self.shrinking, progress, is_stopped, is_cancelled: is_stopped };
+        let shrinking = Shrinking { options, progress, is_stopped, is_cancelled: is_stopped };
         finding.shrink(&self.experiment, &shrinking);
+    }
+
+    fn runs_to_shrink(&self, finding: &Finding) -> u64 {
+        if self.has_shrink_runs {
+            return self.shrinking.runs;
+        }
+
+        // A run asks after each event whether it is interrupted.
+        let events = AtomicU64::new(1);
+        let count = || {
+            events.fetch_add(1, Relaxed);
+            false
+        };
+        let trial = Trial { stop: Stop::At(finding.check()), interrupted: Some(&count), ..finding.trial() };
+        _ = self.experiment.run(&trial, &mut Engine::detach_all);
+        (SHRINK_EVENTS / events.into_inner()).clamp(MIN_SHRINK_RUNS, self.shrinking.runs)
     }
 
     /// Runs a case of the environment in place of the sweep.

@@ -37,19 +37,18 @@ pub struct CompareAndSet<K, V>(pub K, pub Option<V>, pub Option<V>);
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
 pub struct Delete<K>(pub K);
 
-macro_rules! request {
-    ($request:ident<$($parameter:ident),+> -> $output:ty) => {
-        impl<$($parameter: Value),+> Request for $request<$($parameter),+> {
-            type Response = Result<$output, TimedOut>;
-
-            fn is_unknown(response: &Self::Response) -> bool {
-                response.is_err()
-            }
-        }
-    };
+impl<K: Value, V: Value> Request for Get<K, V> {
+    type Response = Result<Option<V>, TimedOut>;
 }
 
-request!(Get<K, V> -> Option<V>);
-request!(Put<K, V> -> ());
-request!(CompareAndSet<K, V> -> bool);
-request!(Delete<K> -> ());
+impl<K: Value, V: Value> Request for Put<K, V> {
+    type Response = Result<(), TimedOut>;
+}
+
+impl<K: Value, V: Value> Request for CompareAndSet<K, V> {
+    type Response = Result<bool, TimedOut>;
+}
+
+impl<K: Value> Request for Delete<K> {
+    type Response = Result<(), TimedOut>;
+}
