@@ -23,6 +23,9 @@ use std::time::Duration;
 /// The number of polls in one event after which tasks are taken to wake each other for ever.
 const MAX_POLLS: u32 = 1_000_000;
 
+/// A status is read after each event, so listing all waits of an overloaded node would take quadratic time.
+const MAX_LISTED: usize = 64;
+
 /// An async node as it was added.
 #[derive(Clone)]
 pub(super) struct Program {
@@ -85,6 +88,14 @@ impl Executor {
             .clone()
             .or_else(|| self.runtime.as_ref().map(|runtime| runtime.describe()))
             .unwrap_or_default()
+    }
+
+    /// Returns the waits in one line.
+    pub(super) fn status(&self) -> String {
+        match self.runtime.as_ref().map_or(0, |it| it.tasks.len() + it.inbox.messages.len()) {
+            ..MAX_LISTED => self.waits().join(", "),
+            count => format!("at least {} tasks or unread messages", 1usize << count.ilog2()),
+        }
     }
 
     pub(super) fn unfinished(&self) -> Option<Unfinished> {

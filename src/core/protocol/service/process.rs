@@ -157,7 +157,7 @@ impl<S: Value> Process for Async<S> {
 
     /// Says where the tasks wait.
     fn status(&self) -> Option<Status> {
-        let text = self.executor.waits().join(", ");
+        let text = self.executor.status();
         (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
     }
 

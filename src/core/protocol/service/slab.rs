@@ -49,6 +49,10 @@ impl<T> Slab<T> {
         self.entries.get_mut(number)?.as_mut()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.entries.len() - self.free.len()
+    }
+
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.entries.len() == self.free.len()
