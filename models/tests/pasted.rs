@@ -202,6 +202,7 @@ fn an_answer_is_remembered_seed_4() {
     // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
         let mut sim = counter(seed);
+        assert_eq!(sim.world().name(NodeId::new(0)), "server", "the nodes have changed");
         *sim.network_mut() = Network::default();
         sim.set_delay(milliseconds(10));
         sim.schedule(milliseconds(220), Fault::Crash(NodeId::new(0)));
@@ -229,6 +230,7 @@ fn all_is_counted_seed_0() {
     // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
         let mut sim = lossy_counter(seed);
+        assert_eq!(sim.world().name(NodeId::new(1)), "user-0", "the nodes have changed");
         *sim.network_mut() = Network::default();
         sim.set_delay(milliseconds(10));
         sim.edit(Edit::drop("n1>n0#2").of_kind("Increment"));
