@@ -8,6 +8,7 @@ use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
 use crate::simulation::{Engine, Target};
 use crate::world::World;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The faults of every run of a scenario.
@@ -41,6 +42,15 @@ pub(super) fn servers(world: &World) -> Vec<NodeId> {
     world.ids().filter(|node| !world.is_client(*node)).collect()
 }
 
+/// Returns the servers whose role has at most a tenth of the nodes of the largest.
+fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
+    let mut roles: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
+    servers.iter().for_each(|node| roles.entry(world.role_of(*node)).or_default().push(*node));
+
+    let largest = roles.values().map(Vec::len).max().unwrap_or(0);
+    roles.into_values().filter(|nodes| 10 * nodes.len() <= largest).flatten().collect()
+}
+
 impl FaultSchedule {
     /// Returns the nemesis for the nodes of `world`, which can differ from seed to seed.
     pub(super) fn nemesis_in(&self, world: &World) -> Option<Nemesis> {
@@ -54,8 +64,14 @@ impl FaultSchedule {
 
     /// Draws the faults of a seed.
     pub(super) fn draw(&self, world: &World, seed: u64) -> Drawn {
-        let drawn = self.nemesis_in(world).map(|nemesis| nemesis.draw(&Random::new(seed), &servers(world)));
-        drawn.unwrap_or_default()
+        let Some(mut nemesis) = self.nemesis_in(world) else { return Drawn::default() };
+        let servers = servers(world);
+
+        // A uniform choice would hardly ever hit the one coordinator of a fleet.
+        if seed % 3 == 2 {
+            nemesis.focus(&outnumbered(world, &servers));
+        }
+        nemesis.draw(&Random::new(seed), &servers)
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.

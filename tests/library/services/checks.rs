@@ -266,3 +266,16 @@ fn a_walk_crashes_an_async_node_between_two_writes() {
     let report = sweep.always_of_each("both or none", |is_torn: &Async<bool>| !**is_torn).report();
     assert_eq!(report.violation.map(|violation| violation.way), Some(netsplit::check::Way::Walk));
 }
+
+#[test]
+fn a_fleet_does_not_shield_its_coordinator_from_crashes() {
+    let fleet = |seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add("coordinator", Async::new(async |_| ()));
+        sim.add_group("worker", 300, |_, _| Async::new(async |_| ()));
+        sim
+    };
+    let sweep = netsplit::check(fleet).seeds(0..30).faults(netsplit::nemesis::all()).search_states(0);
+    let tally = sweep.always("it is up", |world| world.is_up(NodeId::new(0))).tally();
+    assert!((6..=12).contains(&tally.failing), "{}", tally.failing);
+}

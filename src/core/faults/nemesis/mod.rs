@@ -82,6 +82,8 @@ struct Victims {
 /// Errors of disks are left out, since a correct program may exit on them. [`Nemesis::without`] removes the faults that a protocol
 /// does not claim to tolerate.
 ///
+/// If a role has ten times as many servers as another, every third seed crashes, kills and pauses only the small roles.
+///
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
 /// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
 pub fn all() -> Nemesis {
@@ -470,6 +472,16 @@ impl Nemesis {
             action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
         }
         nemesis
+    }
+
+    /// Limits the crashes, kills and pauses of [`all`] to these nodes, if there are any.
+    pub(crate) fn focus(&mut self, nodes: &[NodeId]) {
+        for action in self.actions.iter_mut().filter(|it| it.timeout.is_some() && !nodes.is_empty()) {
+            if matches!(action.kind.fault(), FaultKind::Crash | FaultKind::Kill | FaultKind::Pause) {
+                let victims = || Victims { name: String::new(), nodes: nodes.to_vec(), all: nodes.to_vec() };
+                action.victims.get_or_insert_with(victims);
+            }
+        }
     }
 
     /// Fits the faults of [`all`] to the longest timeout of the nodes.
