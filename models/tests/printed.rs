@@ -10,7 +10,8 @@ fn lock_no_fencing_seed_7() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "lock"
 description = "A lock without fencing tokens"
@@ -39,7 +40,7 @@ until = "8s"
         sim.set_delay(milliseconds(10));
         sim.schedule(milliseconds(100), Fault::Pause(NodeId::new(2)));
         sim.schedule(seconds(2), Fault::Resume(NodeId::new(2)));
-        std::time::Duration::from_nanos(2000000000)
+        seconds(2) // The time of the last fault, from which liveness checks count.
     });
 }
 
@@ -51,7 +52,8 @@ fn log_applies_retries_seed_7() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "multi-paxos"
 description = "A replicated log that applies a retried request twice"
@@ -87,7 +89,7 @@ until = "8s"
         sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(5)));
         sim.edit(Edit::drop("n0>n4#1").of_kind("Done"));
         sim.only_operations(NodeId::new(4), &[(1, nanoseconds(0))]);
-        std::time::Duration::from_nanos(0)
+        nanoseconds(0) // The time of the last fault, from which liveness checks count.
     });
 }
 
@@ -99,7 +101,8 @@ fn store_clock_skew_seed_0() {
     use netsplit::network::Network;
     use netsplit::prelude::*;
     use netsplit::simulation::clock::Offset;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set numbers=quorum` runs the correct model under the same faults.
 model = "abd"
 description = "A store that numbers its writes by clocks that differ"
@@ -139,7 +142,7 @@ until = "8s"
         sim.only_operations(NodeId::new(3), &[(42, milliseconds(200)), (44, milliseconds(400)), (45, seconds(1))]);
         sim.only_operations(NodeId::new(4), &[]);
         sim.only_operations(NodeId::new(5), &[]);
-        std::time::Duration::from_nanos(300000000)
+        milliseconds(300) // The time of the last fault, from which liveness checks count.
     });
 }
 
@@ -150,7 +153,8 @@ fn commit_aborts_alone_seed_0() {
     use netsplit::fault::Fault;
     use netsplit::network::links::Links;
     use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "two-phase-commit"
 description = "Two-phase commit: participants abort on their own after they have voted yes"
@@ -180,7 +184,7 @@ until = "8s"
         sim.network_mut().lose_nothing();
         sim.schedule(milliseconds(800), Fault::Partition(Links { from: vec![NodeId::new(0)], to: vec![NodeId::new(3)], one_way: true }));
         sim.only_operations(NodeId::new(4), &[(1, nanoseconds(0)), (2, milliseconds(100)), (3, milliseconds(300)), (4, milliseconds(500)), (5, milliseconds(600)), (6, milliseconds(730))]);
-        std::time::Duration::from_nanos(800000000)
+        milliseconds(800) // The time of the last fault, from which liveness checks count.
     });
 }
 
@@ -191,7 +195,8 @@ fn queue_acknowledges_first_seed_0() {
     use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`, with their default features.
+    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "queue"
 description = "At-least-once delivery, but consumers acknowledge before processing"
@@ -225,6 +230,6 @@ until = "8s"
         sim.schedule(milliseconds(140), Fault::Crash(NodeId::new(2)));
         sim.schedule(milliseconds(200), Fault::Restart(NodeId::new(2)));
         sim.only_operations(NodeId::new(3), &[(1, nanoseconds(0)), (2, milliseconds(100))]);
-        std::time::Duration::from_nanos(200000000)
+        milliseconds(200) // The time of the last fault, from which liveness checks count.
     });
 }

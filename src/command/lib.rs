@@ -29,15 +29,16 @@ use anyhow::Result;
 use arguments::WithImages;
 use clap::{Parser, Subcommand};
 use commands::{
-    course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep, zoo,
+    course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep,
+    template, zoo,
 };
 #[cfg(not(target_family = "wasm"))]
 use commands::{guide, lab};
 use netsplit::check::tally::Status;
-use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
+use netsplit_scenario::file::shipped;
 use netsplit_scenario::runner::or_aborted;
 use programs::with_programs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use system::{interrupt, terminal};
 
@@ -81,10 +82,10 @@ enum Command {
     /// List the models and scenarios, or show one in detail
     #[command(after_help = "Example: netsplit list paxos")]
     List(list::Options),
-    /// Print a scenario to start from: an annotated example, or one of `netsplit list`
-    #[command(after_help = "Example: netsplit template store_partition > my.toml")]
+    /// Print a scenario to start from: a short one for a model, or a built-in one
+    #[command(after_help = "Example: netsplit template paxos > my.toml")]
     Template {
-        /// The name of the scenario
+        /// A model or a scenario of `netsplit list` [default: an annotated example of all keys]
         scenario: Option<PathBuf>,
     },
     /// Run a scenario once
@@ -119,7 +120,7 @@ Example: netsplit explore zoo/commit_presumed --timers 3 --crashes 1")]
     #[cfg(not(target_family = "wasm"))]
     Lab(WithImages<lab::Options>),
     /// Explain what caused a failure, or which single faults a run that passes would not survive
-    #[command(after_help = "Example: netsplit explain paxos_aws --seed 7")]
+    #[command(after_help = "Example: netsplit explain paxos_ballot")]
     Explain(WithImages<explain::Options>),
     /// Run a saved failure again and compare
     #[command(after_help = "\
@@ -178,12 +179,6 @@ impl From<Status> for Exit {
     }
 }
 
-fn template(scenario: Option<&Path>) -> Result<Exit> {
-    let text = scenario.map(|name| read_text(&shipped::resolve(name)?, "the scenario")).transpose()?;
-    terminal::say(text.as_deref().unwrap_or(TEMPLATE).trim_end());
-    Ok(Exit::Success)
-}
-
 /// Checks the text of a failure file, and handles the events at the start of its run.
 ///
 /// # Errors
@@ -216,7 +211,7 @@ pub fn main(models: Models) -> ExitCode {
         #[cfg(not(target_family = "wasm"))]
         Command::Guide(options) => guide::guide(&options, <Arguments as clap::CommandFactory>::command()),
         Command::List(options) => list::list(&models, &options),
-        Command::Template { scenario } => template(scenario.as_deref()),
+        Command::Template { scenario } => template::template(&models, scenario.as_deref()),
         Command::Run(options) => run::run(&models, &options.apply()),
         Command::Sweep(options) => sweep::sweep(&models, &options.apply()),
         Command::Merge(options) => merge::merge(&models, &options.apply()),

@@ -11,6 +11,7 @@ pub mod parameters;
 
 #[doc(hidden)]
 pub mod did_you_mean;
+mod ended;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod executables;

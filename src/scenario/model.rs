@@ -2,6 +2,8 @@
 //!
 #![cfg_attr(any(doc, doctest), doc = include_str!("docs/model.md"))]
 
+pub use crate::ended::Ended;
+
 use crate::parameters::Parameters;
 use netsplit::client::ClientOptions;
 use netsplit::distribution::{Distribution, constant};
@@ -52,6 +54,13 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// Returns the properties that must hold under all faults.
     fn properties(&self) -> Vec<Property<'static>>;
 
+    /// Says what has happened by the end of a run, in the words of the subject: "2 transactions committed". Each item is one
+    /// statement, and the most important one comes first. It is called after any faults, so nodes may be down.
+    #[allow(unused_variables)]
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns what is counted in the state at the end of a run, such as lost messages.
     fn counts(&self) -> Vec<Count> {
         Vec::new()
@@ -71,6 +80,11 @@ pub trait Model: Clone + Send + Sync + 'static {
 
     /// Returns the consistency guarantees for the history of its clients.
     fn promises(&self) -> Vec<Promise<'static>> {
+        Vec::new()
+    }
+
+    /// Returns consistency guarantees that the model does not give. They are checked only if `checks` names them.
+    fn optional_promises(&self) -> Vec<Promise<'static>> {
         Vec::new()
     }
 

@@ -4,7 +4,7 @@ use crate::did_you_mean::unknown;
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
-use crate::model::{Count, DEFAULT_LATENCY, Model};
+use crate::model::{Count, DEFAULT_LATENCY, Ended, Model};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
@@ -83,6 +83,12 @@ pub trait AnyModel: Send + Sync {
         None
     }
     fn targets(&self) -> Vec<(&'static str, Target)> {
+        Vec::new()
+    }
+    fn optional_promises(&self) -> Vec<Promise<'static>> {
+        Vec::new()
+    }
+    fn outcome(&self, _: &Ended<'_>) -> Vec<String> {
         Vec::new()
     }
     fn counts(&self) -> Vec<Count> {
@@ -298,6 +304,12 @@ impl<M: Model> AnyModel for M {
     }
     fn properties(&self, _: Option<&Scenario>) -> Vec<Property<'static>> {
         Model::properties(self)
+    }
+    fn optional_promises(&self) -> Vec<Promise<'static>> {
+        Model::optional_promises(self)
+    }
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        Model::outcome(self, run)
     }
     fn counts(&self) -> Vec<Count> {
         Model::counts(self)

@@ -5,7 +5,7 @@ use crate::executables::Ending;
 use crate::file::file_fault::{FileFault, ends, place};
 use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, roles_of};
-use crate::model::Count;
+use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::assertions;
@@ -44,7 +44,7 @@ pub struct Runner {
 /// The observers of a run, in addition to its metrics.
 #[derive(Clone, Default)]
 pub struct Observe {
-    /// The digest.
+    /// The digest and the outcome.
     pub story: bool,
     /// The messages and operations, for shrinking.
     pub heard: bool,
@@ -73,6 +73,8 @@ pub struct Finished {
     pub ready: Time,
     pub impact: Impact,
     pub tally: Tally,
+    /// See [`Model::outcome`](crate::model::Model::outcome). Empty without [`Observe::story`], and if the run has ended early.
+    pub outcome: Vec<String>,
     /// What the model counts at the end.
     pub counts: Vec<(&'static str, u64)>,
     /// See [`AnyModel::printed`].
@@ -292,7 +294,18 @@ impl Runner {
         let others =
             others.map(|others| others.run(&Trial { faults, ..*trial }, &Observe::METRICS)).transpose()?;
         let others = others.map(|others| others.checks).unwrap_or_default();
+
         let ready = sim.world().ready_at().unwrap_or(end);
+        let has_panicked = checks.iter().any(|check| check.name == NO_PANIC && !check.holds());
+        let is_whole = end - ready >= self.scenario.content.duration && !has_panicked;
+        let ended = Ended {
+            sim: &sim,
+            metrics: sim.observer(metrics),
+            experiment: &self.experiment,
+            trial: Trial { faults, ..*trial },
+        };
+        let outcome = if observe.story && is_whole { self.model.outcome(&ended) } else { Vec::new() };
+
         let entries = place(&self.file_faults, ready, sim.cues());
         unused.iter().for_each(|unused| sim.observer(*unused).add_to(&mut tally, &entries));
         tally.add_drawn(&drawn, &impact);
@@ -304,6 +317,7 @@ impl Runner {
             end,
             ready,
             tally,
+            outcome,
             counts: self
                 .counts
                 .iter()
@@ -325,8 +339,6 @@ impl Runner {
         };
 
         // The drain comes last, since it changes the world. A run that has ended early has none.
-        let is_whole =
-            end - ready >= self.scenario.content.duration && finished.violation_of(NO_PANIC).is_none();
         let is_stopped =
             || !(observe.drain && is_whole) || trial.interrupted.is_some_and(|interrupted| interrupted());
         finished.metrics = sim.drain_unless(metrics, &is_stopped);
@@ -486,6 +498,13 @@ pub fn check_plan(plan: &FaultPlan, world: &World) -> Result<()> {
     Ok(())
 }
 
+/// Returns the promises that are checked only if a scenario names them.
+pub fn optional_promises(model: &dyn AnyModel) -> Vec<Promise<'static>> {
+    let mut promises = model.optional_promises();
+    promises.push(Promise::no_read_is_stale());
+    promises
+}
+
 /// Properties and promises.
 type Checks = (Vec<Property<'static>>, Vec<Promise<'static>>);
 
@@ -495,10 +514,9 @@ fn chosen(model: &dyn AnyModel, scenario: &Scenario) -> Result<(Checks, Checks)>
     let Some(asked) = &scenario.content.checks else {
         return Ok(((properties, promises), Checks::default()));
     };
-    // Available for every model, but only on request.
-    let extra = Promise::no_read_is_stale();
-    let extra_name = extra.name().to_string();
-    promises.push(extra);
+    let optional = optional_promises(model);
+    let optional_names = names(&[], &optional);
+    promises.extend(optional);
     let known: Vec<String> = names(&properties, &promises).into_iter().map(|(name, _)| name).collect();
     if let Some(name) = asked.iter().find(|name| !known.contains(name.get_ref())) {
         return Err(scenario.error(name.span(), unknown("check", name.get_ref(), &known)));
@@ -506,6 +524,6 @@ fn chosen(model: &dyn AnyModel, scenario: &Scenario) -> Result<(Checks, Checks)>
     let is_asked = |name: &str| asked.iter().any(|asked| asked.get_ref() == name);
     let (properties, other_properties) = properties.into_iter().partition(|it| is_asked(&it.name));
     let (promises, mut others): (Vec<_>, Vec<_>) = promises.into_iter().partition(|it| is_asked(it.name()));
-    others.retain(|promise| promise.name() != extra_name);
+    others.retain(|promise| optional_names.iter().all(|(name, _)| name != promise.name()));
     Ok(((properties, promises), (other_properties, others)))
 }

@@ -56,6 +56,7 @@ pub mod clients;
 mod coordinator;
 mod ledger;
 mod mistake;
+mod outcome;
 pub mod parameters;
 mod participant;
 

@@ -7,6 +7,8 @@ pub mod key_value;
 pub mod lease;
 pub mod part;
 pub mod transport;
+#[doc(hidden)]
+pub mod words;
 
 use netsplit::property::Property;
 use std::time::Duration;

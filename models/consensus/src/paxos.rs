@@ -21,6 +21,7 @@
 
 mod consensus;
 mod mistake;
+mod outcome;
 pub mod parameters;
 mod text;
 mod votes;

@@ -77,6 +77,8 @@ mod guarantees;
 mod handle;
 #[cfg(feature = "models")]
 mod model;
+#[cfg(feature = "models")]
+mod outcome;
 pub mod parameters;
 #[doc(hidden)]
 pub mod part;

@@ -52,6 +52,7 @@ mod checks;
 pub mod dynamo;
 mod mistake;
 mod options;
+mod outcome;
 mod replica;
 
 pub use abd::{Abd, AbdParameters};

@@ -11,6 +11,7 @@ mod figures;
 mod first_steps;
 mod gallery;
 mod grader;
+mod guidance;
 mod history_command;
 mod inputs;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
@@ -18,6 +19,7 @@ mod junit;
 mod lab;
 mod lazy_nodes;
 mod measures;
+mod outcomes;
 mod outputs;
 mod own_files;
 mod parts;

@@ -49,7 +49,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         options.out.as_deref().map(|out| Directory::prepare(out, &[], &["decided"])).transpose()?;
 
     let replay = options.input.run_line(seed, &[]);
-    let finished = watch_seed(&runner, seed, &replay, &Observe::METRICS, &|_| {})?;
+    let finished = watch_seed(&runner, seed, &replay, &Observe { heard: true, ..Observe::METRICS }, &|_| {})?;
     let case = finished.case(seed);
 
     interrupt::listen();
@@ -59,7 +59,14 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         interrupt::goes_on()
     };
     let effort = Effort { threads: options.jobs.threads(), goes_on: &goes_on };
-    let status = || format!("explaining seed {seed}: {} runs", runs.load(Relaxed));
+    let extent = match finished.violated() {
+        Some(_) => String::new(),
+        None => {
+            let max = finished.heard.messages.len() * SingleFault::ALL.len();
+            format!(" of up to {max}; a shorter duration needs fewer")
+        }
+    };
+    let status = || format!("explaining seed {seed}: {} runs{extent}", runs.load(Relaxed));
     let explanation =
         progress::show(ProgressLog::of_command().early(), status, || match finished.violated() {
             None => of_pass(&mut runner, &case, &effort, &replay),

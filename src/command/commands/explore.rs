@@ -124,6 +124,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let mut shown = Ok(Vec::new());
     if !options.json {
         searched.print(scenario);
+        say_under("try", advice(options, searched.explored.stopped));
     }
     match &searched.timed {
         None => {}
@@ -177,6 +178,22 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         (Verdict::Unknown, Some(Bound::Interrupted)) => Exit::Interrupted,
         (Verdict::Unknown, _) => Exit::Undecided,
     })
+}
+
+/// Returns the flags that may let a search finish.
+fn advice(options: &Options, stopped: Option<Bound>) -> Vec<String> {
+    let limit = match stopped {
+        Some(Bound::States) => "--max-states",
+        Some(Bound::Memory) => "--max-memory",
+        Some(Bound::Depth) => "--max-depth",
+        Some(Bound::Interrupted) | None => return Vec::new(),
+    };
+    let timers = match options.timers {
+        None => Some("--timers 1: without a limit, timeouts and retries can go on for ever".to_string()),
+        Some(0 | 1) => None,
+        Some(timers) => Some(format!("--timers {}", timers - 1)),
+    };
+    timers.into_iter().chain([format!("fewer nodes or operations with --set, or a higher {limit}")]).collect()
 }
 
 /// The result of an exhaustive search for a known bug.

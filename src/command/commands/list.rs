@@ -8,7 +8,7 @@ use netsplit::page::Parameter;
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::runner::names;
+use netsplit_scenario::runner::{names, optional_promises};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -114,10 +114,15 @@ fn say_overview(models: &Models, all: &[Listed]) {
 
 fn say_model(model: &dyn AnyModel) -> Result<()> {
     say(&format!("\n  {}  {}", model.name(), model.about()));
-    for Parameter { name, value, help, .. } in model.parameters(None)? {
+    for Parameter { name, value, help, choices } in model.parameters(None)? {
         match value.len() {
             ..=12 => say(&format!("      {name:<22} {value:<12} {help}")),
             _ => say(&format!("      {name:<22} {value}\n      {:<35} {help}", "")),
+        }
+        // The values of a boolean have no quotes, and need no list.
+        let named = Vec::from_iter(choices.iter().filter_map(|it| it.strip_prefix('"')?.strip_suffix('"')));
+        if !named.iter().all(|choice| help.contains(choice)) {
+            say_wrapped(&format!("      {:<35} values: ", ""), ",", &named);
         }
     }
     if let Some(sim) = model.simulation(None).ok().and_then(|make| make(0).ok()) {
@@ -127,8 +132,13 @@ fn say_model(model: &dyn AnyModel) -> Result<()> {
     for (target, _) in model.targets() {
         say(&format!("      target   @{target}"));
     }
-    for (name, when) in names(&model.properties(None), &model.promises(None)) {
+
+    let checks = names(&model.properties(None), &model.promises(None));
+    for (name, when) in &checks {
         say(&format!("      check    {when}: {name}"));
+    }
+    for (name, when) in names(&[], &optional_promises(model)).iter().filter(|it| !checks.contains(it)) {
+        say(&format!("      check    {when}: {name} (only if `checks` names it)"));
     }
     Ok(())
 }

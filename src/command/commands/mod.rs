@@ -18,4 +18,5 @@ pub(crate) mod run;
 pub(crate) mod shrink;
 pub(crate) mod soak;
 pub(crate) mod sweep;
+pub(crate) mod template;
 pub(crate) mod zoo;

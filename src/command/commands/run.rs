@@ -3,6 +3,7 @@
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
+use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
 use crate::results::operations::{Operations, percent, three_digits};
@@ -58,6 +59,9 @@ pub(crate) struct Options {
     /// First print the output of all nodes, in simulated order and with the faults
     #[arg(long, conflicts_with = "json")]
     logs: bool,
+    /// First draw the whole run: a column for each node, and an arrow for each message
+    #[arg(long, conflicts_with = "json")]
+    diagram: bool,
     /// Also print the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
     #[arg(short, long)]
     verbose: bool,
@@ -93,6 +97,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     };
     if options.logs {
         say_logs(&runner, &Trial::of(seed))?;
+    }
+    if options.diagram {
+        say_diagram(&runner, &Trial::of(seed))?;
     }
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| _ = sim.observe(trace.clone()));
     let command = options.input.run_line(seed, &[]);
@@ -221,7 +228,10 @@ fn say_outputs(scenario: &Scenario, names: &[String], written: Option<&[String]>
 pub(crate) const RANKS: [(&str, f64); 4] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)];
 
 fn latencies(measures: &Measures) -> impl Iterator<Item = (&'static str, Duration)> {
-    RANKS.iter().filter_map(|(name, rank)| Some((*name, percentile(&measures.latencies, *rank)?)))
+    let all = &measures.latencies;
+    let mean = all.iter().map(Duration::as_nanos).sum::<u128>().checked_div(all.len() as u128);
+    let ranks = RANKS.iter().filter_map(|(name, rank)| Some((*name, percentile(all, *rank)?)));
+    ranks.chain(mean.map(|mean| ("mean", Duration::from_nanos(mean as u64))))
 }
 
 fn latencies_json(measures: &Measures) -> BTreeMap<String, f64> {
@@ -286,6 +296,9 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
             "gauges": gauges,
         },
     });
+    if !finished.outcome.is_empty() {
+        json["outcome"] = json!(finished.outcome);
+    }
     if let Some(processing) = metrics.measures_of_processing() {
         json["metrics"]["processing_latency"] = json!(latencies_json(&processing));
     }
@@ -398,6 +411,10 @@ fn availability(scenario: &Scenario, measures: &Measures) -> Vec<String> {
 
 fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     let metrics = &finished.metrics;
+    // The heading has the time, because the measures below follow open operations beyond it.
+    let heading = format!("after {}", format_span(runner.scenario.content.duration));
+    say_under(&heading, finished.outcome.iter().cloned());
+
     if !metrics.operations().is_empty() {
         print_operations(&runner.scenario, metrics);
     }

@@ -66,6 +66,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);
     say(&match rust_test::test(runner, &shrunk.case, &shrunk.failure) {
+        Some(_) if found.finding.is_abridged() => "\nNo test yet: the case is too long.".to_string(),
         Some(test) => format!("\nAs a test:\n\n{test}"),
         None => {
             "\nNo test: the scenario needs other files, is too long, or has programs as nodes.".to_string()

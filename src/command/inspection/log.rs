@@ -14,6 +14,8 @@ pub(super) struct Log {
     width: usize,
     /// Whether lines are printed at once, instead of kept.
     prints: bool,
+    /// Whether a node has a line.
+    has_output: bool,
     /// Each line with its node. Faults have none.
     lines: Vec<(Option<NodeId>, String)>,
     /// The text after the last newline of stdout and of stderr.
@@ -74,7 +76,12 @@ impl Log {
         let (seconds, fraction) = (microseconds / 1_000_000, microseconds % 1_000_000);
         let (name, width) = (node.map(|node| self.name(node)).unwrap_or_default(), self.width);
         let line = format!("{seconds:>3}.{fraction:06}s {name:<width$} {mark} {text}");
+        self.has_output |= node.is_some();
         if self.prints { say(&line) } else { self.lines.push((node, line)) }
+    }
+
+    pub(super) fn has_output(&self) -> bool {
+        self.has_output
     }
 
     /// Returns the lines of one node, and all faults.

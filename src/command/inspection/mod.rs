@@ -7,7 +7,7 @@ mod log;
 pub(crate) use files::is_exported;
 
 use crate::system::output::Directory;
-use crate::system::terminal::say;
+use crate::system::terminal::{say, say_aside};
 use anyhow::{Result, anyhow};
 use log::Log;
 use netsplit::check::experiment::{Run, Trial};
@@ -24,7 +24,10 @@ use std::rc::Rc;
 
 /// Prints the output of all nodes in a trial while it runs, and an empty line.
 pub(crate) fn say_logs(runner: &Runner, trial: &Trial<'_>) -> Result<()> {
-    Inspection::of(runner, trial, true, None)?;
+    let (_, Inspection { log, .. }) = Inspection::of(runner, trial, true, None)?;
+    if !log.has_output() {
+        say_aside("note: --logs: no node has printed anything; `netsplit run --diagram` shows the messages");
+    }
     say("");
     Ok(())
 }

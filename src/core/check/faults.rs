@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The faults of every run of a scenario.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct FaultSchedule {
     /// The same faults for every seed.
     pub plan: FaultPlan,

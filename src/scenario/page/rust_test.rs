@@ -80,7 +80,8 @@ pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
         return None;
     }
     let Failure { property, how, .. } = failure;
-    let last = case.plan().iter().map(|planned| planned.at.as_nanoseconds()).max().unwrap_or(0);
+    let last = case.plan().iter().map(|planned| planned.at - Time::ZERO).max();
+    let last = shrink::span(last.unwrap_or_default());
     let calls = commands(case);
     let hashes = "#".repeat(1 + longest_run_of_hashes(&text));
     // Avoids a warning about an unused variable.
@@ -89,13 +90,18 @@ pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
     let owner = model.split("::").next().unwrap_or_default().replace('_', "-");
     let mut lines = vec![
         format!(
-            "// Needs the crates `netsplit`, `netsplit-command` and `{owner}`, with their default features."
+            "// Needs the crates `netsplit`, `netsplit-command` and `{owner}`. Add those that you lack from a clone of"
         ),
+        "// netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models."
+            .to_string(),
         format!("let scenario = r{hashes}\"{text}\"{hashes};"),
         format!("netsplit_command::expect(&{model}, scenario, {seed}, {property:?}, |{sim}| {{"),
     ];
     lines.extend(calls.iter().map(|call| format!("    {call}")));
-    lines.extend([format!("    std::time::Duration::from_nanos({last})"), "});".to_string()]);
+    lines.extend([
+        format!("    {last} // The time of the last fault, from which liveness checks count."),
+        "});".to_string(),
+    ]);
     Some(shrink::test(&format!("{} seed {seed}", scenario.name), how, &lines))
 }
 

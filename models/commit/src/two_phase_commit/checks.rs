@@ -26,7 +26,7 @@ fn participants(world: &World) -> Vec<Cow<'_, Ledger>> {
     world.nodes_of::<Participant>().map(|node| ledger(world, node.id())).collect()
 }
 
-fn all_nodes(world: &World) -> Vec<Cow<'_, Ledger>> {
+pub(super) fn all_nodes(world: &World) -> Vec<Cow<'_, Ledger>> {
     [coordinators(world), participants(world)].concat()
 }
 

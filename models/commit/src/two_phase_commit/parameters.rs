@@ -8,7 +8,7 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{ClientTable, Model, Setup};
+use netsplit_scenario::model::{ClientTable, Ended, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -182,5 +182,9 @@ impl Model for TwoPhaseCommit {
             nobody_is_in_doubt(Participant::ledger),
             Property::progress("transactions commit"),
         ])
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        super::outcome::describe(run)
     }
 }

@@ -7,7 +7,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -135,5 +135,9 @@ impl Model for Paxos {
 
     fn latency(&self, _: &Self::Parameters) -> &'static str {
         "proposal to decision"
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        super::outcome::describe(run)
     }
 }

@@ -7,7 +7,7 @@ use super::{
 };
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Count, Model, Setup};
+use netsplit_scenario::model::{Count, Ended, Model, Setup};
 
 impl Model for Queue {
     type Message = Message;
@@ -82,5 +82,9 @@ impl Model for Queue {
             Confirm::Accepted => "publish to confirmation",
             Confirm::Processed => "publish to confirmation of processing",
         }
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        super::outcome::describe(run)
     }
 }

@@ -9,7 +9,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
@@ -101,5 +101,9 @@ impl Model for Abd {
             ),
             Property::progress("clients are served"),
         ])
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        super::outcome::describe(run)
     }
 }

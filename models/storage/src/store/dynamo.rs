@@ -4,11 +4,12 @@ use super::checks::{Told, WRITTEN, can_repair, stays_stored, stored_anywhere, st
 use super::{AfterRead, Contact, Message, Mistake, Numbers, Options, Replica, Requests};
 use crate::key_value;
 use netsplit::checker::convergence::Convergence;
+use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -114,6 +115,10 @@ impl Model for Dynamo {
         vec![Promise::converges(CONVERGENCE)]
     }
 
+    fn optional_promises(&self) -> Vec<Promise<'static>> {
+        vec![Promise::linearizable(Store)]
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_remembering(
@@ -127,5 +132,9 @@ impl Model for Dynamo {
                 .during(Phase::Load)
                 .exercised_if(can_repair),
         ])
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        super::outcome::describe(run)
     }
 }

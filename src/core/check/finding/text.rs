@@ -7,6 +7,9 @@ use crate::check::shrink::{Shrunk, Size};
 use crate::check::twice;
 use crate::page::Entry;
 
+/// The max number of lines of a case whose shrinking is unfinished. It can have one for each message of the run.
+const MAX_UNFINISHED: usize = 30;
+
 impl Finding {
     /// Tells the failure once, from its smallest run: the check, its reason, what led to it, and the faults.
     pub fn document(&self, is_verbose: bool) -> Document {
@@ -62,8 +65,18 @@ impl Finding {
     pub fn describe_case(&self) -> String {
         let case = self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case);
         let mut lines = case.describe(&self.names);
+        if self.is_abridged() {
+            let more = lines.drain(MAX_UNFINISHED..).count();
+            lines.push(format!("... and {more} more"));
+        }
         lines.extend_from_slice(&self.cues);
         format!("    {}", lines.join("\n    "))
+    }
+
+    /// Returns whether shrinking has stopped at a case that is too long to print.
+    pub fn is_abridged(&self) -> bool {
+        let unfinished = self.shrunk.as_ref().filter(|shrunk| !shrunk.is_minimal);
+        unfinished.is_some_and(|shrunk| shrunk.case.describe(&self.names).len() > MAX_UNFINISHED)
     }
 
     /// Returns where it was found, such as "under seed 7" or "by a random walk".

@@ -2,6 +2,7 @@
 
 use super::wrap::{Syntax, wrap};
 use crate::observe::diagram::{Diagram, Line};
+use crate::observe::story::Story;
 
 /// Narrower terminals count as this wide.
 const MIN_WIDTH: usize = 40;
@@ -44,6 +45,11 @@ impl Document {
     /// Adds lines that are never wrapped, such as the drawing of a history.
     pub fn verbatim(&mut self, text: impl AsRef<str>) {
         self.0.push(Block::Verbatim(text.as_ref().to_string()));
+    }
+
+    /// Adds the space-time diagram of a story.
+    pub fn story(&mut self, story: &Story) {
+        self.diagram(story.major_events());
     }
 
     pub(crate) fn diagram(&mut self, diagram: Diagram) {

@@ -26,7 +26,8 @@ mod text;
 pub use heard::{Heard, Listener, Message};
 pub(crate) use minimize::{Subject, shrink};
 pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
-pub(crate) use rust::span;
+#[doc(hidden)]
+pub use rust::span;
 #[doc(hidden)]
 pub use rust::{commands, test};
 pub use text::ParseCaseError;

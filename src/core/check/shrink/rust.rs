@@ -90,7 +90,8 @@ fn function_name(text: &str) -> String {
 }
 
 /// Formats a span with the function of its largest whole unit, such as `milliseconds(5)`.
-pub(crate) fn span(span: Duration) -> String {
+#[doc(hidden)]
+pub fn span(span: Duration) -> String {
     let nanoseconds = nanoseconds_of(span);
     let units = [("seconds", 1_000_000_000), ("milliseconds", 1_000_000), ("microseconds", 1_000)];
     let whole = |(_, unit): &(&str, u64)| nanoseconds.is_multiple_of(*unit) && nanoseconds > 0;

@@ -26,6 +26,12 @@ impl Story {
         self.excerpt(&(0..self.len()).collect(), &|_| Vec::new())
     }
 
+    /// Draws all lines but the minor ones, without their effects.
+    pub(crate) fn major_events(&self) -> Diagram {
+        let major = (0..self.len()).filter(|place| !self.lines[*place].is_minor);
+        self.excerpt(&major.collect(), &|_| Vec::new())
+    }
+
     /// Draws these lines. `effects` describes what the event of a line changed, the most important change first.
     pub(super) fn excerpt(&self, drawn: &Set<usize>, effects: &dyn Fn(usize) -> Vec<String>) -> Diagram {
         let mut lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));

@@ -1,0 +1,55 @@
+//! The outcome of a run: how transactions have ended, and which participants are blocked.
+
+use super::checks::all_nodes;
+use super::{Coordinator, Decision, Participant, TransactionId, ledger};
+use netsplit::prelude::*;
+use netsplit_models_common::words::{counted, down, nodes_are};
+use netsplit_scenario::model::Ended;
+use std::collections::BTreeSet;
+
+pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
+    let world = run.world();
+    let mut lines = decisions(world);
+
+    let in_doubt =
+        |node: NodeId| world.get::<Participant>(node).into_iter().flat_map(|it| it.ledger().in_doubt());
+    let (blocked, waiting): (Vec<_>, Vec<_>) = world
+        .ids()
+        .filter(|node| in_doubt(*node).next().is_some())
+        .partition(|node| in_doubt(*node).any(|transaction| is_blocked(world, *node, transaction)));
+    lines.extend(nodes_are(world, blocked, "blocked: in doubt, and no reachable node knows the decision"));
+    lines.extend(nodes_are(world, waiting, "in doubt, waiting for a decision"));
+    lines.extend(down(world));
+    lines
+}
+
+/// Counts the transactions by the decisions in all logs, including those of crashed nodes.
+fn decisions(world: &World) -> Vec<String> {
+    let ledgers = all_nodes(world);
+    let [committed, aborted] = [Decision::Commit, Decision::Abort].map(|wanted| {
+        let decisions = ledgers.iter().flat_map(|ledger| ledger.decisions());
+        BTreeSet::from_iter(decisions.filter(|(_, decision)| *decision == wanted).map(|(id, _)| id))
+    });
+    let in_doubt = BTreeSet::from_iter(ledgers.iter().flat_map(|ledger| ledger.in_doubt()));
+
+    let counts = [
+        (committed.intersection(&aborted).count(), "committed at one node and aborted at another"),
+        (committed.difference(&aborted).count(), "committed"),
+        (aborted.difference(&committed).count(), "aborted"),
+        (in_doubt.difference(&(&committed | &aborted)).count(), "remained undecided"),
+    ];
+    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+    let lines =
+        Vec::from_iter(counts.map(|(count, fate)| format!("{} {fate}", counted(count, "transaction"))));
+    if lines.is_empty() { vec!["no transaction was prepared or decided".to_string()] } else { lines }
+}
+
+/// Returns whether no node can answer an inquiry. Every server can, unless it is in doubt itself.
+fn is_blocked(world: &World, node: NodeId, transaction: TransactionId) -> bool {
+    let coordinators = world.nodes_of::<Coordinator>().map(NodeId::from);
+    let servers = coordinators.chain(world.nodes_of::<Participant>().map(NodeId::from));
+    servers
+        .filter(|&other| world.is_up(other) && !world.is_paused(other))
+        .filter(|&other| world.connected(node, other) && world.connected(other, node))
+        .all(|other| ledger(world, other).is_in_doubt(transaction))
+}

@@ -1,0 +1,58 @@
+//! The outcome of a run: the chosen value, and the proposers that have learned it.
+
+use super::{Acceptor, Ballot, Proposer, Vote, Votes};
+use crate::majority;
+use netsplit::prelude::*;
+use netsplit::sorted::Map;
+use netsplit_models_common::words::{counted, down};
+use netsplit_scenario::model::Ended;
+
+pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
+    let world = run.world();
+    let mut lines = Vec::new();
+
+    for Vote { ballot: Ballot { round, proposer }, value } in chosen(run) {
+        let (value, proposer) = (world.name(value), world.name(proposer));
+        let also = if lines.is_empty() { "" } else { "also " };
+        lines.push(format!("value \"{value}\" was {also}chosen in ballot {round} of {proposer}"));
+    }
+    if lines.is_empty() {
+        let acceptors = world.nodes_of::<Acceptor>().count();
+        let (needed, all) = (majority(acceptors), counted(acceptors, "acceptor"));
+        lines.push(format!("no value was chosen: no ballot was accepted by {needed} of {all}"));
+    }
+
+    lines.extend(learned(world));
+    lines.extend(down(world));
+    lines
+}
+
+/// Returns the vote that first chose each value. The final state cannot tell, since an acceptor keeps only its last vote.
+fn chosen(run: &Ended<'_>) -> Vec<Vote> {
+    let (mut votes, mut first) = (Votes::default(), Vec::<Vote>::new());
+    run.each_state(|world| {
+        for vote in votes.chosen(world).values() {
+            if first.iter().all(|earlier| earlier.value != vote.value) {
+                first.push(*vote);
+            }
+        }
+    });
+    first
+}
+
+/// With an injected bug, proposers can learn several values, and values that are not chosen.
+fn learned(world: &World) -> Vec<String> {
+    let mut learners: Map<NodeId, usize> = Map::new();
+    for value in world.each().filter_map(Proposer::decided) {
+        *learners.entry(value).or_default() += 1;
+    }
+    if learners.is_empty() {
+        return vec!["no proposer knows of a chosen value".to_string()];
+    }
+
+    let all = counted(world.nodes_of::<Proposer>().count(), "proposer");
+    learners
+        .iter()
+        .map(|(value, count)| format!("{count} of {all} learned \"{}\"", world.name(*value)))
+        .collect()
+}

@@ -1,0 +1,22 @@
+//! `--diagram`: the space-time diagram of a whole run, in the terminal.
+
+use crate::system::terminal::say_document;
+use anyhow::{Result, anyhow};
+use netsplit::check::experiment::Trial;
+use netsplit::check::report::Document;
+use netsplit::story::Story;
+use netsplit_scenario::runner::{Runner, reason};
+
+/// Runs a trial, and prints its diagram and an empty line.
+pub(crate) fn say_diagram(runner: &Runner, trial: &Trial<'_>) -> Result<()> {
+    let mut story = None;
+    let run = runner.experiment.run(trial, &mut |sim| story = Some(sim.observe(Story::whole())));
+    let run = run.map_err(|check| anyhow!("{}", reason(&check)))?;
+    let story = run.sim.observer(story.expect("the observer was attached"));
+
+    let mut document = Document::default();
+    runner.names.scope(|| document.story(story));
+    document.prose("");
+    say_document(&document);
+    Ok(())
+}
