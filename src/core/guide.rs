@@ -36,6 +36,7 @@ pages! {
     #[cfg(feature = "plot")]
     figures "figures",
     glossary "glossary",
+    history "history",
     liveness "liveness",
     images "images",
     install "install",

@@ -63,6 +63,11 @@ fn scenarios() {
                     durations, distributions and faults, and [models](models.md) has the parameters.\n"
         .to_string();
     for (header, keys) in SECTIONS {
+        if header.contains("plots") {
+            text += &format!("\n## `{header}`\n\nSee [figures](figures.md#keys).\n");
+            continue;
+        }
+
         let header = if header.is_empty() { "Top level".to_string() } else { format!("`{header}`") };
         text += &format!("\n## {header}\n\n");
         text.extend(keys.iter().map(|(name, help)| format!("- `{name}`: {help}\n")));
