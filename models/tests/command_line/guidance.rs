@@ -22,11 +22,16 @@ fn the_template_of_each_model_is_short_and_runs() {
 #[test]
 fn commands_answer_the_next_question() {
     let directory = empty_folder("guidance");
+    fs::write(directory.join("cap.toml"), "").expect("a file");
     for (command, answer) in [
         ("run paxos_ballot", "after 50ms   value \"proposer-0\" was chosen"),
         ("run paxos_ballot --diagram", "--->|  proposer-0 gets Accepted(1.3) from acceptor-0"),
         ("run paxos_ballot --logs", "no node has printed anything"),
         ("run queue_message", "mean 60ms   (publish to processing)"),
+        ("run store_write --set duration=1ms --diagram", "nothing to draw"),
+        ("template 2pc", "model = \"two-phase-commit\""),
+        ("template cap", "model = \"dynamo\""),
+        ("list 2pc", "refusal_percent"),
         ("list paxos", "small_quorum"),
         ("list dynamo", "no read is stale (only if"),
         ("list dynamo", "the history is linearizable (only if"),

@@ -16,6 +16,9 @@ pub(crate) fn say_diagram(runner: &Runner, trial: &Trial<'_>) -> Result<()> {
 
     let mut document = Document::default();
     runner.names.scope(|| document.story(story));
+    if document.render(None).trim().is_empty() {
+        document = "nothing to draw: no message arrives and no timer fires".into();
+    }
     document.prose("");
     say_document(&document);
     Ok(())

@@ -1,8 +1,10 @@
 //! `netsplit template`: prints a scenario to start from.
 
 use crate::Exit;
+use crate::resolve::{Named, resolve};
+use crate::results::lessons::{Lesson, is_same};
 use crate::system::terminal::say;
-use anyhow::Result;
+use anyhow::{Context, Result};
 use netsplit::page::Parameter;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
@@ -14,15 +16,30 @@ const MAX_PARAMETERS: usize = 9;
 const WIDTH: usize = 36;
 
 pub(crate) fn template(models: &Models, name: Option<&Path>) -> Result<Exit> {
-    // Models come before files: in `template paxos > paxos.toml`, the shell has already created the file.
-    let model = name.and_then(|name| models.find(name.to_str()?));
-    let text = match (model, name) {
-        (Some(model), _) => of_model(&**model)?,
-        (None, Some(name)) => read_text(&shipped::resolve(name)?, "the scenario")?,
-        (None, None) => TEMPLATE.to_string(),
-    };
-    say(text.trim_end());
+    let text = name.map(|name| text_of(models, name)).transpose()?;
+    say(text.as_deref().unwrap_or(TEMPLATE).trim_end());
     Ok(Exit::Success)
+}
+
+fn text_of(models: &Models, name: &Path) -> Result<String> {
+    let text = match resolve(models, name)? {
+        Named::Model(model) => return of_model(&**models.find(model).expect("the name is that of a model")),
+        Named::Scenario(file) | Named::Failure(file) => read_text(&file, "the scenario")?,
+    };
+    if !text.is_empty() {
+        return Ok(text);
+    }
+
+    // In `template paxos > paxos.toml`, the shell has already created a file that hides the name.
+    let name = name.to_string_lossy();
+    let built_in =
+        |name: &str| shipped::text(&Path::new(shipped::DIRECTORY).join(name).with_extension("toml"));
+    let text = match (built_in(&name), models.iter().find(|model| is_same(model.name(), &name))) {
+        (Some(text), _) => Some(text),
+        (None, Some(model)) => return of_model(model),
+        (None, None) => Lesson::find(models, &name).and_then(|lesson| built_in(lesson.main_scenario()?)),
+    };
+    text.map(str::to_string).with_context(|| format!("{name}: the scenario is empty"))
 }
 
 fn of_model(model: &dyn AnyModel) -> Result<String> {
