@@ -1,11 +1,19 @@
 //! Arguments that several commands share.
 
+use crate::consent::Consent;
+use crate::resolve::{self, Named, resolve};
+use crate::results::failure::watch_seed;
+use crate::settings::{Settings, flags};
 use crate::system::output::protect;
-use crate::system::terminal::{program, quoted};
-use anyhow::{Context, Result};
+use crate::system::progress::preparing;
+use crate::system::terminal::{is_new, program, quoted, warn};
+use anyhow::{Context, Result, ensure};
 use netsplit::shrink::Options as Search;
-use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::Models;
+use netsplit_scenario::failure::file::Saved;
+use netsplit_scenario::file::overrides::{ADD_FAULT, Setting};
 use netsplit_scenario::file::{Scenario, read_text};
+use netsplit_scenario::runner::{Observe, Runner};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -13,55 +21,78 @@ use std::thread;
 /// A scenario and changes to it.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
 pub(crate) struct ScenarioArguments {
-    /// The scenario: a file, a compose file, or a name of `netsplit list`; `netsplit template` prints an example
+    /// A model (paxos), a subject (2pc, cap) or a scenario of `netsplit list`; or a scenario, compose or failure file
     pub(crate) scenario: PathBuf,
-    /// Set a parameter of the model (replicas=5) or a key of the scenario (network.delay=5ms)
-    #[arg(long, value_name = "KEY=VALUE")]
-    pub(crate) set: Vec<String>,
+    #[command(flatten)]
+    pub(crate) set: Settings,
+    // The file of a part cannot give consent.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub(crate) consent: Consent,
 }
 
 impl ScenarioArguments {
     /// Reads the scenario with `--set` and the values of `--vary`.
-    pub(crate) fn read(&self, varied: &[(String, String)]) -> Result<Scenario> {
+    pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
-        let settings: Vec<Setting> = Setting::all(&self.set).into_iter().chain(varied).collect();
-        let scenario = read_scenario(&self.scenario, &settings)?;
+        let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
+        let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
         scenario.inputs.iter().for_each(|input| protect(input));
+
+        const DISABLED: &str = "no_faults=true also disables the faults of --fault";
+        let adds_faults = self.set.0.iter().any(|setting| setting.starts_with(ADD_FAULT));
+        if adds_faults && scenario.content.faults.is_empty() && is_new(DISABLED) {
+            warn(DISABLED);
+        }
         Ok(scenario)
+    }
+
+    /// Opens the failure file, for the commands that prefer one. Returns `None` for a scenario.
+    pub(crate) fn failure(&self, models: &Models, seed: Option<u64>) -> Result<Option<Saved>> {
+        let is_scenario =
+            |file: &Path| file.extension().is_some_and(|it| it == "toml" || it == "yaml" || it == "yml");
+        let file = match resolve(models, &self.scenario)? {
+            Named::Failure(file) => file,
+            // It may be damaged, or a pipe.
+            Named::Scenario(file) if !is_scenario(&file) && seed.is_none() => file,
+            _ => return Ok(None),
+        };
+
+        let saved = self.consent.open(models, &file)?;
+        ensure!(
+            self.set.0.is_empty() && seed.is_none_or(|seed| seed == saved.file.seed),
+            "a failure file has its own seed and settings; to run its scenario with others:\n  {}",
+            self.run_line(seed.unwrap_or(saved.file.seed), &[])
+        );
+        Ok(Some(saved))
+    }
+
+    /// Runs a seed, which must violate a check.
+    pub(crate) fn failure_of_seed(&self, models: &Models, seed: Option<u64>) -> Result<Saved> {
+        let scenario = self.read(models, &[])?;
+        let seed = seed.unwrap_or(scenario.content.seed);
+        let runner = preparing(|| Runner::new(models, scenario))?;
+        let finished = watch_seed(&runner, seed, &self.run_line(seed, &[]), &Observe::STORY, &|_| {})?;
+
+        Saved::of_seed(runner, seed, &finished).with_context(|| {
+            let (name, flags) = (quoted(&self.scenario.to_string_lossy()), flags(&self.set.0));
+            format!(
+                "seed {seed} violates no check; to look for one that does:\n  {} sweep {name}{flags}",
+                program()
+            )
+        })
     }
 
     /// Returns the command that runs `seed` again.
     pub(crate) fn run_line(&self, seed: u64, varied: &[(String, String)]) -> String {
         let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
-        run_line(&self.scenario, seed, &self.set.iter().cloned().chain(varied).collect::<Vec<_>>())
+        run_line(&self.scenario, seed, &self.set.0.iter().cloned().chain(varied).collect::<Vec<_>>())
     }
-}
-
-/// Reads a scenario or a compose file. A sweep reads it for each row, so each warning is printed only once.
-#[cfg(not(target_family = "wasm"))]
-pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenario> {
-    use std::sync::{Mutex, PoisonError};
-    static WARNED: Mutex<Vec<String>> = Mutex::new(Vec::new());
-    let mut warnings = Vec::new();
-    let scenario = netsplit_compose::read(path, settings, &mut warnings);
-    let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
-    for warning in warnings {
-        if !warned.contains(&warning) {
-            crate::system::terminal::warn(&warning);
-            warned.push(warning);
-        }
-    }
-    scenario
-}
-
-#[cfg(target_family = "wasm")]
-pub(crate) fn read_scenario(path: &Path, settings: &[Setting]) -> Result<Scenario> {
-    Scenario::read(path, settings)
 }
 
 /// Returns the command that runs a seed of a scenario with these settings.
 pub(crate) fn run_line(scenario: &Path, seed: u64, settings: &[String]) -> String {
-    let settings: String = settings.iter().map(|setting| format!(" --set {}", quoted(setting))).collect();
+    let settings = flags(settings);
     #[cfg(not(target_family = "wasm"))]
     let settings = netsplit_compose::image::places()
         .iter()

@@ -11,10 +11,13 @@
 mod arguments;
 mod commands;
 mod consent;
+mod guesses;
 mod inspection;
 mod programs;
 mod released;
+mod resolve;
 mod results;
+mod settings;
 mod system;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
@@ -27,7 +30,7 @@ pub use results::text::{Course, manual_pages};
 
 use anyhow::Result;
 use arguments::WithImages;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use commands::{
     course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep,
     template, zoo,
@@ -44,13 +47,21 @@ use system::{interrupt, terminal};
 
 /// A deterministic simulator for distributed systems: one seed, one run.
 #[derive(Parser)]
-#[command(name = "netsplit", version, after_help = EXIT_STATUS)]
+#[command(name = "netsplit", version, after_help = AFTER_HELP)]
 struct Arguments {
     #[command(subcommand)]
     command: Option<Command>,
 }
 
-const EXIT_STATUS: &str = "\
+const AFTER_HELP: &str = "\
+Commands take a model (paxos, raft, queue), a subject (2pc, cap), a scenario or a failure file.
+
+Examples:
+  netsplit run paxos --loss 10% --delay 10ms --fault 'crash acceptor-0 at 1s for 2s'
+  netsplit run raft --fault 'partition replica-0 | the rest at 2s for 3s'
+  netsplit sweep paxos --seeds 10 --vary acceptors=3..5 --nemesis crashes,partitions --out out
+  netsplit replay 2pc --seed 7 --set participants=5 --duration 30s
+
 Exit status: 0 if all checks hold, 1 if one is violated, 2 for bad input or another error, 3 if undecided, 130 after Ctrl-C.
 `netsplit COMMAND --help` describes the flags of a command and shows an example. `netsplit guide` is the manual.";
 
@@ -60,6 +71,7 @@ netsplit is a deterministic simulator for distributed systems: one seed, one run
 
 Learn
   netsplit lab                       lessons in the browser: queues, two-phase commit, Paxos, CAP
+  netsplit run paxos --loss 10%      runs a model on a bad network
   netsplit list                      the built-in models and scenarios
 
 Simulate a scenario of your own
@@ -75,10 +87,21 @@ Test your own system
 
 #[derive(Subcommand)]
 enum Command {
-    /// Print a page of the manual
-    #[command(after_help = "Example: netsplit guide programs")]
-    #[cfg(not(target_family = "wasm"))]
-    Guide(guide::Options),
+    /// Run a model or a scenario once
+    #[command(after_help = "\
+A fault without `for` lasts to the end of the run. Checks that must hold after all repairs are then inconclusive.
+Example: netsplit run paxos_aws --seed 7 --out out")]
+    Run(WithImages<run::Options>),
+    /// Run many seeds to find failures, compare settings and draw figures
+    #[command(after_help = "\
+Exit status: 3 if a check that you asked for was never judged, clients never got an answer, or a record was unreadable.
+Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
+    Sweep(WithImages<sweep::Options>),
+    /// Run a saved failure again and compare, or run a seed again
+    #[command(after_help = "\
+Exit status: 0 if the failure is reproduced, 1 if not. With a scenario, as for `run`.
+Example: netsplit replay paxos --seed 7")]
+    Replay(WithImages<replay::Options>),
     /// List the models and scenarios, or show one in detail
     #[command(after_help = "Example: netsplit list paxos")]
     List(list::Options),
@@ -88,45 +111,26 @@ enum Command {
         /// A model or a scenario of `netsplit list` [default: an annotated example of all keys]
         scenario: Option<PathBuf>,
     },
-    /// Run a scenario once
-    #[command(after_help = "\
-A fault without `for` lasts to the end of the run. Checks that must hold after all repairs are then inconclusive.
-Example: netsplit run paxos_aws --seed 7 --out out")]
-    Run(WithImages<run::Options>),
-    /// Run a scenario under many seeds
-    #[command(after_help = "\
-Exit status: 3 if a check that you asked for was never judged, clients never got an answer, or a record was unreadable.
-Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
-    Sweep(WithImages<sweep::Options>),
-    /// Add up the parts of a sweep, or draw the figures of a finished sweep again
-    #[command(after_help = "\
-The result has the same bytes as that of a sweep on one machine. It names the parts that are missing.
-Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.
-Example: netsplit merge part-* --out out")]
-    Merge(WithImages<merge::Options>),
-    /// Run correct models under random harsh settings until one breaks
-    #[command(after_help = "\
-Only checks that must always hold are evaluated: under such conditions a system may stop.
-Example: netsplit soak store_nemesis --set model=dynamo --seeds 0..1000")]
-    Soak(WithImages<soak::Options>),
+    /// Open the lessons and the manual in the browser, or watch a scenario and change its run
+    #[command(after_help = "Example: netsplit lab paxos")]
+    #[cfg(not(target_family = "wasm"))]
+    Lab(WithImages<lab::Options>),
+    /// Print a page of the manual
+    #[command(after_help = "Example: netsplit guide programs")]
+    #[cfg(not(target_family = "wasm"))]
+    Guide(guide::Options),
+    /// Explain what caused a failure, or which single faults a run that passes would not survive
+    #[command(after_help = "Example: netsplit explain paxos_ballot")]
+    Explain(WithImages<explain::Options>),
+    /// Shrink a saved failure or a failing seed, and print it as a Rust test
+    #[command(after_help = "Example: netsplit shrink zoo/commit_presumed --seed 3")]
+    Shrink(WithImages<shrink::Options>),
     /// Search every order of events of a scenario, within bounds
     #[command(after_help = "\
 The delays, the faults and the duration of the scenario are ignored.
 Exit status: 0 if all checks hold, 1 if one is violated, 3 if a bound was reached first.
 Example: netsplit explore zoo/commit_presumed --timers 3 --crashes 1")]
     Explore(explore::Options),
-    /// Open the lessons and the manual in the browser, or watch a scenario and change its run
-    #[command(after_help = "Example: netsplit lab paxos")]
-    #[cfg(not(target_family = "wasm"))]
-    Lab(WithImages<lab::Options>),
-    /// Explain what caused a failure, or which single faults a run that passes would not survive
-    #[command(after_help = "Example: netsplit explain paxos_ballot")]
-    Explain(WithImages<explain::Options>),
-    /// Run a saved failure again and compare
-    #[command(after_help = "\
-Exit status: 0 if the failure is reproduced, 1 if not.
-Example: netsplit replay netsplit-failures/paxos_duel-seed-4-0a1b2c3d.json")]
-    Replay(WithImages<replay::Options>),
     /// Check whether a recorded history is consistent, and show the violation if not
     #[command(after_help = "\
 Exit status: 0 if the history is consistent, 1 if not, 3 if the time limit was exceeded.
@@ -146,9 +150,18 @@ Examples:
   netsplit grade submissions --tests hidden --format csv
   netsplit grade submissions --tests hidden --part 1/4 --json")]
     Grade(grade::Options),
-    /// Shrink a saved failure and print it as a Rust test
-    #[command(after_help = "Example: netsplit shrink netsplit-failures/paxos_duel-seed-4-0a1b2c3d.json")]
-    Shrink(WithImages<shrink::Options>),
+    /// Add up the parts of a sweep, or draw the figures of a finished sweep again
+    #[command(after_help = "\
+The result is that of a sweep on one machine, but searches get the effort of at most 10,000 seeds.
+It names the parts that are missing.
+Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.
+Example: netsplit merge part-* --out out")]
+    Merge(WithImages<merge::Options>),
+    /// Run correct models under random harsh settings until one breaks
+    #[command(after_help = "\
+Only checks that must always hold are evaluated: under such conditions a system may stop.
+Example: netsplit soak store_nemesis --set model=dynamo --seeds 20")]
+    Soak(WithImages<soak::Options>),
     /// Find and shrink the known bugs of the models
     #[command(after_help = "\
 Exit status: 0 if every search finds its bug and the median failure is small: at most five faults and messages, and at
@@ -191,12 +204,27 @@ pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     })
 }
 
+/// Prints the help or a usage error. A corrected line takes the place of the parser's own tips.
+fn say_usage(models: &Models, error: &clap::Error) {
+    if error.use_stderr()
+        && let Some(advice) = guesses::of_usage(models, &Arguments::command())
+    {
+        terminal::say_aside(error.to_string().split("\n\n").next().unwrap_or_default());
+        terminal::say_aside(&advice);
+    } else {
+        _ = error.print();
+    }
+}
+
 /// Runs the command line of this process with these models.
 pub fn main(models: Models) -> ExitCode {
+    let models = with_programs(&models);
+    shipped::provide(models.scenarios());
+
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         Err(error) => {
-            let _ = error.print();
+            say_usage(&models, &error);
             return ExitCode::from(error.exit_code() as u8);
         }
     };
@@ -205,8 +233,6 @@ pub fn main(models: Models) -> ExitCode {
         return ExitCode::SUCCESS;
     };
     interrupt::handle_signals();
-    let models = with_programs(&models);
-    shipped::provide(models.scenarios());
     let exit = or_aborted(|| match command {
         #[cfg(not(target_family = "wasm"))]
         Command::Guide(options) => guide::guide(&options, <Arguments as clap::CommandFactory>::command()),
@@ -233,6 +259,8 @@ pub fn main(models: Models) -> ExitCode {
         Ok(exit) => exit as u8,
         Err(error) => {
             terminal::say_aside(&format!("error: {error:#}"));
+            let advice = guesses::of_error(&models, &Arguments::command(), &error);
+            advice.iter().for_each(|advice| terminal::say_aside(advice));
             2
         }
     })

@@ -1,11 +1,46 @@
 //! Errors for misspelt names.
 
+use std::fmt;
+
 /// How many known names an error lists.
 const LISTED: usize = 30;
 
+/// An error that other words would avoid, so that the command can print a corrected line.
+#[derive(Debug)]
+pub struct Misspelt {
+    message: String,
+    /// Each word that was typed, and the one that was meant. A number may follow both.
+    pub corrections: Vec<(String, String)>,
+}
+
+impl Misspelt {
+    /// Adds corrections to an error.
+    pub fn attach(
+        error: anyhow::Error,
+        corrections: impl IntoIterator<Item = (impl ToString, impl ToString)>,
+    ) -> anyhow::Error {
+        let corrections =
+            corrections.into_iter().map(|(typed, meant)| (typed.to_string(), meant.to_string()));
+        Misspelt { message: error.to_string(), corrections: corrections.collect() }.into()
+    }
+}
+
+impl fmt::Display for Misspelt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Misspelt {}
+
 /// Returns `unknown KIND "NAME"` with the closest of the `known` names, or with all of them if none is close.
 pub fn unknown(kind: &str, name: &str, known: &[impl AsRef<str>]) -> String {
-    let hint = match (closest(name, known), known) {
+    unknown_for(kind, name, closest(name, known), known)
+}
+
+/// Like [`unknown`], where the caller has looked for the name that was `meant`.
+pub fn unknown_for(kind: &str, name: &str, meant: Option<&str>, known: &[impl AsRef<str>]) -> String {
+    let hint = match (meant, known) {
         (Some(closest), _) => format!("did you mean \"{closest}\"?"),
         (None, []) => format!("there are no {kind}s"),
         (None, [only]) => format!("expected \"{}\"", only.as_ref()),
@@ -23,11 +58,20 @@ pub fn unknown(kind: &str, name: &str, known: &[impl AsRef<str>]) -> String {
 pub fn closest<'k>(name: &str, known: &'k [impl AsRef<str>]) -> Option<&'k str> {
     let mut all: Vec<(usize, &str)> =
         known.iter().map(|known| (distance(name, known.as_ref()), known.as_ref())).collect();
+    all.retain(|(distance, _)| *distance > 0);
     all.sort_unstable();
+    all.dedup();
     let (near, closest) = *all.first()?;
     // "replica-9" is equally close to all replicas.
     let is_tie = all.get(1).is_some_and(|(next, _)| *next == near);
-    (near * 5 <= name.chars().count() * 2 && !is_tie).then_some(closest)
+    if near * 5 <= name.chars().count() * 2 && !is_tie {
+        return Some(closest);
+    }
+
+    // "loss" is a word of "network.loss_probability".
+    let words = |name: &str| format!("_{}_", name.replace(['.', '/'], "_"));
+    all.retain(|(_, known)| words(known).contains(&words(name)));
+    if let [(_, only)] = all[..] { Some(only) } else { None }
 }
 
 /// Returns the number of typing errors between two names: letters that are missing, added, wrong, or swapped with the next one.
@@ -58,6 +102,8 @@ mod tests {
         let all = r#"expected one of "acceptors", "proposers""#;
         assert_eq!(unknown("key", "nodes", &keys), format!(r#"unknown key "nodes"; {all}"#));
         assert_eq!(closest("craeful", &["careful", "useful"]), Some("careful"));
+        assert_eq!(closest("nodes", &["nodes"]), None);
+        assert_eq!(closest("loss", &["delay", "loss_probability"]), Some("loss_probability"));
         let nodes = ["n-0", "n-1"];
         assert_eq!(unknown("node", "n-7", &nodes), r#"unknown node "n-7"; expected one of "n-0", "n-1""#);
         assert_eq!(unknown("target", "@king", &[""; 0]), r#"unknown target "@king"; there are no targets"#);

@@ -183,7 +183,7 @@ fn a_refusal_says_what_would_do() {
     write(&folder, "large.toml", PLAIN.to_string() + &" ".repeat(17_000_000));
     write(&folder, "failure.json", "{\n  \"format\": \"netsplit failure\"\n}\n");
     for (arguments, expected) in [
-        (&["plain.toml", "--set", "network.loss_probability=5%"][..], "expected a number, such as 0.05"),
+        (&["plain.toml", "--set", "network.loss_probability=0,05"][..], "expected a number, such as 0.05"),
         (&["plain.toml", "--set", "plots=availability"], "expected a list, such as [\"a\", \"b\"]"),
         (&["plain.toml", "--set", "no_faults=yes"], "expected true or false"),
         (&["plain.toml", "--set", "network.delay={exponential=5ms}"], "text in braces needs quotes"),
@@ -195,7 +195,7 @@ fn a_refusal_says_what_would_do() {
         (&["plain.toml", "--trace", "-"], "--trace -: expected a file"),
         (&["space.toml"], "space.toml:2: a no-break space (U+00A0): expected a plain space"),
         (&["quotes.toml"], "quotes.toml:2: a typographic quote (U+201C): expected \""),
-        (&["failure.json"], "failure.json: this is a saved failure; run it with `netsplit replay`"),
+        (&["failure.json"], "failure.json:1: missing key \"version\""),
         (&["large.toml"], "large.toml: cannot read the scenario: it is larger than 16 MB"),
         (&["."], ".: cannot read the scenario: this is a directory"),
         #[cfg(unix)]

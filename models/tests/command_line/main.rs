@@ -11,6 +11,7 @@ mod figures;
 mod first_steps;
 mod gallery;
 mod grader;
+mod guesses;
 mod guidance;
 mod history_command;
 mod inputs;

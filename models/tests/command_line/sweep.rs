@@ -282,7 +282,7 @@ fn a_bad_range_flag_or_key_gets_one_error_and_no_output() {
         (&["--seeds", "9..3"][..], "expected A..B"),
         (&["--seeds", "5..5"], "expected A..B"),
         (&["--seeds", "a..b"], "expected A..B"),
-        (&["--seeds", "17"], "expected A..B"),
+        (&["--seeds", "0"], "expected A..B"),
         (&["--seeds", "0..2", "--jobs", "0"], "0 is not in 1..=1024"),
         (&["--seeds", "0..2", "--vary", "clients"], "expected KEY=A,B,C"),
         (&["--seeds", "0..2", "--vary", "clients=1,,2"], "a value is empty"),

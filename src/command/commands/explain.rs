@@ -2,12 +2,12 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
-use crate::results::failure::watch_seed;
+use crate::results::failure::{replay_line, watch_seed};
 use crate::results::gaps;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say_fitted, say_heading};
+use crate::system::terminal::{report, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::experiment::End;
 use netsplit::check::explain::{Comparison, Effort, Explanation, Partial, SingleFault};
 use netsplit::check::report::ProgressLog;
@@ -15,8 +15,9 @@ use netsplit::check::shrink::{Case, Failure, Options as Search};
 use netsplit::judge::Checked;
 use netsplit::plot::Drawing;
 use netsplit::time::{Time, seconds};
+use netsplit_scenario::failure::file::is_failure;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::{Observe, Runner, reason};
+use netsplit_scenario::runner::{Finished, Observe, Runner, reason};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -40,17 +41,50 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
+/// The run to explain.
+struct Subject {
+    runner: Runner,
+    finished: Finished,
+    case: Case,
+    violated: Option<Checked>,
+    /// The command that runs it again.
+    replay: String,
+}
+
+impl Subject {
+    /// Runs the case of a failure file, or a seed of a scenario.
+    fn run(models: &Models, Options { input, seed, .. }: &Options) -> Result<Subject> {
+        if is_failure(&input.scenario)
+            && let Some(mut saved) = input.failure(models, *seed)?
+        {
+            let finished = progress::during("running the saved failure", || saved.run(&warn))?;
+            let replay = replay_line(&saved.name);
+            let violated = saved.violated(&finished).cloned();
+            ensure!(violated.is_some(), "the file has no violation to explain; `{replay}` shows its run");
+            return Ok(Subject { case: saved.case(), runner: saved.runner, finished, violated, replay });
+        }
+
+        let scenario = input.read(models, &[])?;
+        let runner = progress::preparing(|| Runner::new(models, scenario))?;
+        let seed = seed.unwrap_or(runner.scenario.content.seed);
+        let replay = input.run_line(seed, &[]);
+        let finished = watch_seed(&runner, seed, &replay, &Observe::METRICS, &|_| {})?;
+        Ok(Subject {
+            case: finished.case(seed),
+            violated: finished.violated().cloned(),
+            runner,
+            finished,
+            replay,
+        })
+    }
+}
+
 pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.input.read(&[])?;
-    let mut runner = progress::preparing(|| Runner::new(models, scenario))?;
-    let scenario = runner.scenario.clone();
-    let seed = options.seed.unwrap_or(scenario.content.seed);
     let directory =
         options.out.as_deref().map(|out| Directory::prepare(out, &[], &["decided"])).transpose()?;
 
-    let replay = options.input.run_line(seed, &[]);
-    let finished = watch_seed(&runner, seed, &replay, &Observe { heard: true, ..Observe::METRICS }, &|_| {})?;
-    let case = finished.case(seed);
+    let Subject { mut runner, finished, case, violated, replay } = Subject::run(models, options)?;
+    let (scenario, seed) = (runner.scenario.clone(), case.seed);
 
     interrupt::listen();
     let runs = AtomicU64::new(0);
@@ -59,7 +93,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         interrupt::goes_on()
     };
     let effort = Effort { threads: options.jobs.threads(), goes_on: &goes_on };
-    let extent = match finished.violated() {
+    let extent = match &violated {
         Some(_) => String::new(),
         None => {
             let max = finished.heard.messages.len() * SingleFault::ALL.len();
@@ -146,10 +180,9 @@ fn of_failure(
 
 /// Returns the difference of a case between this version of the scenario and that of `--against`.
 fn difference(models: &Models, options: &Options, runner: &Runner, case: &Case) -> Result<Comparison> {
-    let ScenarioArguments { scenario, set } = &options.input;
-    let settings = [&set[..], &options.against[..]].concat();
-    let scenario = ScenarioArguments { scenario: scenario.clone(), set: settings }.read(&[])?;
-    let other = Runner::new(models, scenario)?;
+    let mut input = options.input.clone();
+    input.set.0.extend_from_slice(&options.against);
+    let other = Runner::new(models, input.read(models, &[])?)?;
     let difference = runner.experiment.compare(case, (&other.experiment, case));
     difference.map_err(|check| anyhow!("--against: {}", reason(&check)))
 }

@@ -88,6 +88,10 @@ enum NetworkOption {
     Ordered,
 }
 
+/// The keys of `--loss`, `--delay`, `--fault`, `--nemesis` and `--duration`.
+const TIMED_KEYS: [&str; 5] =
+    ["network.loss_probability=", "network.delay=", "faults+=", "nemesis.kinds=", "duration="];
+
 /// The result of a search.
 struct Searched {
     explored: Explored,
@@ -101,11 +105,16 @@ struct Searched {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let runner = Runner::new(models, options.input.read(&[])?)?;
+    let runner = Runner::new(models, options.input.read(models, &[])?)?;
     let scenario = &*runner.scenario;
     if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
     }
+    let is_timed = |setting: &&String| TIMED_KEYS.iter().any(|key| setting.starts_with(key));
+    for setting in options.input.set.0.iter().filter(is_timed) {
+        warn(&format!("the search ignores {setting}; its faults are --drops, --crashes and --partitions"));
+    }
+
     let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     interrupt::listen();
     let (bar, start) = (progress_bar(None, "{spinner} {msg}"), Instant::now());
@@ -220,7 +229,7 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
     let SearchFlags { options } =
         <SearchFlags as clap::Parser>::try_parse_from(line).map_err(|error| error.to_string())?;
     let searched = || -> Result<Searched> {
-        search(&options, &Runner::new(models, bug.parse(&options.input.set)?)?, &|_| !interrupt::happened())
+        search(&options, &Runner::new(models, bug.parse(&options.input.set.0)?)?, &|_| !interrupt::happened())
     };
     let Searched { explored, left_out, took, timed, .. } =
         searched().map_err(|error| format!("{error:#}"))?;

@@ -15,10 +15,13 @@
 use super::exercises::{Listed, contents, exercise, exercise_page, number_of};
 use super::list::scenario_files;
 use crate::Exit;
+use crate::consent::Consent;
+use crate::resolve::{self, resolve};
 use crate::results::change::{Change, page};
 use crate::results::document::document;
 use crate::results::lessons::Lesson;
 use crate::results::text::{Course, manual_page};
+use crate::settings::Settings;
 use crate::system::terminal::say;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit_scenario::did_you_mean::unknown;
@@ -37,12 +40,13 @@ use tiny_http::{Method, Request, Server};
 /// The arguments of `netsplit lab`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// A scenario file, or the name of a scenario or a lesson, such as paxos or cap [default: all of them]
+    /// A lesson such as paxos or cap, a model, a scenario, or a failure file [default: all of them]
     #[arg(value_name = "NAME")]
     scenario: Option<PathBuf>,
-    /// Set a parameter of the model (replicas=5) or a key of the scenario (network.delay=5ms)
-    #[arg(long, value_name = "KEY=VALUE")]
-    set: Vec<String>,
+    #[command(flatten)]
+    set: Settings,
+    #[command(flatten)]
+    consent: Consent,
     /// The port [default: a free one]
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     port: u16,
@@ -55,6 +59,7 @@ struct Lab<'m> {
     models: &'m Models,
     files: Vec<PathBuf>,
     settings: Vec<String>,
+    consent: Consent,
     /// The pages of exercises, by number: a failure can take half a minute to find.
     exercises: RefCell<BTreeMap<usize, String>>,
 }
@@ -65,14 +70,21 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
         Some((name, file)) => match Lesson::find(models, &name.to_string_lossy()) {
             // A directory of results can have the name of a lesson.
             Some(lesson) if file.as_ref().map_or(true, |file| file.is_dir()) => (None, Some(lesson)),
-            _ => (Some(file.map_err(|_| misspelt(models, name))?), None),
+            _ if resolve(models, name).is_ok() => (Some(name.to_path_buf()), None),
+            _ => return Err(misspelt(models, name)),
         },
     };
     let files = match scenario {
         Some(file) => vec![file],
         None => scenario_files(Path::new(shipped::DIRECTORY)).unwrap_or_default(),
     };
-    let lab = Lab { models, files, settings: options.set.clone(), exercises: RefCell::default() };
+    let lab = Lab {
+        models,
+        files,
+        settings: options.set.0.clone(),
+        consent: options.consent.clone(),
+        exercises: RefCell::default(),
+    };
     if let [only] = &lab.files[..] {
         Runner::new(models, lab.read(only, &[])?)?;
     }
@@ -214,7 +226,7 @@ impl Lab<'_> {
 
     fn read(&self, file: &Path, settings: &[String]) -> Result<Scenario> {
         let settings: Vec<String> = self.settings.iter().chain(settings).cloned().collect();
-        crate::arguments::read_scenario(file, &Setting::all(&settings))
+        resolve::read(self.models, file, &Setting::all(&settings), &self.consent)
     }
 }
 

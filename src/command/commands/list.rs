@@ -49,7 +49,8 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     let say_scenarios = |is_wanted: &dyn Fn(&Listed) -> bool| {
         all.iter().filter(|listed| is_wanted(listed)).for_each(|listed| say_scenario(models, listed));
     };
-    let Some(name) = &options.name else {
+    let is_heading = |name: &str| ["models", "scenarios", "subjects"].contains(&name);
+    let Some(name) = options.name.as_ref().filter(|name| !is_heading(name)) else {
         if options.all {
             say("Models");
             models.iter().try_for_each(say_model)?;

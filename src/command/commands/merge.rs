@@ -8,6 +8,7 @@ use crate::commands::sweep::part::{FINISHED, Progress, parts_in};
 use crate::commands::sweep::results::ReportOptions;
 use crate::commands::sweep::running;
 use crate::commands::sweep::state::Shared;
+use crate::consent::Consent;
 use crate::system::interrupt;
 use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
@@ -28,6 +29,8 @@ pub(crate) struct Options {
     parts: Vec<PathBuf>,
     #[command(flatten)]
     report: ReportOptions,
+    #[command(flatten)]
+    consent: Consent,
 }
 
 pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
@@ -36,7 +39,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         && parts_in(directory)?.is_empty()
         && let Some(finished) = Progress::read(&directory.join(FINISHED))?
     {
-        return redraw(models, directory, &finished, &options.report);
+        return redraw(models, directory, &finished, options);
     }
     let mut parts: BTreeMap<u64, (PathBuf, Progress)> = BTreeMap::new();
     for path in files(&options.parts)? {
@@ -57,7 +60,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     let has_scenario = |(_, part): &&(PathBuf, Progress)| part.plan().input.scenario.is_file();
     let sample = parts.values().find(has_scenario).or(parts.values().next());
     let (first, sample) = sample.context("there is no part among these files and directories")?;
-    let plan = sample.plan();
+    let plan = &sample.plan().with_consent(&options.consent);
     let mut rows = plan.rows(models, true, &options.report.plots)?;
     sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
     sample.warn_of_engine(first);
@@ -85,8 +88,9 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
-fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &ReportOptions) -> Result<Exit> {
-    let (path, plan) = (directory.join(FINISHED), finished.plan());
+fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Options) -> Result<Exit> {
+    let Options { report: options, consent, .. } = options;
+    let (path, plan) = (directory.join(FINISHED), &finished.plan().with_consent(consent));
     ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
     ensure!(
         options.junit.is_none(),

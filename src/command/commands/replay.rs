@@ -1,7 +1,8 @@
-//! `netsplit replay`: runs a saved failure again and compares.
+//! `netsplit replay`: runs a saved failure again and compares, or runs a seed of a scenario.
 
+use super::run;
 use crate::Exit;
-use crate::consent::Consent;
+use crate::arguments::ScenarioArguments;
 use crate::inspection::{gdb, keep, say_logs};
 use crate::results::failure::tell;
 use crate::system::output::{Directory, say_written};
@@ -17,10 +18,11 @@ use std::path::PathBuf;
 /// The arguments of `netsplit replay`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The failure file
-    file: PathBuf,
     #[command(flatten)]
-    consent: Consent,
+    input: ScenarioArguments,
+    /// The seed, without a failure file [default: the seed of the scenario]
+    #[arg(long)]
+    seed: Option<u64>,
     /// Run the whole seed instead of the shrunk case
     #[arg(long)]
     whole: bool,
@@ -38,10 +40,22 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
-    let mut saved = options.consent.open(models, &options.file)?;
+    let Options { input, seed, out, logs, verbose, .. } = options;
+    let mut saved = match input.failure(models, *seed)? {
+        Some(saved) => saved,
+        None if options.debugger.gdb.is_some() => input.failure_of_seed(models, *seed)?,
+        None => {
+            let verbose = *verbose || options.whole;
+            return run::run(
+                models,
+                &run::Options::of_replay(input.clone(), *seed, out.clone(), *logs, verbose)?,
+            );
+        }
+    };
+
     if options.whole {
         if saved.file.violations.is_empty() {
-            bail!("--whole: {} was found by a search, without a seed", options.file.display());
+            bail!("--whole: {} was found by a search, without a seed", saved.name);
         }
         (saved.case, saved.file.shrunk) = (None, None);
     }

@@ -71,8 +71,24 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
+impl Options {
+    /// Returns the flags that `netsplit replay` has too, and the defaults of the others.
+    pub(crate) fn of_replay(
+        input: ScenarioArguments,
+        seed: Option<u64>,
+        out: Option<PathBuf>,
+        logs: bool,
+        verbose: bool,
+    ) -> Result<Options> {
+        let command = <Options as clap::Args>::augment_args(clap::Command::new("run"));
+        let defaults =
+            clap::FromArgMatches::from_arg_matches(&command.try_get_matches_from(["run", "SCENARIO"])?)?;
+        Ok(Options { input, seed, out, logs, verbose, ..defaults })
+    }
+}
+
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.plots.apply(options.input.read(&[])?)?;
+    let scenario = options.plots.apply(options.input.read(models, &[])?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = &*runner.scenario;
     let names = scenario.plots.check(None)?;

@@ -1,8 +1,7 @@
 //! `netsplit shrink`: shrinks a saved failure, and prints it as a Rust test.
 
 use crate::Exit;
-use crate::arguments::Jobs;
-use crate::consent::Consent;
+use crate::arguments::{Jobs, ScenarioArguments};
 use crate::results::failure::{self, replay_line, save, say_replay, tell};
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
@@ -17,10 +16,11 @@ use std::path::PathBuf;
 /// The arguments of `netsplit shrink`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The failure file
-    file: PathBuf,
     #[command(flatten)]
-    consent: Consent,
+    input: ScenarioArguments,
+    /// The seed, without a failure file [default: the seed of the scenario]
+    #[arg(long)]
+    seed: Option<u64>,
     /// Maximum number of runs
     #[arg(long, value_name = "N", default_value_t = 20_000, alias = "runs")]
     shrink_runs: u64,
@@ -32,8 +32,12 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
-    interrupt::set_best("the failure is unchanged", Some(&replay_line(&options.file.to_string_lossy())));
-    let mut saved = options.consent.open(models, &options.file)?;
+    let Options { input, seed, .. } = options;
+    interrupt::set_best("the failure is unchanged", Some(&replay_line(&input.scenario.to_string_lossy())));
+    let mut saved = match input.failure(models, *seed)? {
+        Some(saved) => saved,
+        None => input.failure_of_seed(models, *seed)?,
+    };
     let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     let search = Search { runs: options.shrink_runs.max(1), threads: options.jobs.threads() };
 
@@ -55,11 +59,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
         if interrupt::happened() {
             interrupt::give_up();
         }
-        bail!(
-            "{}: cannot shrink it: {}",
-            options.file.display(),
-            found.finding.not_shrunk.unwrap_or_default()
-        );
+        bail!("{}: cannot shrink it: {}", saved.name, found.finding.not_shrunk.unwrap_or_default());
     };
 
     let file = save(runner, &found, directory.as_mut());

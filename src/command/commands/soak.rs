@@ -8,6 +8,8 @@ use super::list::scenario_files;
 use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions, run_line};
 use crate::commands::sweep::plan::seeds;
+use crate::consent::Consent;
+use crate::resolve;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
 use crate::system::interrupt;
@@ -37,9 +39,11 @@ pub(crate) struct Options {
     /// Set a parameter of the model (replicas=5) or a key of the scenario (duration=5s)
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,
-    /// The seeds, without B: 0..1000 [default: until a check is violated, or Ctrl-C]
-    #[arg(long, value_name = "A..B", value_parser = seeds)]
+    /// A number of seeds, or a range without its end: 100..200 [default: until a check is violated, or Ctrl-C]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
+    #[command(flatten)]
+    consent: Consent,
     #[command(flatten)]
     jobs: Jobs,
     #[command(flatten)]
@@ -74,7 +78,10 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     let mut runners = Vec::new();
     for first in (start..end).step_by(SHARING as usize).take_while(|_| interrupt::goes_on()) {
         let settings = [&options.set[..], &harsh(first)].concat();
-        runners = files.iter().map(|file| runner(models, file, &settings)).collect::<Result<_>>()?;
+        runners = files
+            .iter()
+            .map(|file| runner(models, file, &settings, &options.consent))
+            .collect::<Result<_>>()?;
 
         let is_due = (first - start).is_multiple_of(SEARCHED) && end - first >= SEARCHED;
         for (driver, count) in [(&driver, SHARING)].into_iter().chain(is_due.then_some((&search, SEARCHED))) {
@@ -110,8 +117,8 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Returns the runner of a scenario, with only the checks that must hold at every moment.
-fn runner(models: &Models, file: &Path, settings: &[String]) -> Result<Runner> {
-    let scenario = crate::arguments::read_scenario(file, &Setting::all(settings))?;
+fn runner(models: &Models, file: &Path, settings: &[String], consent: &Consent) -> Result<Runner> {
+    let scenario = resolve::read(models, file, &Setting::all(settings), consent)?;
     let mut runner = Runner::new(models, scenario)?;
     runner.experiment.properties.retain(|property| property.when == When::Always);
     runner.experiment.promises.retain(Promise::holds_before);

@@ -11,6 +11,7 @@ use super::explore::{Looked, look_for as explore};
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::failure::{of_seed, shrink};
+use crate::results::lessons::is_same;
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, runs_bar, say};
@@ -30,7 +31,7 @@ use std::time::{Duration, Instant};
 /// The arguments of `netsplit zoo`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The names of the bugs [default: all]
+    /// The names of bugs, or of models for all their bugs [default: all]
     names: Vec<String>,
     /// Number of searches for each bug
     #[arg(long, value_name = "N", default_value_t = 5)]
@@ -126,10 +127,16 @@ fn write(mut directory: Directory, all: &[FoundBug]) -> Result<()> {
 fn chosen(models: &Models, names: &[String]) -> Result<Vec<KnownBug>> {
     let zoo = models.zoo();
     let known: Vec<&str> = zoo.iter().map(|bug| bug.name).collect();
-    if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
+    let is_named = |bug: &KnownBug, name: &str| {
+        name.strip_prefix("zoo/").unwrap_or(name) == bug.name
+            || !known.contains(&name)
+                && bug.parse(&[]).is_ok_and(|scenario| is_same(scenario.content.model.get_ref(), name))
+    };
+
+    if let Some(name) = names.iter().find(|name| !zoo.iter().any(|bug| is_named(bug, name))) {
         bail!(unknown("bug", name, &known));
     }
-    let is_asked = |bug: &&KnownBug| names.is_empty() || names.iter().any(|name| name == bug.name);
+    let is_asked = |bug: &&KnownBug| names.is_empty() || names.iter().any(|name| is_named(bug, name));
     Ok(zoo.iter().filter(is_asked).copied().collect())
 }
 

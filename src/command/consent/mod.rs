@@ -9,21 +9,29 @@ use netsplit_scenario::models::Models;
 use netsplit_scenario::trust::Resource;
 use std::io::{IsTerminal, stderr, stdin};
 use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The flag of the commands that run a failure file.
-#[derive(clap::Args)]
+#[derive(Clone, Default, clap::Args)]
 pub(crate) struct Consent {
-    /// Let the failure file read files and variables outside the project without asking; see `netsplit guide security`
+    /// Let a failure file read files and variables outside the project without asking; see `netsplit guide security`
     #[arg(long)]
     trust: bool,
+    /// The requests that the user has allowed. A sweep opens its file for each row.
+    #[arg(skip)]
+    allowed: Arc<Mutex<Vec<String>>>,
 }
 
 impl Consent {
     /// Opens a failure file.
     pub(crate) fn open(&self, models: &Models, file: &Path) -> Result<Saved> {
-        Saved::read(models, file, &|directory, needed| match request(models, directory, needed) {
-            Some(request) => self.ask(&request),
-            None => Ok(()),
+        Saved::read(models, file, &|directory, needed| {
+            let mut allowed = self.allowed.lock().unwrap_or_else(PoisonError::into_inner);
+            if let Some(request) = request(models, directory, needed).filter(|it| !allowed.contains(it)) {
+                self.ask(&request)?;
+                allowed.push(request);
+            }
+            Ok(())
         })
     }
 

@@ -36,6 +36,12 @@ impl Lesson {
         self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
     }
 
+    /// Returns the last scenario that it asks to watch. Those before it are simpler, and lead up to it.
+    pub(crate) fn main_scenario(&self) -> Option<&'static str> {
+        let mut watched = self.text.lines().rev().filter(|line| line.starts_with("**Watch**"));
+        watched.find_map(|line| line.split_once("`netsplit lab ")?.1.split([' ', '`']).next())
+    }
+
     /// Returns whether it shows a run of a scenario, or figures.
     pub(crate) fn uses(&self, scenario: &str) -> bool {
         let commands =
@@ -44,7 +50,12 @@ impl Lesson {
     }
 }
 
-/// Compares names without regard to case, and to hyphens against underscores.
-pub(crate) fn is_same(one: &str, other: &str) -> bool {
-    one.replace('-', "_").eq_ignore_ascii_case(&other.replace('-', "_"))
+/// Compares a name with one that was typed, which may be abbreviated, and differ in case or in hyphens against underscores.
+pub(crate) fn is_same(name: &str, typed: &str) -> bool {
+    let typed = match &*typed.to_ascii_lowercase() {
+        "2pc" => "two-phase-commit",
+        "3pc" => "three-phase-commit",
+        _ => typed,
+    };
+    name.replace('-', "_").eq_ignore_ascii_case(&typed.replace('-', "_"))
 }

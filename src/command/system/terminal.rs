@@ -9,9 +9,11 @@ use netsplit::time::format_span;
 use netsplit_scenario::file::Scenario;
 pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -19,6 +21,12 @@ use super::no_terminal::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 /// Returns the path of this program, for commands to copy. It may be the user's own and not in `PATH`.
 pub(crate) fn program() -> String {
     quoted(&std::env::args().next().unwrap_or_else(|| "netsplit".to_string()))
+}
+
+/// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
+pub(crate) fn is_new(remark: &str) -> bool {
+    static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
 }
 
 /// Whether some output could not be written.

@@ -8,6 +8,7 @@ pub mod distribution;
 pub mod fingerprint;
 pub(crate) mod names;
 pub mod node;
+pub(crate) mod number;
 pub mod random;
 #[cfg(feature = "data")]
 pub mod recorded_times;

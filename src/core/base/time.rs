@@ -129,7 +129,7 @@ pub(crate) fn nanoseconds_in(unit: &str) -> Option<u64> {
     UNITS.iter().find(|(name, _)| *name == unit).map(|(_, nanoseconds)| *nanoseconds)
 }
 
-/// Parses a duration such as `5ms` or `1.5s`.
+/// Parses a duration such as `5ms`, `1.5s`, `10m` or `1m30s`.
 ///
 /// # Errors
 /// Returns an error if the number or the unit is invalid, or if the duration is not a whole number of nanoseconds
@@ -137,28 +137,36 @@ pub(crate) fn nanoseconds_in(unit: &str) -> Option<u64> {
 pub fn parse_span(text: &str) -> Result<Duration, InvalidValue> {
     let expected = "a number and a unit (ns, us, ms, s, min, h), such as \"5ms\", and at most ten years";
     let error = || InvalidValue(format!("`{text}` is not a duration: expected {expected}"));
-    let trimmed = text.trim();
-    let unit = trimmed.find(|c: char| !c.is_ascii_digit() && !"._".contains(c)).ok_or_else(error)?;
-    let (number, unit) = trimmed.split_at(unit);
+
+    let is_numeric = |c: char| c.is_ascii_digit() || "._".contains(c);
+    let (mut rest, mut sum, mut last_scale) = (text.trim(), 0u64, u64::MAX);
+    loop {
+        let (number, after) = rest.split_at(rest.find(|c| !is_numeric(c)).ok_or_else(error)?);
+        let (unit, after) = after.split_at(after.find(is_numeric).unwrap_or(after.len()));
+        let unit = if unit.trim() == "m" { "min" } else { unit.trim() };
+        let scale = nanoseconds_in(unit).filter(|scale| *scale < last_scale).ok_or_else(error)?;
+
+        let total = scaled(number, scale).and_then(|term| sum.checked_add(term));
+        sum = total.filter(|total| *total <= LONGEST).ok_or_else(error)?;
+        if after.is_empty() {
+            return Ok(Duration::from_nanos(sum));
+        }
+        (rest, last_scale) = (after, scale);
+    }
+}
+
+/// Multiplies a decimal number by `scale`, if the product is a whole number.
+fn scaled(number: &str, scale: u64) -> Option<u64> {
     // As in the numbers of TOML: `1_000ms`.
     let number = number.replace('_', "");
-    let scale = nanoseconds_in(unit.trim_start()).ok_or_else(error)?;
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
     if whole.is_empty() || fraction.len() > 12 {
-        return Err(error());
+        return None;
     }
-    let whole = whole.parse::<u64>().ok().and_then(|whole| whole.checked_mul(scale)).ok_or_else(error)?;
-    let mut rest = 0;
-    if !fraction.is_empty() {
-        let parts = fraction.parse::<u64>().map_err(|_| error())? as u128 * u128::from(scale);
-        let denominator = 10u128.pow(fraction.len() as u32);
-        if !parts.is_multiple_of(denominator) {
-            return Err(error());
-        }
-        rest = (parts / denominator) as u64;
-    }
-    let span = whole.checked_add(rest).filter(|nanoseconds| *nanoseconds <= LONGEST);
-    span.map(Duration::from_nanos).ok_or_else(error)
+
+    let parts = format!("{whole}{fraction}").parse::<u128>().ok()?.checked_mul(scale.into())?;
+    let denominator = 10u128.pow(fraction.len() as u32);
+    u64::try_from(parts / denominator).ok().filter(|_| parts.is_multiple_of(denominator))
 }
 
 /// Formats a duration in the largest of the units s, ms, us and ns in which it is at least one: `1.5s`, `40.5ms`.
@@ -252,11 +260,21 @@ mod tests {
             ("250µs", microseconds(250), "250us"),
             ("250μs", microseconds(250), "250us"),
             ("2min", seconds(120), "120s"),
+            ("10m", seconds(600), "600s"),
+            ("1m30s", seconds(90), "90s"),
+            ("1h 1min 0.5s", milliseconds(3_660_500), "3660.5s"),
             ("1_000ms", seconds(1), "1s"),
             ("0s", seconds(0), "0ms"),
         ] {
             assert_eq!(parse_span(text), Ok(span));
             assert_eq!(format_span(span), back);
+        }
+    }
+
+    #[test]
+    fn each_term_of_a_duration_needs_a_smaller_unit() {
+        for text in ["1m30", "30s1m", "1s1s", "1s-5ms", "87600h1s"] {
+            assert!(parse_span(text).is_err(), "{text}");
         }
     }
 

@@ -64,8 +64,7 @@ impl FromStr for Address {
 
 /// A probability from 0 to 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-#[cfg_attr(feature = "data", serde(try_from = "f64", into = "f64"))]
+#[cfg_attr(feature = "data", derive(serde::Serialize), serde(into = "f64"))]
 pub struct Probability {
     value: f64,
     /// `value` * 2^64: the event occurs for all random numbers below this. `u64::MAX` if the value is one.
@@ -100,6 +99,13 @@ impl TryFrom<f64> for Probability {
         // Scaling by 2^64 is exact, and the cast saturates for a probability of one.
         let threshold = (number * 18_446_744_073_709_551_616.0) as u64;
         Ok(Probability { value: number, threshold })
+    }
+}
+
+#[cfg(feature = "data")]
+impl<'de> serde::Deserialize<'de> for Probability {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        crate::base::number::deserialize(deserializer)?.try_into().map_err(serde::de::Error::custom)
     }
 }
 

@@ -6,6 +6,7 @@
 
 use super::redaction::{Redaction, Restoration};
 use crate::executables::Executables;
+use crate::file::overrides::Setting;
 use crate::file::secrets::{Secret, Values};
 use crate::file::{Matrix, Scenario, read_text};
 use crate::models::Models;
@@ -22,6 +23,8 @@ use netsplit::time::Time;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 const VERSION: u64 = 2;
@@ -176,13 +179,13 @@ impl FailureFile {
     }
 
     /// Parses the scenario, and lists what its nodes would read.
-    fn scenario(&self, models: &Models) -> Result<(Scenario, BTreeSet<Resource>)> {
+    fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<(Scenario, BTreeSet<Resource>)> {
         let matrix = |named: &str| {
             let saved = self.matrix.clone();
             saved.with_context(|| format!("the failure file does not contain {named}"))
         };
         let mut scenario =
-            Scenario::parse("text".to_string(), self.scenario.clone(), self.text.clone(), &[], matrix)?;
+            Scenario::parse("text".to_string(), self.scenario.clone(), self.text.clone(), settings, matrix)?;
         scenario.directory = self.directory().into();
         scenario.saved_images =
             self.programs.as_ref().map(|programs| programs.images.clone()).unwrap_or_default();
@@ -229,6 +232,15 @@ impl FailureFile {
     }
 }
 
+/// Returns whether a file begins like a failure file. Pipes do not count, because they can be read only once.
+pub fn is_failure(path: &Path) -> bool {
+    let mut start = Vec::new();
+    let is_read =
+        path.is_file() && File::open(path).and_then(|file| file.take(4096).read_to_end(&mut start)).is_ok();
+    let start = String::from_utf8_lossy(&start);
+    is_read && start.trim_start().starts_with('{') && start.contains(&format!("\"{FORMAT}\""))
+}
+
 /// Fails unless the user lets a failure file read these files and variables. The path is the directory of its scenario.
 pub type Consent<'a> = &'a dyn Fn(&Path, &[Resource]) -> Result<()>;
 
@@ -264,12 +276,12 @@ impl Saved {
         };
         if !file.secrets.is_empty() {
             // The user gets one list, unless the values change what the nodes read.
-            let mut reads = file.scenario(models).map(|(_, reads)| reads).unwrap_or_default();
+            let mut reads = file.scenario(models, &[]).map(|(_, reads)| reads).unwrap_or_default();
             reads.extend(file.secrets.iter().filter_map(|secret| secret.source(&directory)));
             admit(reads)?;
             file.restore().with_context(inner)?;
         }
-        let (mut scenario, reads) = file.scenario(models).with_context(inner)?;
+        let (mut scenario, reads) = file.scenario(models, &[]).with_context(inner)?;
         admit(reads)?;
         scenario.boundary = Some(boundary);
         scenario.read_secrets(&file.secrets);
@@ -289,6 +301,27 @@ impl Saved {
         runner.model.check_saved(&runner.scenario)?;
         check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;
         Ok(Saved { name, file, runner, case })
+    }
+
+    /// Describes the violation in the run of a seed, as if it had been saved.
+    pub fn of_seed(runner: Runner, seed: u64, finished: &Finished) -> Option<Saved> {
+        let file = FailureFile::of_seed(&runner, seed, finished, finished.violated()?);
+        Some(Saved { name: runner.scenario.file.clone(), file, runner, case: None })
+    }
+
+    /// Returns its scenario after `settings`, with its seed. The nodes can read no more than the user has allowed.
+    pub fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<Scenario> {
+        let (mut scenario, _) = self.file.scenario(models, settings)?;
+        scenario.file = format!("{}, in its scenario", self.name);
+        scenario.boundary.clone_from(&self.runner.scenario.boundary);
+        scenario.secrets.clone_from(&self.runner.scenario.secrets);
+        // Figures can name files, which consent does not cover.
+        scenario.plots.listed.clear();
+
+        if !scenario.text.find(&["seed"]).is_some_and(|seed| scenario.text.is_set(seed.start)) {
+            scenario.content.seed = self.file.seed;
+        }
+        Ok(scenario)
     }
 
     /// Returns the shrunk case, or else the whole run as a case.

@@ -175,6 +175,11 @@ fn number_or_table<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<
             self.visit_f64(number as f64)
         }
 
+        fn visit_str<E: de::Error>(self, text: &str) -> Result<UnreliableEntry, E> {
+            let probability: Result<_, E> = Probability::deserialize(text.into_deserializer());
+            self.visit_f64(probability?.into())
+        }
+
         fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<UnreliableEntry, A::Error> {
             UnreliableEntry::deserialize(de::value::MapAccessDeserializer::new(map))
         }

@@ -29,8 +29,16 @@ pub fn in_plain_words(message: &str) -> String {
         ("invalid type: sequence", "invalid type: list"),
     ];
     let plain = WORDS.iter().fold(message.to_string(), |text, (word, plain)| text.replace(word, plain));
-    let meant = message.split('"').nth(1).filter(|_| message.contains("expected f64")).and_then(meant_number);
+    let meant =
+        message.split('"').nth(1).filter(|_| plain.ends_with("expected a number")).and_then(meant_number);
     meant.map_or(plain.clone(), |number| format!("{plain}, such as {number}"))
+}
+
+/// Returns the unknown key or value of an error, and the one that it stands for.
+pub fn misspelt(message: &str) -> Option<(&str, String)> {
+    let names: Vec<&str> = message.strip_prefix("unknown ")?.split('`').skip(1).step_by(2).collect();
+    let (name, known) = names.split_first()?;
+    Some((name, closest(name, known)?.to_string()))
 }
 
 /// Explains an unknown key that belongs to the `top_level`. A key that is appended to a file lands in its last section.

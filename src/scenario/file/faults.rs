@@ -5,7 +5,7 @@ use super::entries::{
 };
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
-use crate::did_you_mean::unknown;
+use crate::did_you_mean::{Misspelt, closest, unknown};
 use anyhow::Result;
 use netsplit::fault::{DiskFault, Fault, FaultKind};
 use netsplit::links::Links;
@@ -61,7 +61,9 @@ impl Scenario {
         let within_run = |what: &str, start: Time, key: &Spanned<String>| {
             let time = Some(start + self.span(key)?).filter(|time| *time <= end);
             time.ok_or_else(|| {
-                self.error(key.span(), format!("the {what} is after the end of the run, at {end}"))
+                let advice =
+                    if self.text.is_set(key.span().start) { "; add a longer --duration" } else { "" };
+                self.error(key.span(), format!("the {what} is after the end of the run, at {end}{advice}"))
             })
         };
 
@@ -310,7 +312,12 @@ impl Scenario {
                     let known: BTreeSet<&str> = roles_of(world).into_iter().chain(nodes).collect();
                     let targets = targets.iter().map(|(name, _)| format!("@{name}"));
                     let known: Vec<String> = known.into_iter().map(str::to_string).chain(targets).collect();
-                    return Err(self.error(names.span(), unknown("node", name, &known)));
+                    let error = self.error(names.span(), unknown("node", name, &known));
+                    let is_flag = self.text.is_set(names.span().start);
+                    return Err(Misspelt::attach(
+                        error,
+                        correct_node(name, &known, world).filter(|_| is_flag),
+                    ));
                 }
             }
         }
@@ -352,6 +359,19 @@ impl Scenario {
     pub fn span(&self, text: &Spanned<String>) -> Result<Duration> {
         parse_span(text.get_ref()).map_err(|error| self.error(text.span(), error))
     }
+}
+
+/// Returns the wrong part of the name of a node, and its replacement: `node-1` may stand for `replica-1`.
+fn correct_node<'n>(name: &'n str, known: &[String], world: &World) -> Option<(&'n str, String)> {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    let (number, near) = (&name[stem.len()..], closest(name, known));
+    if number.is_empty() || stem.is_empty() || known.contains(&format!("{stem}0")) {
+        return Some((name, near?.to_string()));
+    }
+
+    let mut nodes = near.into_iter().chain(world.ids().map(|id| world.name(id)));
+    let meant = nodes.find_map(|node| node.strip_suffix(number).filter(|stem| stem.ends_with('-')))?;
+    Some((stem, meant.to_string()))
 }
 
 /// Makes faults of each node.

@@ -5,6 +5,7 @@ pub mod dotenv;
 mod entries;
 mod errors;
 mod failures;
+mod fault_line;
 pub mod faults;
 mod figures;
 pub mod file_fault;
@@ -17,6 +18,7 @@ pub mod overrides;
 pub mod readiness;
 mod requests;
 pub mod secrets;
+pub mod settable;
 pub mod shipped;
 pub mod steps;
 pub mod tasks;
@@ -27,13 +29,13 @@ pub use content::{Content, SECTIONS};
 pub use figures::Plots;
 pub use input::{LARGEST_SCENARIO, read_text, read_text_up_to};
 
-use crate::did_you_mean::unknown;
+use crate::did_you_mean::{Misspelt, unknown, unknown_for};
 use crate::model::Setup;
 use crate::parameters::Field;
 use crate::trust::Boundary;
 use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, NetworkEntry, StorageEntry};
-use errors::{in_plain_words, lookalike, misplaced};
+use errors::{in_plain_words, lookalike, misplaced, misspelt};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::Engine;
@@ -261,11 +263,7 @@ impl Scenario {
             let name = Some(&**key.get_ref());
             let Some(field) = fields.iter_mut().find(|field| Some(field.name) == name || field.alias == name)
             else {
-                let mut known: Vec<&str> = fields.iter().map(|field| field.name).collect();
-                if self.text.is_set(key.span().start) {
-                    known.extend(Content::names());
-                }
-                return Err(self.error(key.span(), unknown("key", key.get_ref(), &known)));
+                return Err(self.unknown_parameter(key.get_ref(), key.span(), fields));
             };
             if field.alias == name && table.contains_key(field.name) {
                 return Err(self
@@ -277,6 +275,18 @@ impl Scenario {
             })?;
         }
         Ok(())
+    }
+
+    fn unknown_parameter(&self, key: &str, span: Range<usize>, fields: Vec<Field<'_>>) -> anyhow::Error {
+        let names: Vec<&str> = fields.iter().map(|field| field.name).collect();
+        if !self.text.is_set(span.start) {
+            return self.error(span, unknown("key", key, &names));
+        }
+
+        let keys = settable::keys(&Vec::from_iter(fields.into_iter().map(Field::describe)));
+        let error = self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys));
+        let all = self.content.parameters.keys().filter(|key| !names.contains(&key.as_str()));
+        Misspelt::attach(error, all.filter_map(|key| Some((key, settable::meant(key, &keys)?))))
     }
 
     /// Returns `options` with those keys of `table` that `parameters.client` sets. See [`ClientTable`](crate::model::ClientTable).
@@ -476,7 +486,8 @@ fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
         let problem = lookalike(text.text.get(at..).unwrap_or_default())
             .or_else(|| misplaced(error.message(), &Content::names()))
             .unwrap_or_else(|| in_plain_words(error.message()));
-        anyhow!("{}: {problem}", text.place(file, at))
+        let placed = anyhow!("{}: {problem}", text.place(file, at));
+        Misspelt::attach(placed, misspelt(error.message()).filter(|_| text.is_set(at)))
     })
 }
 

@@ -44,7 +44,7 @@ section! {
         pub tmpfs: Vec<String>,
         /// The number of such nodes, named `NAME-0`, `NAME-1` and so on. Default: one, named `NAME`.
         pub count: Option<usize>,
-        /// `true` spares the node from the nemesis, except for its links. The default nemesis cuts it off and pauses it, but never kills it.
+        /// `true` marks a client, whose requests are measured. The default nemesis pauses it and hits its links, but never kills it.
         #[serde(default)]
         pub client: bool,
         /// Environment variables: `{ PORT = 80, ID = "{name}" }`.

@@ -2,7 +2,9 @@
 //!
 //! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
 
-use anyhow::{Result, anyhow, bail};
+use super::fault_line;
+use crate::shell;
+use anyhow::{Context, Result, anyhow, bail};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -10,6 +12,9 @@ use toml::de::{DeTable, DeValue};
 /// The old and the new names of keys. Both are accepted.
 const RENAMED: [[&str; 2]; 3] =
     [["time_out", "timeout"], ["sees", "read_only_mounts"], ["most_changes", "max_changes"]];
+
+/// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
+pub const ADD_FAULT: &str = "faults+=";
 
 /// `KEY=VALUE` and the flag that sets it.
 #[derive(Clone, Debug)]
@@ -80,6 +85,11 @@ impl Text {
 
     /// Applies a setting. `keys` are the top-level keys of a scenario.
     pub fn set(&mut self, setting: &Setting, keys: &[&str]) -> Result<()> {
+        if let Some(line) = setting.text.strip_prefix(ADD_FAULT) {
+            let flag = format!("--fault {}", shell::quoted(line));
+            return self.add_fault(line, &flag).context(flag);
+        }
+
         let flag = format!("{} {}", setting.flag, setting.text);
         let Some((key, value)) = setting.text.split_once('=') else {
             bail!("{flag}: expected KEY=VALUE, such as replicas=5 or network.loss_probability=0.01");
@@ -113,7 +123,7 @@ impl Text {
                 let example = if path[0] == "failures" { "failures.0.mttr" } else { "faults.0.for" };
                 bail!(
                     "{flag}: only keys of {} that are in the file can be set, such as {example}; no_faults=true \
-                     disables all faults",
+                     disables all faults, and --fault adds one",
                     path[0]
                 )
             }
@@ -147,6 +157,27 @@ impl Text {
         }
         self.remove_lines(replaced);
         self.insert(&path, &value, &flag);
+        Ok(())
+    }
+
+    /// Adds an entry after those of `faults`, in the style of the file.
+    fn add_fault(&mut self, line: &str, flag: &str) -> Result<()> {
+        let entry = fault_line::entry(line)?;
+        let Some(list) = self.find(&["faults"]).filter(|list| !self.text[list.start..].starts_with("[["))
+        else {
+            self.append("[[faults]]", flag);
+            entry.iter().for_each(|(key, value)| self.append(&format!("{key} = {value}"), flag));
+            return Ok(());
+        };
+
+        let entry = toml::Value::from(entry);
+        match (0..).map_while(|index: usize| self.find(&["faults", &index.to_string()])).last() {
+            Some(last) => self.splice(last.end..last.end, &format!(", {entry}"), flag),
+            None if self.text[list.clone()].starts_with('[') => {
+                self.splice(list.start + 1..list.start + 1, &entry.to_string(), flag);
+            }
+            None => bail!("expected `faults` of the scenario to be a list"),
+        }
         Ok(())
     }
 

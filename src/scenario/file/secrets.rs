@@ -34,7 +34,7 @@ impl Secret {
             Secret::File(file) => {
                 read_file(directory.join(file)).with_context(|| format!("cannot read {file}"))
             }
-            // Environment: a scenario can name any variable as the source of a secret.
+            // Environment: Any variable that a scenario names under `secrets` is read as that secret.
             Secret::Variable(name) => {
                 let value =
                     std::env::var_os(name).with_context(|| format!("the variable {name} is not set"))?;

@@ -59,12 +59,29 @@ fn each_way_out_of_the_project_needs_consent() {
         ("model = 'maelstrom'\nduration = '1s'\nparameters.command = ['cat', 'deep']".into(), &private),
     ] {
         let file = foreign(&project, &text);
-        for command in ["replay", "shrink"] {
+        for command in ["replay", "shrink", "run", "sweep", "explain"] {
             let (status, said) = project.netsplit(&format!("{command} {file} --images ../images --out out"));
             assert!(status == 2 && said.contains(named) && said.contains("add --trust"), "{text}\n{said}");
         }
     }
     assert!(!project.0.join("out").exists());
+}
+
+#[test]
+fn consent_to_a_failure_file_as_a_scenario_is_neither_saved_nor_widened() {
+    let Some(outer) = Place::new("consent-as-scenario") else { return };
+    let project = project(&outer);
+    let file = foreign(&project, &shell("exit 1", OF_VARIABLE));
+    for command in ["explore", "soak --seeds 1", "lab"] {
+        expect(project.netsplit(&format!("{command} {file}")), 2, "add --trust");
+    }
+
+    expect(project.netsplit(&format!("sweep {file} --trust --seeds 1 --part 1/1 --out part")), 0, VARIABLE);
+    expect(project.netsplit("merge part"), 2, "add --trust");
+    expect(project.netsplit("merge part --trust --no-shrink --search-states 0"), 1, VARIABLE);
+
+    let wider = "--set nodes.node.libraries=../private";
+    expect(project.netsplit(&format!("run {file} --trust {wider}")), 2, "private");
 }
 
 #[test]

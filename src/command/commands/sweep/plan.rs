@@ -1,9 +1,11 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
 use crate::arguments::ScenarioArguments;
+use crate::consent::Consent;
 use anyhow::{Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
+use netsplit::time::parse_span;
 use netsplit_scenario::did_you_mean::unknown;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,11 +25,11 @@ pub(crate) struct Plan {
     #[arg(value_name = "SCENARIO")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) others: Vec<PathBuf>,
-    /// The seeds, without B: 0..1000
-    #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..100")]
+    /// A number of seeds, or a range without its end: 100..200
+    #[arg(long, value_name = "N|A..B", value_parser = seeds, default_value = "0..100")]
     #[arg(default_value_if("time", ArgPredicate::IsPresent, ENDLESS))]
     pub(crate) seeds: Range<u64>,
-    /// Sweep once for each value of a key. Several --vary sweep all combinations, unless they are --together
+    /// Sweep once for each value of a key: replicas=3,5,7, or replicas=3..7 with both ends. Several --vary sweep all combinations, unless they are --together
     #[arg(long, value_name = "KEY=A,B,C", value_parser = vary)]
     pub(crate) vary: Vec<Key>,
     /// Vary these keys in step: their first values, then their second ones, and so on. Figures show the first key
@@ -37,6 +39,13 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
+    /// Returns a saved plan with the consent of this command.
+    pub(crate) fn with_consent(&self, consent: &Consent) -> Plan {
+        let mut plan = self.clone();
+        plan.input.consent = consent.clone();
+        plan
+    }
+
     /// Returns whether only `--time` limits the seeds.
     pub(super) fn is_endless(&self) -> bool {
         seeds(ENDLESS).as_ref() == Ok(&self.seeds)
@@ -143,9 +152,11 @@ impl Plan {
 }
 
 pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {
-    const EXPECTED: &str = "expected A..B with A below B, such as 0..1000";
+    const EXPECTED: &str = "expected A..B with A below B, such as 0..1000, or a number of seeds";
     let number = |text: &str| text.trim().replace('_', "").parse::<u64>().ok();
-    let range = text.split_once("..").and_then(|(from, to)| Some(number(from)?..number(to)?));
+    let (from, to) = text.split_once("..").unwrap_or(("0", text));
+    let end = to.strip_prefix('=').map_or(number(to), |last| number(last)?.checked_add(1));
+    let range = number(from).zip(end).map(|(from, end)| from..end);
     range.filter(|range| !range.is_empty()).ok_or(EXPECTED.to_string())
 }
 
@@ -172,7 +183,27 @@ fn vary(text: &str) -> Result<Key, String> {
     if key.trim().is_empty() || values.iter().any(String::is_empty) {
         return Err(format!("the key or a value is empty; {EXPECTED}"));
     }
-    Ok(Key { name: key.trim().to_string(), values })
+    let values: Vec<Vec<String>> = values.into_iter().map(expand).collect::<Result<_, _>>()?;
+    Ok(Key { name: key.trim().to_string(), values: values.concat() })
+}
+
+/// Returns the whole numbers of a range such as `3..7`, with both ends. Any other value stands for itself.
+fn expand(value: String) -> Result<Vec<String>, String> {
+    const LONGEST: u64 = 1_000;
+    let Some((first, last)) = value.split_once("..") else { return Ok(vec![value]) };
+    let last = last.strip_prefix('=').unwrap_or(last);
+    let is_quantity = |end: &str| end.trim_end_matches('%').parse::<f64>().is_ok() || parse_span(end).is_ok();
+
+    match (first.parse::<u64>(), last.parse::<u64>()) {
+        (Ok(first), Ok(last)) if first <= last && last - first < LONGEST => {
+            Ok((first..=last).map(|number| number.to_string()).collect())
+        }
+        (Ok(_), Ok(_)) => Err(format!("expected an ascending range of at most {LONGEST} values")),
+        _ if is_quantity(first) && is_quantity(last) => {
+            Err(format!("only whole numbers have ranges; list the values, such as {first},{last}"))
+        }
+        _ => Ok(vec![value]),
+    }
 }
 
 #[cfg(test)]

@@ -55,7 +55,7 @@ impl Plan {
     ///
     /// Values over time are only kept for figures.
     pub(crate) fn rows(&self, models: &Models, has_figures: bool, plots: &PlotOptions) -> Result<Vec<Row>> {
-        let set = self.input.set.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
+        let set = self.input.set.0.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
         if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
             bail!("seed: use --seeds to choose the seeds of a sweep");
         }
@@ -71,7 +71,7 @@ impl Plan {
         }
         let row = |values: Vec<(String, String)>| {
             let (input, changes) = self.input_of(&values);
-            let mut scenario = plots.apply(input.read(changes)?)?;
+            let mut scenario = plots.apply(input.read(models, changes)?)?;
             if input.scenario != self.input.scenario {
                 scenario.plots.listed.clear();
             }

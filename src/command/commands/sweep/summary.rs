@@ -321,7 +321,8 @@ pub(crate) fn print_written(sweep: &SweepResults, written: &[String], not_drawn:
     say("");
     say_written(written);
     // No hint if the plots were chosen on the command line.
-    if !not_drawn.is_empty() && !sweep.plan.input.set.iter().any(|set| set.trim_start().starts_with("plots"))
+    if !not_drawn.is_empty()
+        && !sweep.plan.input.set.0.iter().any(|set| set.trim_start().starts_with("plots"))
     {
         let names = not_drawn.join(", ");
         say(&format!("  --plot NAME draws more figures: {names}"));

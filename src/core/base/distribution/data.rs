@@ -71,6 +71,13 @@ impl<'de> Deserialize<'de> for Distribution {
     }
 }
 
+fn uniform<E: de::Error>(low: Duration, high: Duration) -> Result<Distribution, E> {
+    match low <= high {
+        true => Ok(Distribution::Uniform(low, high)),
+        false => Err(E::custom("uniform: expected the lower bound first")),
+    }
+}
+
 struct DistributionVisitor;
 
 impl<'de> Visitor<'de> for DistributionVisitor {
@@ -84,7 +91,9 @@ impl<'de> Visitor<'de> for DistributionVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Distribution, E> {
-        parse_span(text).map(Distribution::Constant).map_err(E::custom)
+        let parse = |text| parse_span(text).map_err(E::custom);
+        let Some((low, high)) = text.split_once("..") else { return parse(text).map(Distribution::Constant) };
+        uniform(parse(low)?, parse(high)?)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Distribution, A::Error> {
@@ -98,10 +107,7 @@ impl<'de> Visitor<'de> for DistributionVisitor {
                     let expected = "expected the lowest and the highest duration";
                     return Err(de::Error::custom(format!("uniform: {} bounds: {expected}", bounds.len())));
                 };
-                if low > high {
-                    return Err(de::Error::custom("uniform: expected the lower bound first"));
-                }
-                Distribution::Uniform(low, high)
+                uniform(low, high)?
             }
             "exponential" => Distribution::Exponential(map.next_value::<Span>()?.0),
             "log_normal" => {

@@ -1,6 +1,6 @@
 //! Exact, hashable numbers with six decimals, for weights and parameters of distributions.
 
-use crate::base::InvalidValue;
+use crate::base::{InvalidValue, number};
 use serde::de::{self, Deserialize, Deserializer};
 use serde::ser::{Serialize, Serializer};
 use std::fmt;
@@ -61,7 +61,7 @@ impl Serialize for Decimal {
 
 impl<'de> Deserialize<'de> for Decimal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Decimal::try_from(f64::deserialize(deserializer)?).map_err(de::Error::custom)
+        Decimal::try_from(number::deserialize(deserializer)?).map_err(de::Error::custom)
     }
 }
 

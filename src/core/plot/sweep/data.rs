@@ -2,6 +2,7 @@
 
 use super::groups::MAX_GROUPS;
 use super::runs::Runs;
+use crate::base::number::percentage;
 use crate::base::time::parse_span;
 use crate::plot::chart::{Form, Quantity};
 use crate::plot::drawing::{PlotError, csv_cell};
@@ -54,7 +55,8 @@ impl Key {
             let value = plain(&value.replace('_', "").replace('µ', "u"));
             let (form, last) = value.rsplit_once(' ').unwrap_or(("", &value));
             let span = parse_span(last).ok().map(|span| span.as_secs_f64());
-            numbers.push(span.or(last.parse().ok().filter(|number: &f64| number.is_finite()))?);
+            let number = percentage(last).or(last.parse().ok());
+            numbers.push(span.or(number.filter(|number| number.is_finite()))?);
             forms.insert((form.to_string(), span.is_some()));
         }
         let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;

@@ -1,0 +1,163 @@
+//! Names, flags and values as people guess them.
+
+use super::shipped::empty_folder;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// Runs a line whose words may be in quotes, expects its status, and returns its output.
+#[track_caller]
+fn expect(directory: &Path, line: &str, status: i32) -> String {
+    let words = line.split(['\'', '"']).enumerate().flat_map(|(index, part)| match index % 2 {
+        0 => part.split_whitespace().collect(),
+        _ => vec![part],
+    });
+    let output = Command::new(env!("CARGO_BIN_EXE_netsplit")).current_dir(directory).args(words).output();
+    let output = output.expect("the command can be started");
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert_eq!(output.status.code(), Some(status), "{line}: {printed}");
+    printed
+}
+
+#[track_caller]
+fn digest(directory: &Path, line: &str) -> String {
+    expect(directory, line, 0).lines().find(|line| line.starts_with("digest ")).expect("a digest").to_string()
+}
+
+#[test]
+fn a_name_says_what_it_stands_for_and_a_file_comes_first() {
+    let directory = empty_folder("resolver");
+    fs::create_dir(directory.join("paxos")).expect("a directory");
+    fs::write(directory.join("raft.toml"), "model = 'paxos'\nduration = '1s'").expect("a file");
+
+    for (name, expected) in [
+        ("paxos", "paxos stands for the model with its defaults"),
+        ("2PC --duration 1s", "(two-phase-commit, seed 1"),
+        ("cap", "cap stands for the scenario store_partition"),
+        ("raft", "(paxos, seed 1"),
+    ] {
+        let printed = expect(&directory, &format!("run {name}"), 0);
+        assert!(printed.contains(expected), "{printed}");
+    }
+}
+
+#[test]
+fn flags_give_the_run_of_a_file_with_the_same_keys() {
+    let directory = empty_folder("flags");
+    let file = "model = 'paxos'\nduration = '90s'\nseed = 7\n\
+                network = { loss_probability = 0.3, delay = { uniform = ['5ms', '9ms'] } }\n\
+                faults = [{ crash = 'acceptor-0', at = '1s', for = '2s' }]";
+    fs::write(directory.join("own.toml"), file).expect("a file");
+    let flags = "paxos --seed 7 --duration 1m30s --loss 30% --delay 5ms..9ms";
+
+    for time in [" at 1s for 2s", " at 1s until 3s", ", 1s to 3s"] {
+        let line = format!("replay {flags} --fault 'crash acceptor-0{time}'");
+        assert_eq!(digest(&directory, &line), digest(&directory, "run own.toml"));
+    }
+    assert_ne!(digest(&directory, &format!("run {flags}")), digest(&directory, "run own.toml"));
+
+    for (scenario, own) in [("own.toml", "crash acceptor-0"), ("paxos_crash", "crash proposer-0")] {
+        let printed = expect(&directory, &format!("run {scenario} --fault 'pause acceptor-1 for 50ms'"), 0);
+        assert!(printed.contains(own) && printed.contains("pause acceptor-1, 0s to 0.05s"), "{printed}");
+    }
+}
+
+#[test]
+fn a_fault_is_typed_as_it_is_printed() {
+    let directory = empty_folder("fault-lines");
+    for fault in [
+        "kill replica-0, 1s to the end",
+        "isolate replica-0, 1s to 2s",
+        "partition replica-0 > replica-1, 1s to 2s",
+        "partition replica-0 client-0 | the rest, 1s to 2s",
+        "loss 30%, 1s to 2s",
+        "duplication 30% on replica-0 | replica-1, 1s to 2s",
+        "slow replica-0 | replica-1 +50ms, 1s to 2s",
+        "clock replica-0 -2s, 1s to 2s",
+        "clock replica-0 +500ppm, 1s to 2s",
+        "disk replica-0 slow +50ms, 1s to 2s",
+        "drop when replica-0 sends #3",
+    ] {
+        fs::write(directory.join("s.toml"), "model = 'abd'\nduration = '3s'\nallow = ['inert_faults']")
+            .expect("a file");
+        let printed = expect(&directory, &format!("run s.toml --fault '{fault}'"), 0);
+        assert!(printed.contains(fault), "{fault}: {printed}");
+    }
+
+    for fault in [
+        "",
+        "crash",
+        "crash acceptor at",
+        "crash acceptor at 2s until 1s",
+        "partition a | b | c",
+        "loss 200%",
+    ] {
+        assert!(expect(&directory, &format!("run paxos --fault '{fault}'"), 2).contains("error: --fault"));
+    }
+}
+
+#[test]
+fn parts_and_pages_keep_the_flags() {
+    let directory = empty_folder("kept-flags");
+    let sweep =
+        "sweep paxos --seeds 2 --vary acceptors=3..5 --loss 10% --fault 'crash acceptor-0 at 5ms for 1s'";
+    expect(&directory, &format!("{sweep} --part 1/2 --out a"), 0);
+    expect(&directory, &format!("{sweep} --part 2/2 --out b"), 0);
+    expect(&directory, "merge a b --search-states 0 --out merged", 0);
+    expect(&directory, &format!("{sweep} --search-states 0 --out whole"), 0);
+
+    let read = |file| fs::read_to_string(directory.join(file)).expect(file);
+    assert_eq!(read("merged/sweep.csv"), read("whole/sweep.csv"));
+    assert_eq!(read("merged/sweep.csv").lines().count(), 1 + 3);
+    assert!(read("merged/index.html").contains("crash acceptor-0 at 5ms for 1s"));
+}
+
+#[test]
+fn a_failure_file_keeps_the_flags_and_serves_all_commands() {
+    let directory = empty_folder("failure-as-name");
+    let seed = "paxos_crash --seed 7 --fault 'crash acceptor-0 at 1ms'";
+    assert!(expect(&directory, &format!("shrink {seed}"), 2).contains("sweep paxos_crash --fault"));
+    let printed = expect(&directory, &format!("shrink {seed} --set mistake=ignores_accepted_values"), 0);
+    let file = printed.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
+
+    assert_eq!(
+        digest(&directory, &format!("run {file} --set mistake=none")),
+        digest(&directory, &format!("run {seed}"))
+    );
+    expect(&directory, &format!("replay {file} --whole"), 0);
+    expect(&directory, &format!("replay {file} --seed 8"), 2);
+    expect(&directory, &format!("replay {file} --loss 0.1"), 2);
+    expect(&directory, &format!("explain {file}"), 1);
+    expect(&directory, &format!("sweep {file} --seeds 1 --search-states 0 --no-shrink"), 1);
+}
+
+#[test]
+fn a_refused_line_prints_one_that_works() {
+    let directory = empty_folder("corrections");
+    for (typed, meant) in [
+        ("paxos --nodes=5", "run paxos --set acceptors=5"),
+        ("run paxso", "run paxos"),
+        ("help 2pc", "list 2pc"),
+        ("run paxos --partition", "run paxos --nemesis partitions"),
+        ("run paxos --crash 2", "run paxos --fault 'crash acceptor:2 at 0s for 2s'"),
+        (
+            "run paxos --fault 'pause node0 node1 for 1s'",
+            "run paxos --fault 'pause acceptor-0 acceptor-1 for 1s'",
+        ),
+        ("run paxos --fault 'partition at 0s'", "run paxos --fault 'partition acceptor-0 at 0s'"),
+        ("run paxos --loss 10 --latency 5 --time 30", "run paxos --loss 10% --delay 5ms --duration 30s"),
+        (
+            "run paxos --set loss=0.1 --set nodes=5",
+            "run paxos --set network.loss_probability=0.1 --set acceptors=5",
+        ),
+        ("run paxos --runs 1-2 --search-states 0", "sweep paxos --seeds 1..=2 --search-states 0"),
+    ] {
+        let printed = expect(&directory, typed, 2).replace('"', "'");
+        assert!(printed.trim_end().ends_with(meant), "{typed}: {printed}");
+        expect(&directory, meant, 0);
+    }
+
+    for line in ["xyzzy", "run paxos --xyzzy", "run paxos --set xyzzy=1", "run paxos --loss 200"] {
+        assert!(!expect(&directory, line, 2).contains("Try:"), "{line}");
+    }
+}

@@ -1,0 +1,116 @@
+//! Finds what the name on a command line stands for, and reads it as a scenario.
+
+use crate::consent::Consent;
+use crate::results::failure::replay_line;
+use crate::results::lessons::{Lesson, is_same};
+use crate::system::output::protect;
+use crate::system::terminal::{is_new, say_aside};
+use anyhow::{Result, anyhow};
+use netsplit_scenario::Models;
+use netsplit_scenario::did_you_mean::{Misspelt, closest, unknown_for};
+use netsplit_scenario::failure::file::is_failure;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Scenario, shipped};
+use std::path::{Path, PathBuf};
+
+/// The length of the run of a model without a scenario.
+const DURATION: &str = "10s";
+
+/// The meaning of a name.
+pub(crate) enum Named {
+    /// A scenario file, a compose file, or a built-in scenario.
+    Scenario(PathBuf),
+    Failure(PathBuf),
+    /// A model with its defaults.
+    Model(&'static str),
+}
+
+/// Looks for a file, a built-in scenario, a model and the subject of a lesson, in this order.
+pub(crate) fn resolve(models: &Models, name: &Path) -> Result<Named> {
+    let directory = match shipped::resolve(name) {
+        Ok(file) if is_failure(&file) => return Ok(Named::Failure(file)),
+        Ok(file) if !file.is_dir() => return Ok(Named::Scenario(file)),
+        // A directory of results can have the name of its model.
+        directory => directory.ok(),
+    };
+
+    let name = name.to_string_lossy();
+    if let Some(model) = models.iter().find(|model| is_same(model.name(), &name)) {
+        return Ok(Named::Model(model.name()));
+    }
+    if let Some(scenario) = Lesson::find(models, &name).and_then(|lesson| lesson.main_scenario()) {
+        return shipped::resolve(Path::new(scenario)).map(Named::Scenario);
+    }
+    directory.map(Named::Scenario).ok_or_else(|| unknown_name(models, &name))
+}
+
+fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
+    let scenarios = models.scenarios();
+    let mut known = Vec::from_iter(models.iter().map(|model| model.name()));
+    known.extend(Lesson::all(models).filter_map(|lesson| lesson.subject()));
+    known.extend(scenarios.iter().filter_map(|(file, _)| file.strip_suffix(".toml")));
+
+    let meant = closest(name, &known);
+    let error = match meant {
+        Some(_) => anyhow!(unknown_for("scenario", name, meant, &known)),
+        None => {
+            anyhow!("unknown scenario \"{name}\"; expected a file, or a model or scenario of `netsplit list`")
+        }
+    };
+    Misspelt::attach(error, meant.map(|meant| (name, meant)))
+}
+
+/// Reads the scenario that a name stands for, and says which one that is unless it has this name.
+pub(crate) fn read(
+    models: &Models,
+    name: &Path,
+    settings: &[Setting],
+    consent: &Consent,
+) -> Result<Scenario> {
+    let typed = name.display().to_string();
+    let (scenario, meaning) = match resolve(models, name)? {
+        Named::Scenario(file) => {
+            let scenario = read_file(&file, settings)?;
+            let meaning = format!("the scenario {}", scenario.name);
+            (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
+        }
+        Named::Model(model) => {
+            let meaning =
+                format!("the model with its defaults; `netsplit list {model}` shows them, and its scenarios");
+            (of_model(model, settings)?, Some(meaning))
+        }
+        Named::Failure(file) => {
+            protect(&file);
+            let meaning = format!("its scenario and seed; `{}` runs the failure itself", replay_line(&typed));
+            (consent.open(models, &file)?.scenario(models, settings)?, Some(meaning))
+        }
+    };
+
+    let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
+    note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
+    Ok(scenario)
+}
+
+/// Returns the scenario of a model with its defaults and `settings`.
+pub(crate) fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
+    let text = format!("model = \"{model}\"\nduration = \"{DURATION}\"\n");
+    let text = Scenario::text_with(model, text, settings)?;
+    Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
+}
+
+/// Reads a scenario or a compose file.
+#[cfg(not(target_family = "wasm"))]
+fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    let mut warnings = Vec::new();
+    let scenario = netsplit_compose::read(path, settings, &mut warnings);
+    warnings
+        .iter()
+        .filter(|warning| is_new(warning))
+        .for_each(|warning| crate::system::terminal::warn(warning));
+    scenario
+}
+
+#[cfg(target_family = "wasm")]
+fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    Scenario::read(path, settings)
+}

@@ -1,0 +1,79 @@
+//! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
+
+use crate::system::terminal::quoted;
+use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
+use netsplit_scenario::file::overrides::ADD_FAULT;
+use serde::{Deserialize, Serialize};
+
+#[derive(Args)]
+struct Flags {
+    /// Set a parameter of the model (replicas=5) or a key of the scenario (storage.sync_latency=5ms)
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
+    /// The probability that a message is lost, such as 0.1 or 10%. Sets network.loss_probability
+    #[arg(long, value_name = "PROBABILITY")]
+    loss: Option<String>,
+    /// The delay of messages, such as 10ms or 5ms..50ms. Sets network.delay, so regions and links keep their own
+    #[arg(long, value_name = "DURATION")]
+    delay: Option<String>,
+    /// Add a fault as reports print it: 'crash replica-0 at 1s for 2s', 'partition replica-0 client-0 | the rest at 1s'
+    #[arg(long)]
+    fault: Vec<String>,
+    /// Generate random faults for each seed, such as crashes,partitions or all. Sets nemesis.kinds
+    #[arg(long, value_name = "KINDS", value_delimiter = ',')]
+    nemesis: Vec<String>,
+    /// The length of a run in simulated time, such as 30s or 1m30s
+    #[arg(long)]
+    duration: Option<String>,
+}
+
+/// Changes of a scenario as `KEY=VALUE`, in the order in which they apply.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Settings(pub(crate) Vec<String>);
+
+impl From<Flags> for Settings {
+    fn from(Flags { set, loss, delay, fault, nemesis, duration }: Flags) -> Settings {
+        let kinds = (!nemesis.is_empty()).then(|| toml::Value::from(nemesis).to_string());
+        let keys = [
+            ("network.loss_probability", loss),
+            ("network.delay", delay),
+            ("nemesis.kinds", kinds),
+            ("duration", duration),
+        ];
+        let keys = keys.into_iter().filter_map(|(key, value)| Some(format!("{key}={}", value?)));
+
+        // Faults come first, so that `--set faults.0.for=1s` finds them.
+        let faults = fault.iter().map(|line| format!("{ADD_FAULT}{line}"));
+        Settings(faults.chain(set).chain(keys).collect())
+    }
+}
+
+/// Returns the flags for these settings, each after a space.
+pub(crate) fn flags(settings: &[String]) -> String {
+    let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
+        Some(line) => format!(" --fault {}", quoted(line)),
+        None => format!(" --set {}", quoted(setting)),
+    };
+    settings.iter().map(flag).collect()
+}
+
+impl FromArgMatches for Settings {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Settings, Error> {
+        Flags::from_arg_matches(matches).map(Settings::from)
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        self.0.extend(Settings::from_arg_matches(matches)?.0);
+        Ok(())
+    }
+}
+
+impl Args for Settings {
+    fn augment_args(command: Command) -> Command {
+        Flags::augment_args(command)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Flags::augment_args_for_update(command)
+    }
+}

@@ -1,0 +1,44 @@
+//! Numbers that may be written as percentages.
+
+use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
+use std::fmt;
+
+/// Returns 0.1 for `10%`.
+pub(crate) fn percentage(text: &str) -> Option<f64> {
+    // A division would round twice, so that 0.7% and 0.007 would differ.
+    format!("{}e-2", text.strip_suffix('%')?.trim()).parse().ok()
+}
+
+/// Deserializes `0.1`, or in human-readable formats also `"10%"`.
+pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<f64, D::Error> {
+    match deserializer.is_human_readable() {
+        true => deserializer.deserialize_any(NumberVisitor),
+        false => f64::deserialize(deserializer),
+    }
+}
+
+struct NumberVisitor;
+
+impl Visitor<'_> for NumberVisitor {
+    type Value = f64;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a number")
+    }
+
+    fn visit_f64<E: Error>(self, number: f64) -> Result<f64, E> {
+        Ok(number)
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<f64, E> {
+        Ok(number as f64)
+    }
+
+    fn visit_u64<E: Error>(self, number: u64) -> Result<f64, E> {
+        Ok(number as f64)
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<f64, E> {
+        percentage(text).ok_or_else(|| E::invalid_type(Unexpected::Str(text), &self))
+    }
+}
