@@ -28,7 +28,8 @@ const COMMANDS: [(&str, &[&str]); 11] = [
 ];
 
 /// Flags, and other words for them.
-const FLAGS: [(&str, &[&str]); 10] = [
+const FLAGS: [(&str, &[&str]); 11] = [
+    ("fail-fast", &["stop-on-failure", "bail"]),
     ("loss", &["drop", "drop-rate", "loss-rate", "packet-loss"]),
     ("delay", &["latency"]),
     ("duration", &["time", "for", "until"]),
@@ -217,7 +218,7 @@ impl Line<'_> {
         let usual = synonym(&FLAGS, name).unwrap_or(name).to_string();
         if flags.contains(&usual) {
             self.words[index] = format!("--{usual}");
-        } else if ["run", "soak"].contains(&&*self.words[0]) && self.flags_of("sweep")?.contains(&usual) {
+        } else if self.words[0] == "run" && self.flags_of("sweep")?.contains(&usual) {
             self.words[0] = "sweep".to_string();
         } else if ["model", "scenario", "protocol"].contains(&name) && index == 1 {
             self.words.remove(index);

@@ -81,7 +81,8 @@ pub(crate) fn read(
         }
         Named::Failure(file) => {
             protect(&file);
-            let meaning = format!("its scenario and seed; `{}` runs the failure itself", replay_line(&typed));
+            let meaning =
+                format!("its scenario, without plots; `{}` runs the failure itself", replay_line(&typed));
             (consent.open(models, &file)?.scenario(models, settings)?, Some(meaning))
         }
     };

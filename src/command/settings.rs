@@ -42,9 +42,9 @@ impl From<Flags> for Settings {
         ];
         let keys = keys.into_iter().filter_map(|(key, value)| Some(format!("{key}={}", value?)));
 
-        // Faults come first, so that `--set faults.0.for=1s` finds them.
+        // `--set` comes last, so that it can refine the others: `--set faults.0.for=1s`.
         let faults = fault.iter().map(|line| format!("{ADD_FAULT}{line}"));
-        Settings(faults.chain(set).chain(keys).collect())
+        Settings(faults.chain(keys).chain(set).collect())
     }
 }
 

@@ -68,7 +68,8 @@ impl Subject {
         let runner = progress::preparing(|| Runner::new(models, scenario))?;
         let seed = seed.unwrap_or(runner.scenario.content.seed);
         let replay = input.run_line(seed, &[]);
-        let finished = watch_seed(&runner, seed, &replay, &Observe::METRICS, &|_| {})?;
+        let finished =
+            watch_seed(&runner, seed, &replay, &Observe { heard: true, ..Observe::METRICS }, &|_| {})?;
         Ok(Subject {
             case: finished.case(seed),
             violated: finished.violated().cloned(),
@@ -101,13 +102,12 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         }
     };
     let status = || format!("explaining seed {seed}: {} runs{extent}", runs.load(Relaxed));
-    let explanation =
-        progress::show(ProgressLog::of_command().early(), status, || match finished.violated() {
-            None => of_pass(&mut runner, &case, &effort, &replay),
-            Some(violated) => {
-                of_failure(&runner, &case, violated, options.shrink.search(&options.jobs), &effort, &replay)
-            }
-        });
+    let explanation = progress::show(ProgressLog::of_command().early(), status, || match &violated {
+        None => of_pass(&mut runner, &case, &effort, &replay),
+        Some(violated) => {
+            of_failure(&runner, &case, violated, options.shrink.search(&options.jobs), &effort, &replay)
+        }
+    });
     if interrupt::happened() {
         interrupt::give_up();
     }

@@ -39,7 +39,10 @@ impl Lesson {
     /// Returns the last scenario that it asks to watch. Those before it are simpler, and lead up to it.
     pub(crate) fn main_scenario(&self) -> Option<&'static str> {
         let mut watched = self.text.lines().rev().filter(|line| line.starts_with("**Watch**"));
-        watched.find_map(|line| line.split_once("`netsplit lab ")?.1.split([' ', '`']).next())
+        watched.find_map(|line| {
+            let (_, rest) = line.split_once("`netsplit lab ").or(line.split_once("`netsplit run "))?;
+            rest.split([' ', '`']).next()
+        })
     }
 
     /// Returns whether it shows a run of a scenario, or figures.

@@ -183,8 +183,14 @@ fn vary(text: &str) -> Result<Key, String> {
     if key.trim().is_empty() || values.iter().any(String::is_empty) {
         return Err(format!("the key or a value is empty; {EXPECTED}"));
     }
+
+    // The arguments and variables of programs are text.
+    let name = key.trim().to_string();
+    if name.starts_with("nodes.") && !name.ends_with(".count") {
+        return Ok(Key { name, values });
+    }
     let values: Vec<Vec<String>> = values.into_iter().map(expand).collect::<Result<_, _>>()?;
-    Ok(Key { name: key.trim().to_string(), values: values.concat() })
+    Ok(Key { name, values: values.concat() })
 }
 
 /// Returns the whole numbers of a range such as `3..7`, with both ends. Any other value stands for itself.

@@ -54,7 +54,9 @@ impl Key {
         for value in &self.values {
             let value = plain(&value.replace('_', "").replace('µ', "u"));
             let (form, last) = value.rsplit_once(' ').unwrap_or(("", &value));
-            let span = parse_span(last).ok().map(|span| span.as_secs_f64());
+            // For a program, `64m` is more often a size.
+            let is_size = self.name.starts_with("nodes.") && last.ends_with('m');
+            let span = parse_span(last).ok().filter(|_| !is_size).map(|span| span.as_secs_f64());
             let number = percentage(last).or(last.parse().ok());
             numbers.push(span.or(number.filter(|number| number.is_finite()))?);
             forms.insert((form.to_string(), span.is_some()));
