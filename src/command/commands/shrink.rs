@@ -13,6 +13,9 @@ use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::page::rust_test;
 use std::path::PathBuf;
 
+/// The max length of the test of a case that is only partly shrunk.
+const MAX_LINES: usize = 500;
+
 /// The arguments of `netsplit shrink`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -66,7 +69,9 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);
     say(&match rust_test::test(runner, &shrunk.case, &shrunk.failure) {
-        Some(_) if found.finding.is_abridged() => "\nNo test yet: the case is too long.".to_string(),
+        Some(test) if found.finding.is_abridged() && test.lines().count() > MAX_LINES => {
+            "\nNo test yet: the case is too long.".to_string()
+        }
         Some(test) => format!("\nAs a test:\n\n{test}"),
         None => {
             "\nNo test: the scenario needs other files, is too long, or has programs as nodes.".to_string()
