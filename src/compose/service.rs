@@ -183,16 +183,14 @@ impl<'p> Service<'p> {
     }
 }
 
-/// Parses a duration as Go prints it: `1m30s`.
+/// Parses a duration as Go does. Unlike [`parse_span`], it takes the units in any order, and repeated.
 fn go_duration(text: &str) -> Option<Duration> {
     let (text, mut total) = (text.replace('µ', "u"), Duration::ZERO);
     let mut rest = text.as_str();
     while !rest.is_empty() {
         let unit = rest.find(char::is_alphabetic)?;
         let end = rest[unit..].find(|c: char| !c.is_alphabetic()).map_or(rest.len(), |end| unit + end);
-        let part =
-            if rest[..end].ends_with('m') { format!("{}in", &rest[..end]) } else { rest[..end].to_string() };
-        (total, rest) = (total.checked_add(parse_span(&part).ok()?)?, &rest[end..]);
+        (total, rest) = (total.checked_add(parse_span(&rest[..end]).ok()?)?, &rest[end..]);
     }
     Some(total)
 }

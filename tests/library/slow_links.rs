@@ -100,3 +100,13 @@ fn links_between_roles_and_the_time_that_a_role_needs_hold_for_nodes_that_are_ad
     assert_eq!(delay(&mut sim, far, near), milliseconds(10));
     assert_eq!(delay(&mut sim, other, far), milliseconds(15));
 }
+
+#[test]
+fn the_time_that_a_role_needs_holds_for_nodes_that_were_added_earlier() {
+    let mut sim: Simulation<u8> = Simulation::new(1);
+    sim.set_delay(milliseconds(10));
+    let [quick, slow] = ["quick", "slow"].map(|name| sim.add_mailbox(name));
+    sim.set_processing_time_of_role("slow", milliseconds(5));
+    assert_eq!(delay(&mut sim, quick, slow), milliseconds(15));
+    assert_eq!(delay(&mut sim, slow, quick), milliseconds(10));
+}

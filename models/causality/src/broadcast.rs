@@ -11,7 +11,7 @@
 //! | `total` | … and everybody delivers everything in the same order | by Lamport's clocks (CACM 1978) |
 //!
 //! Only the last one needs links that keep the order of messages. It waits until everybody has been heard of, so one crash stops it. The book uses consensus instead, one instance after
-//! the other: that is what a replicated log does, such as [Raft](https://docs.rs/netsplit-models/latest/netsplit_models/raft/).
+//! the other: that is what a replicated log does, such as Raft.
 
 mod checks;
 pub mod parameters;

@@ -15,7 +15,7 @@
 //! A protocol that must notice a silent connection earlier needs a timeout of its own. Packets that are not acknowledged when a
 //! connection breaks are in doubt: they may have arrived or not.
 //!
-//! [`tcp`](https://docs.rs/netsplit-models/latest/netsplit_models/tcp/) models how TCP does this, with its windows and its
+//! `netsplit_models::tcp` models how TCP does this, with its windows and its
 //! congestion control. Left out here: both of these, the handshake (the first packet opens a connection, and the others wait for
 //! its acknowledgement), and measured round trips, which would add to the first 200 ms. An attempt to open a connection is repeated
 //! five times after a second each, and then after 2, 4, 8 seconds and so on, as Linux does.

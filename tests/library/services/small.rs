@@ -325,3 +325,26 @@ fn the_end_of_a_sync_is_not_blamed_on_an_event_during_it() {
     let report = sweep.search_states(0).always_of_each("zero", |it: &Async<Counter>| it.total == 0).report();
     assert_has(&report.violation.unwrap().scene.story, "writes are durable  => total: 0 -> 1");
 }
+
+/// The default relies on the names of types, which a compiler may change.
+#[test]
+fn by_default_only_a_timeout_leaves_the_outcome_unknown() {
+    #[derive(Clone, Debug, Hash)]
+    struct Fetch;
+    impl Request for Fetch {
+        type Response = Result<Vec<u64>, TimedOut>;
+    }
+    assert!(Fetch::is_unknown(&Err(TimedOut)));
+    assert!(!Fetch::is_unknown(&Ok(vec![1])));
+
+    #[derive(Clone, Debug, Hash)]
+    struct Lock;
+    #[derive(Clone, Debug, Hash)]
+    enum Refusal {
+        TimedOut,
+    }
+    impl Request for Lock {
+        type Response = Result<(), Refusal>;
+    }
+    assert!(!Lock::is_unknown(&Err(Refusal::TimedOut)));
+}

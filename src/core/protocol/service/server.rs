@@ -154,8 +154,8 @@ impl<R: Request> Server<R> {
     /// Lets at most `length` requests wait for a [worker](Self::workers), and answers further ones at once with `rejection`.
     ///
     /// # Panics
-    /// Panics unless `rejection` is a [failure](Request::is_failure), since figures would count it as served. The first request
-    /// panics if there are no workers.
+    /// Panics unless `rejection` is a [failure](Request::is_failure) or [unknown](Request::is_unknown), since figures would count it
+    /// as served. The first request panics if there are no workers.
     #[track_caller]
     pub fn queue(mut self, length: usize, rejection: R::Response) -> Self {
         assert!(
