@@ -8,6 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { ofActions } from "./actions.js";
 import { start } from "./browser.js";
 import { OF_A_LESSON, OF_STEPS, ofASite, ofAStudent, tabTo } from "./lessons.js";
 
@@ -367,6 +368,7 @@ const ending = (/** @type {string} */ hash) => targets.filter((target) => target
 const BY_HASH = {
   "#tasks": OF_A_LESSON,
   "#steps": OF_STEPS,
+  "#actions": ofActions(exported),
   "#student": ofAStudent(ending("#student").map((target) => new URL("/", target).href)),
   "#lessons": ofASite([...ending("#tasks"), ...ending("#steps")].map((target) => /(\w+)(\/|\.html)#/.exec(target)?.[1] ?? "")),
 };
