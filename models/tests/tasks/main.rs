@@ -1,5 +1,6 @@
 //! Each task of a scenario is open at first, and its solution solves it. Pages make the same changes.
 
+mod actions;
 mod extremes;
 mod steps;
 
@@ -124,6 +125,9 @@ fn a_task_is_solved_only_with_its_controls() {
         ("crash n4 at 0s", "faults of proposers"),
         ("partition {n0 n1 n2 n3} | {n4} at 0s", "faults of proposers"),
         ("drop n4>n0#1 (Prepare)", "single messages"),
+        ("request n3 (propose in a new ballot) at 500ms", "manual requests"),
+        ("fire n3 (TimeOut) at 5ms", "early timers"),
+        ("duration=2s", "duration"),
     ] {
         let task = &tasks_of(&duel, &[change])[0];
         assert!(

@@ -1,5 +1,6 @@
 //! Changing a run from its page, in `netsplit lab` and in the browser.
 
+use super::offers::Question;
 use crate::programs::with_programs;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
@@ -7,6 +8,7 @@ use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
 use netsplit::page::{Page, Parameter, Run};
 use netsplit::shrink::{Case, Failure};
+use netsplit::time::format_span;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::Models;
@@ -22,6 +24,8 @@ pub(crate) struct Change {
     pub(crate) settings: Vec<String>,
     seed: Option<String>,
     case: Option<String>,
+    /// Asks for the actions that a node offers in the run of the case, in place of that run.
+    offers: Option<Question>,
 }
 
 impl Change {
@@ -31,6 +35,11 @@ impl Change {
 
     /// Returns the changed run of a scenario, to which the settings have been applied, as JSON.
     pub(crate) fn run(&self, runner: &Runner) -> Result<String> {
+        if let Some(question) = &self.offers {
+            let case = self.case.as_ref().context("offers: expected a case")?.parse()?;
+            return Ok(question.answer(runner, &case)?.to_string());
+        }
+
         let (mut finished, case) = match (&self.case, &self.seed) {
             (Some(case), None) => {
                 let case: Case = case.parse()?;
@@ -75,19 +84,21 @@ pub(crate) fn page(runner: &Runner) -> Result<Page> {
         }
         parameter
     });
-    page.parameters = parameters.chain(network(scenario)).collect();
+    page.parameters = parameters.chain(common_keys(scenario)).collect();
     Ok(page)
 }
 
-/// Returns the keys of the section `network` that readers can change like parameters.
-fn network(scenario: &Scenario) -> impl Iterator<Item = Parameter> {
+/// Returns the keys of every scenario that readers can change like parameters.
+fn common_keys(scenario: &Scenario) -> impl Iterator<Item = Parameter> {
     let link = &scenario.setup.link;
     let shown = |value: Result<toml::Value, _>| value.map(|value: toml::Value| value.to_string()).ok();
     let delay = shown(toml::Value::try_from(&link.delay)).filter(|_| scenario.setup.topology.is_none());
     let loss = shown(toml::Value::try_from(link.loss_probability));
+    let duration = shown(Ok(format_span(scenario.content.duration).into()));
     let keys = [
         ("network.delay", delay, "the delay of a message"),
         ("network.loss_probability", loss, "the probability that a message is lost"),
+        ("duration", duration, "how long the run lasts"),
     ];
     let parameter = |(name, value, help): (&str, Option<String>, &str)| {
         Some(Parameter {

@@ -6,6 +6,7 @@
 //! - A slow link delays a message.
 //! - A message is lost or duplicated on a link with that fault.
 //! - A wipe erases data.
+//! - A node makes a manual request, or its timer fires early.
 //! - A crash loses a message, an unsynced write or the state of a process.
 //! - An event waits for a paused node.
 //! - A node reads a clock that has jumped.
@@ -115,11 +116,11 @@ impl Observer for Impact {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
             What::Fault { fault, lost_writes, lost_state } => {
-                self.fault(
-                    record.time,
+                let runs_handler = matches!(
                     fault,
-                    lost_writes > 0 || lost_state || matches!(fault, Fault::Terminate { .. }),
+                    Fault::Terminate { .. } | Fault::Request { .. } | Fault::FireEarly { .. }
                 );
+                self.fault(record.time, fault, lost_writes > 0 || lost_state || runs_handler);
                 self.watches_sends |= matches!(fault, Fault::Reset(_) | Fault::Throttle { .. });
             }
             What::Sent { address, .. } if self.watches_sends => {

@@ -38,7 +38,7 @@ impl RecordedFault {
     }
 }
 
-/// Returns the kind by which `web/run/faults.js` knows a fault, and its duration, drift, bandwidth or percentage.
+/// Returns the kind by which `web/run/faults.js` knows a fault, and its duration, drift, bandwidth, percentage, request or timer.
 fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
     match fault {
         Fault::Partition(_) => ("partition", None),
@@ -51,6 +51,8 @@ fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
         Fault::Link { fault, .. } => ("duplication", Some(fault.percent().to_string())),
         Fault::HealLink { fault, .. } => ("healLink", Some(fault.kind().to_string())),
         Fault::Wipe(_) => ("wipe", None),
+        Fault::Request { request, .. } => ("request", Some(request.clone())),
+        Fault::FireEarly { timer, .. } => ("fire", Some(timer.clone())),
         Fault::Crash(_) => ("crash", None),
         Fault::Kill(_) => ("kill", None),
         Fault::Terminate { .. } => ("terminate", None),

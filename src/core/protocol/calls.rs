@@ -213,7 +213,6 @@ impl Calls {
     }
 
     /// Returns the slots of the timers that are set.
-    #[cfg(feature = "explorer")]
     pub(crate) fn slots(&self) -> Vec<usize> {
         self.0.iter().flat_map(|active| active.timers.iter()).map(|(slot, _)| slot + FIRST_SLOT).collect()
     }

@@ -250,6 +250,8 @@ impl Engine {
                 Event::Notice(node, Notice::Terminate)
             }
             Fault::Reset(_) | Fault::Terminate { .. } => return,
+            Fault::Request { node, request } => return self.make_request(fault, node, &request),
+            Fault::FireEarly { node, timer } => return self.fire_early(fault, node, &timer),
             Fault::JumpClock { node, by } => Event::Clock { node, clock: Some(clock(node).jumped(by)) },
             Fault::DriftClock { node, parts_per_million } => {
                 let clock = clock(node).drifting(parts_per_million, self.now);

@@ -46,6 +46,7 @@ mod faults;
 mod fork;
 #[cfg(feature = "tracing")]
 mod logs;
+mod manual;
 mod notices;
 mod observers;
 pub(crate) mod operations;

@@ -31,6 +31,11 @@ pub(crate) enum Event {
     },
     Kill(NodeId),
     Notice(NodeId, Notice),
+    /// `index` is a place among the manual requests of the node.
+    Request {
+        node: NodeId,
+        index: usize,
+    },
     Restart(NodeId),
     Pause(NodeId),
     Resume(NodeId),
@@ -65,7 +70,7 @@ impl Event {
             Event::Fire { node, .. } | Event::Crash { node, .. } | Event::Message { to: node, .. } => {
                 Some(*node)
             }
-            Event::Notice(node, _) | Event::Wipe(node) => Some(*node),
+            Event::Notice(node, _) | Event::Request { node, .. } | Event::Wipe(node) => Some(*node),
             Event::Throttle(..) | Event::HealThrottle(..) | Event::LinkFault(..) | Event::HealLink(..) => {
                 None
             }

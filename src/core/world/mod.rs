@@ -314,7 +314,6 @@ impl World {
     }
 
     /// Returns the slots of the timers that are set on `node`.
-    #[cfg(feature = "explorer")]
     pub(crate) fn timers(&self, node: NodeId) -> Vec<usize> {
         let process = self.nodes[node.index()].process.as_ref();
         process.map_or_else(Vec::new, |process| process.get().timers())
@@ -405,6 +404,9 @@ impl World {
                     self.terminating.insert(id);
                 }
                 self.run_handler(id, Input::Notice(notice), mail, environment, effects);
+            }
+            Event::Request { node, index } => {
+                self.run_handler(node, Input::Request { index }, mail, environment, effects);
             }
             Event::Restart(id) => {
                 self.killed.remove(&id);

@@ -17,6 +17,7 @@ pub(crate) enum Input {
     Restart,
     Kill,
     Notice(Notice),
+    Request { index: usize },
     Message { from: NodeId, letter: Letter },
     Fire { slot: usize },
 }
@@ -33,8 +34,8 @@ pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     fn process(&self) -> &dyn Debug;
     fn fingerprint(&self) -> (u128, u128);
     fn timer(&self, slot: usize) -> Option<&dyn AnyValue>;
-    #[cfg(feature = "explorer")]
     fn timers(&self) -> Vec<usize>;
+    fn manual_requests(&self) -> &'static [&'static str];
     fn status(&self) -> Option<Status>;
     fn waiting_tasks(&self) -> Vec<String>;
     fn unfinished(&self) -> Option<Unfinished>;
@@ -120,6 +121,11 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
             Input::Restart => self.process.on_restart(&mut ctx),
             Input::Kill => self.process.on_kill(&mut ctx),
             Input::Notice(notice) => self.process.on_notice(notice, &mut ctx),
+            Input::Request { index } => {
+                if let Some(request) = self.process.manual_requests().get(index) {
+                    self.process.on_manual_request(request, &mut ctx);
+                }
+            }
             Input::Message { from, letter } => {
                 let message = ctx.mail.take(letter);
                 self.process.on_message(from, message, &mut ctx);
@@ -157,7 +163,10 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
         self.timers.get(slot).map(|timer| timer as &dyn AnyValue).or_else(|| self.calls.timer(slot))
     }
 
-    #[cfg(feature = "explorer")]
+    fn manual_requests(&self) -> &'static [&'static str] {
+        self.process.manual_requests()
+    }
+
     fn timers(&self) -> Vec<usize> {
         self.timers.iter().map(|(slot, _)| slot).chain(self.calls.slots()).collect()
     }

@@ -11,7 +11,7 @@ section! {
         pub text: String,
         /// Conditions that the run must all meet, such as `["stale reads >= 1"]`. Required.
         pub goal: Vec<Spanned<Condition>>,
-        /// The controls that a solution may change: parameters, `"fault durations"`, `"faults of replicas"`, `"single messages"`, `"seed"`. Default: all.
+        /// The controls that a solution may change: parameters, `"fault durations"`, `"faults of replicas"`, `"single messages"`, `"manual requests"`, `"early timers"`, `"duration"`, `"seed"`. Default: all.
         pub controls: Option<Vec<Spanned<String>>>,
         /// Hints, shown one after the other.
         #[serde(default)]

@@ -7,20 +7,23 @@ use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
+use netsplit::node::NodeId;
 use netsplit::page::Task;
 use std::collections::BTreeSet;
 
 const DURATIONS: &str = "fault durations";
 const MESSAGES: &str = "single messages";
 const SEED: &str = "seed";
+const REQUESTS: &str = "manual requests";
+const TIMERS: &str = "early timers";
 
 /// Checks that the controls of all tasks exist.
 pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
     let scenario = &*runner.scenario;
     for control in scenario.content.tasks.iter().flat_map(|task| task.controls.iter().flatten()) {
         let parameters = runner.model.parameters(Some(scenario))?.into_iter().map(|parameter| parameter.name);
-        let others =
-            ["network.delay", "network.loss_probability", DURATIONS, MESSAGES, SEED].map(String::from);
+        let keys = ["network.delay", "network.loss_probability", "duration"];
+        let others = keys.into_iter().chain([DURATIONS, MESSAGES, REQUESTS, TIMERS, SEED]).map(String::from);
         let faults = finished.recording.names().into_iter().map(faults_of).collect::<BTreeSet<_>>();
         let known: Vec<String> = parameters.chain(others).chain(faults).collect();
         if !known.contains(control.get_ref()) {
@@ -83,17 +86,14 @@ fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
     };
     let mut used = Vec::new();
     for spell in case.faults.iter().filter(|spell| !own.faults.contains(spell)) {
-        let hit = match &spell.fault {
-            _ if begins_in(own, spell) => {
-                used.push(DURATIONS.to_string());
-                continue;
-            }
-            Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Link { links, .. } => {
-                if links.from.len() <= links.to.len() { links.from.clone() } else { links.to.clone() }
-            }
-            fault => fault.nodes(),
-        };
-        used.extend(hit.iter().filter_map(|node| names.get(node.index())).map(|name| faults_of(name)));
+        match &spell.fault {
+            _ if begins_in(own, spell) => used.push(DURATIONS.to_string()),
+            Fault::Request { .. } => used.push(REQUESTS.to_string()),
+            Fault::FireEarly { .. } => used.push(TIMERS.to_string()),
+            fault => used.extend(
+                hit_by(fault).iter().filter_map(|node| names.get(node.index())).map(|name| faults_of(name)),
+            ),
+        }
     }
     let plain =
         Case { seed: case.seed, faults: case.faults.clone(), edits: case.edits.clone(), ..Case::default() };
@@ -104,6 +104,15 @@ fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
     ];
     used.extend(others.iter().filter(|(is_used, _)| *is_used).map(|(_, control)| control.to_string()));
     used
+}
+
+/// Returns the nodes that a fault hits: of links, the smaller side.
+fn hit_by(fault: &Fault) -> Vec<NodeId> {
+    match fault.links() {
+        Some(links) if links.from.len() <= links.to.len() => links.from.clone(),
+        Some(links) => links.to.clone(),
+        None => fault.nodes(),
+    }
 }
 
 /// Returns the control that adds a fault to a node: `faults of replicas`, or `faults of broker` for a node without a number.

@@ -136,6 +136,12 @@ fn fault(fault: &Fault) -> String {
         Fault::Link { links, fault } => link("Link", links, fault),
         Fault::HealLink { links, fault } => link("HealLink", links, fault),
         Fault::Wipe(id) => one("Wipe", id),
+        Fault::Request { node: id, request } => {
+            format!("Fault::Request {{ node: {}, request: {request:?}.into() }}", node(*id))
+        }
+        Fault::FireEarly { node: id, timer } => {
+            format!("Fault::FireEarly {{ node: {}, timer: {timer:?}.into() }}", node(*id))
+        }
         Fault::Disk { node: id, fault } => disk("Disk", id, fault),
         Fault::RepairDisk { node: id, fault } => disk("RepairDisk", id, fault),
         Fault::Partition(cut) => format!("Fault::Partition({})", links(cut)),

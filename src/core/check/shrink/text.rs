@@ -195,6 +195,8 @@ fn read_fault(text: &str) -> Option<Fault> {
         "kill" => Fault::Kill(rest.parse().ok()?),
         "reset" => Fault::Reset(rest.parse().ok()?),
         "wipe" => Fault::Wipe(rest.parse().ok()?),
+        "request" => node_and_text(rest).map(|(node, request)| Fault::Request { node, request })?,
+        "fire" => node_and_text(rest).map(|(node, timer)| Fault::FireEarly { node, timer })?,
         "loss" | "duplication" => {
             let (fault, sides) = text.split_once(" on ")?;
             Fault::Link { links: links(sides)?, fault: LinkFault::parse(fault)? }
@@ -222,6 +224,12 @@ fn read_fault(text: &str) -> Option<Fault> {
         }
         _ => return None,
     })
+}
+
+/// Reads `n3 (Timeout(1))`.
+fn node_and_text(text: &str) -> Option<(NodeId, String)> {
+    let (node, text) = text.strip_suffix(')')?.split_once(" (")?;
+    Some((node.parse().ok()?, text.to_string()))
 }
 
 fn links(text: &str) -> Option<Links> {

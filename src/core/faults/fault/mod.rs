@@ -92,6 +92,12 @@ pub enum Fault {
     HealLink { links: Links, fault: LinkFault },
     /// Erases the disk of a node, so that it restarts without its data. A node that is up crashes and restarts at once.
     Wipe(NodeId),
+    /// Lets a node make one of its [manual requests](crate::process::Process::manual_requests). It harms nothing, but is planned
+    /// and replayed like a fault. It has no effect on a node that is down, paused or busy.
+    Request { node: NodeId, request: String },
+    /// Fires the timer with this `Debug` text before it is due, which no correct clock does. It has no effect if the timer is not
+    /// set, or the node is paused or busy.
+    FireEarly { node: NodeId, timer: String },
 }
 
 /// The kind of a fault.
@@ -124,6 +130,10 @@ pub enum FaultKind {
     Duplication,
     /// An erased disk.
     Wipe,
+    /// A manual request.
+    Request,
+    /// A timer that fires before it is due.
+    EarlyTimer,
 }
 
 impl fmt::Display for FaultKind {
@@ -142,6 +152,8 @@ impl fmt::Display for FaultKind {
             FaultKind::Loss => "loss",
             FaultKind::Duplication => "duplication",
             FaultKind::Wipe => "wipe",
+            FaultKind::Request => "request",
+            FaultKind::EarlyTimer => "early timer",
         })
     }
 }
@@ -165,6 +177,8 @@ impl Fault {
             Fault::Throttle { .. } => Some(FaultKind::Throttle),
             Fault::Link { fault, .. } => Some(fault.kind()),
             Fault::Wipe(_) => Some(FaultKind::Wipe),
+            Fault::Request { .. } => Some(FaultKind::Request),
+            Fault::FireEarly { .. } => Some(FaultKind::EarlyTimer),
             Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
@@ -186,6 +200,7 @@ impl Fault {
                 Some(Fault::HealThrottle { links: links.clone(), bytes_per_second })
             }
             Fault::Link { links, fault } => Some(Fault::HealLink { links: links.clone(), fault: *fault }),
+            Fault::Request { .. } | Fault::FireEarly { .. } => None,
             Fault::Reset(_) | Fault::Wipe(_) | Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
@@ -200,6 +215,7 @@ impl Fault {
             Fault::Throttle { .. } | Fault::HealThrottle { .. } => None,
             Fault::Link { .. } | Fault::HealLink { .. } => None,
             Fault::Terminate { node, .. } | Fault::Reset(node) | Fault::Wipe(node) => Some(*node),
+            Fault::Request { node, .. } | Fault::FireEarly { node, .. } => Some(*node),
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => Some(*node),
             Fault::Pause(node) | Fault::Resume(node) => Some(*node),
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } => Some(*node),
@@ -237,6 +253,7 @@ impl Fault {
             Fault::Link { links, .. } | Fault::HealLink { links, .. } => links.nodes_mut(),
             Fault::Heal => Vec::new(),
             Fault::Terminate { node, .. } | Fault::Reset(node) | Fault::Wipe(node) => vec![node],
+            Fault::Request { node, .. } | Fault::FireEarly { node, .. } => vec![node],
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => vec![node],
             Fault::Pause(node) | Fault::Resume(node) => vec![node],
             Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => vec![node],
@@ -320,6 +337,8 @@ impl fmt::Display for Fault {
             Fault::Terminate { node, grace } => write!(f, "terminate {node} within {}", format_span(*grace)),
             Fault::Reset(node) => write!(f, "reset {node}"),
             Fault::Wipe(node) => write!(f, "wipe {node}"),
+            Fault::Request { node, request } => write!(f, "request {node} ({request})"),
+            Fault::FireEarly { node, timer } => write!(f, "fire {node} ({timer})"),
             Fault::Link { links, fault } => write!(f, "{fault} on {links}"),
             Fault::HealLink { links, fault } => write!(f, "heal {fault} on {links}"),
             Fault::Throttle { links, bytes_per_second } => {

@@ -23,6 +23,17 @@ pub trait Workload: Value {
     fn length(&self) -> Option<u64> {
         None
     }
+
+    /// Names the [manual requests](Process::manual_requests) of its client. None by default.
+    fn manual_requests(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Returns operation `id` for one of these requests. It uses up a number, which [`next`](Self::next) does not see.
+    #[allow(unused_variables)]
+    fn manual_operation(&mut self, request: &str, id: RequestId) -> Option<Self::Operation> {
+        None
+    }
 }
 
 /// The random numbers of one attempt of an operation.
@@ -175,6 +186,14 @@ impl<T: Value> Workload for Same<T> {
     fn next(&mut self, _: RequestId, _: &mut Draws<'_>) -> T {
         self.0.clone()
     }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        &["send a request"]
+    }
+
+    fn manual_operation(&mut self, _: &str, _: RequestId) -> Option<T> {
+        Some(self.0.clone())
+    }
 }
 
 /// A workload that invokes these operations once, in order.
@@ -297,6 +316,10 @@ impl KeyValueWorkload {
     }
 }
 
+// Manual requests all use one key, so that a read shows the fate of a write.
+const READ: &str = "read key 0";
+const WRITE: &str = "write key 0";
+
 impl Workload for KeyValueWorkload {
     type Operation = KeyValueOperation;
 
@@ -309,6 +332,18 @@ impl Workload for KeyValueWorkload {
         match reads {
             true => KeyValueOperation::Read { key },
             false => KeyValueOperation::Write { key, value: id },
+        }
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        &[READ, WRITE]
+    }
+
+    fn manual_operation(&mut self, request: &str, id: RequestId) -> Option<KeyValueOperation> {
+        match request {
+            READ => Some(KeyValueOperation::Read { key: 0 }),
+            WRITE => Some(KeyValueOperation::Write { key: 0, value: id }),
+            _ => None,
         }
     }
 }
