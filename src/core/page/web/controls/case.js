@@ -1,6 +1,6 @@
 // Changes to a case: the lines of text from which a run follows. `src/core/check/shrink/text.rs` reads them.
 
-import { exact } from "../run/format.js";
+import { exact, nanoseconds } from "../run/format.js";
 
 /**
  * Adds an edit of a message. An earlier edit of the same message is replaced.
@@ -42,14 +42,38 @@ export function withFault(text, fault, at) {
  */
 export function withRepair(text, fault, at) {
   const kindOf = (/** @type {string} */ it) => it.replace(/^(?:kill|terminate) (\S+).*/, "crash $1");
-  const nanoseconds = (/** @type {string} */ seconds) => Math.round(parseFloat(seconds) * 1e9);
   const repaired = (/** @type {string} */ line) => {
-    const [other, begin = "", end = "Infinity"] = line.split(/ at | until /);
-    const isInForce = kindOf(other) === kindOf(fault) && nanoseconds(begin) <= at && at < nanoseconds(end);
-    return isInForce ? `${other} at ${begin} until ${exact(at)}` : line;
+    const [other] = faultsInForce(line, at);
+    return other && kindOf(other) === kindOf(fault) ? line.replace(/( until \S+)?$/, ` until ${exact(at)}`) : line;
   };
   return linesOf(text).map(repaired).join("\n");
 }
+
+/**
+ * Takes the line of a fault apart. Times are in nanoseconds.
+ * @param {string} line such as `crash n2 at 1.2s until 1.5s`
+ */
+export function timedFault(line) {
+  const [, fault, begin, end] = /^(.*) at (\S+)(?: until (\S+))?$/.exec(line) ?? [];
+  return fault ? { fault, begin: nanoseconds(begin), end: end ? nanoseconds(end) : Infinity } : null;
+}
+
+/**
+ * Returns the faults that have begun and are not over at a time, such as `crash n2`.
+ * @param {string} text the case
+ * @param {number} at in nanoseconds
+ */
+export function faultsInForce(text, at) {
+  return linesOf(text)
+    .map(timedFault)
+    .flatMap((it) => (it && it.begin <= at && at < it.end ? [it.fault] : []));
+}
+
+/**
+ * Returns whether a line is a manual request or an early timer. These take no time.
+ * @param {string} line
+ */
+export const isManual = (line) => /^(request|fire) /.test(line);
 
 /** @param {string} text */
 export function linesOf(text) {

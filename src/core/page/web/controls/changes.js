@@ -2,10 +2,10 @@
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
 import { withCaptions } from "../run/captions.js";
-import { moment } from "../run/format.js";
+import { duration, exact, nanoseconds } from "../run/format.js";
 import { readRun } from "../run/run.js";
 import { lineInWords, withNames } from "../run/words.js";
-import { addedLines, linesOf, rebased } from "./case.js";
+import { addedLines, isManual, linesOf, rebased, timedFault } from "./case.js";
 /** @import { Request, Source } from "./source.js" */
 /** @import { Run } from "../run/run.js" */
 
@@ -14,18 +14,23 @@ import { addedLines, linesOf, rebased } from "./case.js";
  * @typedef {{run: Run, settings: string[], drawn: string}} Version
  */
 
+/** A run goes on for at least this many nanoseconds, which outlasts the retries in the short runs of lessons. */
+const MIN_EXTENSION = 500e6;
+
+const EARLY_TIMER =
+  "A timer ran out early, as if its clock were wrong. Protocols that rely on time, such as leases, guarantee nothing then: " +
+  "this need not be a bug.";
+
 /** Keeps the versions of a run, from the one that was opened to the last change. */
 export class Changes {
   /**
    * @param {HTMLElement} bar shows what was changed
    * @param {Source | null} source
-   * @param {string} command the command that starts a source
    * @param {(run: Run, isNew: boolean) => void} show `isNew` is true for a run of a seed, and false for one of a case
    */
-  constructor(bar, source, command, show) {
+  constructor(bar, source, show) {
     this.bar = bar;
     this.source = source;
-    this.command = command;
     this.show = show;
     /** @type {Version[]} */
     this.versions = [];
@@ -71,7 +76,7 @@ export class Changes {
   }
 
   /**
-   * Runs a changed case. Without a source, the reader is told how to run it.
+   * Runs a changed case.
    * @param {string} text
    */
   edit(text) {
@@ -108,6 +113,40 @@ export class Changes {
     });
   }
 
+  /** The duration in the scenario, as the value of a setting. Pages without a source have none. */
+  get ownDuration() {
+    return this.source?.parameters.find(({ name }) => name === "duration")?.value ?? "";
+  }
+
+  /**
+   * Moves the end of the run. The case stays, because a nemesis would generate other faults for another duration.
+   * @param {string} value such as `"2s"`
+   */
+  setDuration(value) {
+    const settings = this.wanted.filter((setting) => !isDuration(setting));
+    if (nanoseconds(value) !== nanoseconds(this.ownDuration)) settings.push(`duration=${value}`);
+    this.wanted = settings;
+    return this.ask(() => ({ settings, case: this.current.run.json.case }));
+  }
+
+  /** Returns the label and the action of a button that lets the run go on. */
+  get extension() {
+    const more = Math.max(MIN_EXTENSION, nanoseconds(this.ownDuration));
+    const end = nanoseconds(this.wanted.find(isDuration)?.split("=")[1] ?? this.ownDuration);
+    return { label: `Run ${duration(more)} longer`, act: () => this.setDuration(`"${exact(end + more)}"`) };
+  }
+
+  /**
+   * Returns the requests and timers of a node, after all changes so far.
+   * @param {number} node
+   * @param {number} at in nanoseconds
+   */
+  async offers(node, at) {
+    await this.last;
+    const { run, settings } = this.current;
+    return this.source?.offers({ settings, case: run.json.case, offers: { node, at } });
+  }
+
   /**
    * Runs settings and a case from elsewhere. The settings come first, so that only what differs from their own case counts as a
    * change of the case.
@@ -117,7 +156,11 @@ export class Changes {
   async repeat(settings, text) {
     const { json } = this.current.run;
     const seed = /^seed (\d+)/.exec(text)?.[1] ?? json.seed;
-    if (settings.length || seed !== json.seed) await this.set(settings, seed);
+    // Without a case, the link stands for `--set`, which generates the faults for the new duration.
+    const end = text && settings.find(isDuration);
+    const others = settings.filter((setting) => setting !== end);
+    if (others.length || seed !== json.seed) await this.set(others, seed);
+    if (end) await this.setDuration(end.split("=")[1]);
     const { case: own } = this.current.run.json;
     if (text && (addedLines(text, own).length || addedLines(own, text).length)) await this.edit(text);
   }
@@ -195,35 +238,33 @@ export class Changes {
       linesOf(text)
         .filter((other) => other !== line)
         .join("\n");
-    const chip = (/** @type {string} */ line, /** @type {string} */ next, /** @type {string} */ title) =>
-      button(
-        element("span", {}, lineInWords(run, line), element("b", { "aria-hidden": true }, "×")),
-        () => this.edit(next),
-        { class: "trace", title: `${title}: ${withNames(run, line)}` },
-      );
-    const isTold = this.pending && !this.source;
+    const isLost = (/** @type {string} */ line) => !this.pending && added.includes(line) && isInVain(run, line);
+    const chip = (/** @type {string} */ line, /** @type {string} */ next, /** @type {string} */ title) => {
+      const label = lineInWords(run, line) + (isLost(line) ? " (no effect: not possible at that time)" : "");
+      return removable(label, () => this.edit(next), `${title}: ${withNames(run, line)}`);
+    };
+    const isEarly = (/** @type {string} */ line) => line.startsWith("fire ") && !isLost(line);
+    const isTimeBent = Boolean(run.violation || run.prices.all.length || this.error) && added.some(isEarly);
+    const settingChip = (/** @type {string} */ setting) => {
+      const text = setting.replaceAll('"', "");
+      return isDuration(setting)
+        ? removable(text.replace("duration=", "the run lasts "), () => this.setDuration(this.ownDuration), `Remove this: ${text}`)
+        : element("code", { title: setting }, text);
+    };
     keepingFocus(this.bar, () =>
       fill(
         this.bar,
         element("span", {}, isBusy ? "Running…" : "Changed:"),
-        ...settings.map((setting) => element("code", { title: setting }, setting.replaceAll('"', ""))),
+        ...settings.map(settingChip),
         ...added.map((line) => chip(line, without(line), "Remove this")),
         ...removed.map((line) => element("s", {}, chip(line, `${text}\n${line}`, "Restore this"))),
         !added.length && !removed.length && !settings.length && `seed ${run.json.seed}`,
         this.error && element("strong", { class: "bad", role: "alert" }, this.error),
-        isTold &&
-          element(
-            "span",
-            {},
-            "To see this run, start ",
-            element("code", {}, this.command),
-            " and make this change there.",
-          ),
-        isTold && copyButton(() => withNames(run, this.pending), "Copy the case"),
-        !this.pending && !this.error && !isBusy && verdictOf(run),
+        isTimeBent && element("span", { role: "note" }, EARLY_TIMER),
         element(
           "span",
           { class: "group" },
+          button(this.extension.label, this.extension.act),
           !this.pending && run.json.test && copyButton(() => run.json.test, "Copy as test"),
           button("Undo", () => this.undo(), { title: "Undo (u)" }),
           this.versions.length > 2 && button("Start over", () => this.undo(this.versions.length)),
@@ -233,10 +274,27 @@ export class Changes {
   }
 }
 
-/** @param {Run} run */
-function verdictOf({ violation, unit, prices }) {
-  if (violation) return element("span", { class: "bad" }, `Violated, at ${moment(violation.check.at, unit)}`);
-  return prices.all.length
-    ? element("span", { class: "price" }, "No guarantee is violated")
-    : element("span", { class: "good" }, "No violation");
+/**
+ * Returns the button that lists a change and removes it.
+ * @param {string} label
+ * @param {() => void} remove
+ * @param {string} title
+ */
+function removable(label, remove, title) {
+  return button(element("span", {}, label, element("b", { "aria-hidden": true }, "×")), remove, { class: "trace", title });
+}
+
+/** @param {string} setting */
+const isDuration = (setting) => setting.startsWith("duration=");
+
+/**
+ * Returns whether a line is a request or an early timer that has not happened: a later change can take its node down, for example.
+ * @param {Run} run
+ * @param {string} line
+ */
+function isInVain({ recording }, line) {
+  const { faults, time, text, texts } = recording;
+  const action = timedFault(line);
+  if (!action || !isManual(line)) return false;
+  return !Object.values(faults).some(({ row }) => time[row] === action.begin && texts[text[row]] === action.fault);
 }

@@ -1,11 +1,15 @@
-// What one can do with a message or a node, next to where it was clicked.
+// The menu of a message or a node, next to where it was clicked.
 
 import { addressOf } from "../run/messages.js";
-import { withEdit, withFault, withRepair } from "./case.js";
+import { offerItems, processItems, timeOfAction } from "./actions.js";
+import { withEdit } from "./case.js";
+import { cutItems } from "./cuts.js";
 import { button, element, fill } from "../view/dom.js";
 import { duration, moment } from "../run/format.js";
 import { changed, atStep, following } from "../view/view.js";
 import { messageLabel, whyLost, withNames } from "../run/words.js";
+/** @import { Target } from "./actions.js" */
+/** @import { Changes } from "./changes.js" */
 /** @import { Child } from "../view/dom.js" */
 /** @import { Change } from "./legend.js" */
 /** @import { View } from "../view/view.js" */
@@ -14,16 +18,19 @@ import { messageLabel, whyLost, withNames } from "../run/words.js";
  * Opens menus.
  * @typedef {object} Menu
  * @property {(view: View, message: number, x: number, y: number) => void} message
+ * @property {(view: View, messages: number[], x: number, y: number) => void} messages lets the reader choose one first
  * @property {(view: View, node: number, beside: HTMLElement) => void} node
  */
 
 /**
  * @param {HTMLElement} parent an element with the attribute `popover`
  * @param {Change} change
- * @param {(text: string) => void} edit called with a changed case
+ * @param {Changes} changes
+ * @param {string} lab the command that serves this scenario
  * @returns {Menu}
  */
-export function createMenu(parent, change, edit) {
+export function createMenu(parent, change, changes, lab) {
+  const edit = (/** @type {string} */ text) => changes.edit(text);
   /**
    * @param {number} x
    * @param {number} y
@@ -35,7 +42,7 @@ export function createMenu(parent, change, edit) {
     const { offsetWidth, offsetHeight } = parent;
     parent.style.left = `${Math.max(8, Math.min(x, innerWidth - offsetWidth - 8))}px`;
     parent.style.top = `${y + offsetHeight + 8 > innerHeight ? Math.max(8, y - offsetHeight - 24) : y}px`;
-    parent.querySelector("button")?.focus({ preventScroll: true });
+    parent.querySelector(/** @type {"button"} */ ("button, input"))?.focus({ preventScroll: true });
   };
   /**
    * @param {string} label
@@ -51,7 +58,30 @@ export function createMenu(parent, change, edit) {
       },
       { title },
     );
-  return {
+  /** @param {() => Child[]} edits */
+  const ifChangeable = (edits) =>
+    changes.source
+      ? edits()
+      : [element("p", {}, "This page is a recording. For one that you can change, run ", element("code", {}, `${lab} --out DIR`))];
+  /**
+   * Returns the requests and timers of a node. They come last, since the source takes a moment to find them.
+   * @param {Target} target
+   */
+  const offersOf = (target) => {
+    const offered = element("div", { class: "acts", "aria-busy": "true" }, element("span", {}, "Looking for requests and timers…"));
+    const show = (/** @type {Child[]} */ children) => {
+      fill(offered, ...children);
+      offered.removeAttribute("aria-busy");
+      if (offered.isConnected) parent.style.top = `${Math.min(parent.offsetTop, innerHeight - parent.offsetHeight - 8)}px`;
+    };
+    changes.offers(target.node, target.at).then(
+      (offers) => show(offers ? offerItems(target, offers) : []),
+      (error) => show([element("span", { role: "alert" }, error.message)]),
+    );
+    return offered;
+  };
+  /** @type {Menu} */
+  const menu = {
     message(view, message, x, y) {
       const { run } = view;
       const { messages, recording, kinds, json } = run;
@@ -85,44 +115,41 @@ export function createMenu(parent, change, edit) {
           step >= 0 &&
             item(isLost[message] ? "Go to loss" : "Go to arrival", "", () => change((now) => atStep(now, step))),
         ),
-        element(
-          "div",
-          { class: "acts edits" },
-          element("span", {}, "Change the run:"),
-          !isLost[message] && item("Drop it", "The network drops the message", alter("drop", 0)),
-          item("Delay it", "It takes three times as long", alter("delay", Math.max(1e6, took * 3))),
-          item("Duplicate it", "A second copy arrives later", alter("duplicate", Math.max(1e6, took * 2))),
-          item("Hold it", "It does not arrive before the end", alter("delay", recording.end - sent[message] + 1e9)),
-        ),
+        ...ifChangeable(() => [
+          element(
+            "div",
+            { class: "acts edits" },
+            element("span", {}, "Change the run:"),
+            !isLost[message] && item("Drop it", "The network drops the message", alter("drop", 0)),
+            item("Delay it", "It takes three times as long", alter("delay", Math.max(1e6, took * 3))),
+            item("Duplicate it", "A second copy arrives later", alter("duplicate", Math.max(1e6, took * 2))),
+            item("Hold it", "It does not arrive before the end", alter("delay", recording.end - sent[message] + 1e9)),
+          ),
+        ]),
       );
+    },
+    messages(view, messages, x, y) {
+      const { run } = view;
+      const choose = (/** @type {number} */ message) => {
+        change((now) => changed(now, { message }));
+        menu.message(view, message, x, y);
+      };
+      const choice = (/** @type {number} */ message) => {
+        const [from, to] = [run.messages.from, run.messages.to].map((side) => run.recording.nodes[side[message]].name);
+        return button(`${run.kinds.all[run.kinds.ofMessage[message]].name} from ${from} to ${to}`, () => choose(message));
+      };
+      if (messages.length === 1) choose(messages[0]);
+      else open(x, y, element("h3", {}, "Choose a message"), element("div", { class: "acts" }, ...messages.map(choice)));
     },
     node(view, node, beside) {
       const { run } = view;
-      const { recording, json, spells } = run;
-      // Between two events, a fault gets the time that the cursor shows, without the digits that it hides.
-      const last = recording.time[recording.first[view.step]];
-      const next = recording.time[recording.first[view.step + 1]] ?? Infinity;
-      const round = Math.round(view.now / run.unit.grain) * run.unit.grain;
-      const now = view.now > last && round > last && round < next ? round : Math.round(view.now);
-      const { nodes } = recording;
-      const name = `n${node}`;
-      const box = beside.getBoundingClientRect();
-      const others = nodes
-        .map((_, index) => `n${index}`)
-        .filter((other) => other !== name)
-        .join(" ");
-      const open_ = (/** @type {string} */ fault) =>
-        spells.some(({ text, begin, end }) => text === fault && begin <= now && end > now);
-      const act = (/** @type {string} */ fault, /** @type {string} */ label, /** @type {string} */ repair) =>
-        open_(fault)
-          ? item(repair, "", () => edit(withRepair(json.case, fault, now)))
-          : item(label, "", () => edit(withFault(json.case, fault, now)));
-      const [down] = ["crash", "kill"].map((word) => `${word} ${name}`).filter(open_);
+      const at = timeOfAction(run, view.now);
+      const { left, bottom } = beside.getBoundingClientRect();
+      const title = element("h3", {}, run.recording.nodes[node].name, !run.json.hidesIds && element("small", {}, `n${node}`));
+      const turnTo = (/** @type {Child[]} */ ...children) => open(left, bottom + 4, title, ...children);
+      const target = { run, node, at, edit, item, turnTo };
       const hide = (/** @type {Set<number>} */ hidden) => change((it) => changed(it, { hidden }));
-      open(
-        box.left,
-        box.bottom + 4,
-        element("h3", {}, nodes[node].name, !json.hidesIds && element("small", {}, name)),
+      turnTo(
         element(
           "div",
           { class: "acts" },
@@ -131,22 +158,21 @@ export function createMenu(parent, change, edit) {
             hide(strangersOf(view, node)),
           ),
         ),
-        element(
-          "div",
-          { class: "acts edits" },
-          element("span", {}, `Change the run at ${moment(now, run.unit)}:`),
-          ...(down
-            ? [item("Restart it", "", () => edit(withRepair(json.case, down, now)))]
-            : [
-                item("Crash it", "Its machine loses power", () => edit(withFault(json.case, `crash ${name}`, now))),
-                item("Kill it", "Only its process ends", () => edit(withFault(json.case, `kill ${name}`, now))),
-              ]),
-          act(`pause ${name}`, "Pause it", "Resume it"),
-          act(`partition {${name}} | {${others}}`, "Cut it off", "Reconnect it"),
-        ),
+        ...ifChangeable(() => [
+          element(
+            "div",
+            { class: "acts edits" },
+            element("span", {}, `Change the run at ${moment(at, run.unit)}:`),
+            ...processItems(target),
+            item(changes.extension.label, "Let the whole run go on", changes.extension.act),
+          ),
+          element("div", { class: "acts" }, ...cutItems(target)),
+          offersOf(target),
+        ]),
       );
     },
   };
+  return menu;
 }
 
 /**

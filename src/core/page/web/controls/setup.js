@@ -1,7 +1,7 @@
 // The panel for changing the inputs of a run: parameters, the seed, faults and edits.
 
 import { button, copyButton, element, fill } from "../view/dom.js";
-import { linesOf } from "./case.js";
+import { isManual, linesOf } from "./case.js";
 import { exact, nanoseconds } from "../run/format.js";
 import { createControls } from "./values.js";
 import { lineInWords, withNames } from "../run/words.js";
@@ -50,6 +50,10 @@ function parameterRow(changes, parameter) {
   const isOwn = (/** @type {string} */ setting) => setting.startsWith(`${name}=`);
   const controls = element("div");
   const show = createControls(controls, parameter, (next) => {
+    if (name === "duration") {
+      changes.setDuration(next);
+      return;
+    }
     const others = changes.wanted.filter((setting) => !isOwn(setting));
     changes.set(next === value ? others : [...others, `${name}=${next}`]);
   });
@@ -75,7 +79,7 @@ function drawLines(parent, changes) {
   const row = (/** @type {string} */ line, /** @type {boolean} */ isOn) => {
     const fault = withoutEnd(line);
     const toggle = () => changes.rewrite((all) => (isOn ? all.filter((other) => other !== line) : [...all, line]));
-    const hasEnd = isOn && / at \S+$/.test(fault);
+    const hasEnd = isOn && !isManual(line) && / at \S+$/.test(fault);
     const end = element("input", {
       type: "number",
       step: "any",

@@ -16,10 +16,18 @@
 
 /** @typedef {{parameters: Parameter[], engine: Engine | null}} Lab */
 
+/** @typedef {Request & {offers: {node: number, at: number}}} OffersRequest */
+
+/**
+ * The actions of a node at a moment. It cannot act while it is down, paused or busy.
+ * @typedef {{canAct: boolean, requests: string[], timers: {name: string, due: number}[]}} Offers
+ */
+
 /**
  * @typedef {object} Source
  * @property {Parameter[]} parameters
  * @property {(request: Request) => Promise<RunJson>} run Throws an error with a message for the reader.
+ * @property {(request: OffersRequest) => Promise<Offers>} offers Throws likewise.
  */
 
 /**
@@ -29,13 +37,15 @@
  * @returns {Source | null}
  */
 export function sourceOf(lab, seed) {
-  return lab && { parameters: lab.parameters, run: lab.engine ? runInPage(lab.engine, seed) : runOnServer };
+  if (!lab) return null;
+  const ask = lab.engine ? runInPage(lab.engine, seed) : runOnServer;
+  return { parameters: lab.parameters, run: ask, offers: ask };
 }
 
 /**
  * Runs a case on the server that the page came from, which is `netsplit lab`.
  * @param {Request} request
- * @returns {Promise<RunJson>}
+ * @returns {Promise<any>}
  */
 async function runOnServer(request) {
   const response = await fetch("run", { method: "POST", body: JSON.stringify(request) }).catch(() => {
@@ -49,7 +59,7 @@ async function runOnServer(request) {
  * Returns a function that runs cases in the page.
  * @param {Engine} engine
  * @param {string} seed The run of this seed prepares the simulator while the reader looks at the page.
- * @returns {(request: Request) => Promise<RunJson>}
+ * @returns {(request: Request) => Promise<any>}
  */
 function runInPage({ url, fields }, seed) {
   const worker = new Worker(URL.createObjectURL(new Blob([`(${answerQuestions})()`])));

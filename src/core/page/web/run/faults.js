@@ -8,10 +8,10 @@
 /**
  * A fault or a repair.
  * @typedef {object} Fault
- * @property {keyof typeof FAULT_KINDS | RepairKind} kind
+ * @property {keyof typeof FAULT_KINDS | RepairKind | "request" | "fire"} kind
  * @property {number[][]} sides the two sides of links, or one with the node
  * @property {boolean} oneWay
- * @property {string} amount a duration with its unit, parts per million, bytes per second, a percentage, or empty
+ * @property {string} amount a duration with its unit, parts per million, bytes per second, a percentage, a request, a timer, or empty
  */
 
 /** @typedef {Fault & {row: number, end: number}} RecordedFault `end` is the row of its repair, or -1 */
@@ -124,6 +124,10 @@ const FAULT_SYNTAX = [
  * @returns {Fault | null}
  */
 export function faultOfCase(text) {
+  // The name of a timer can look like nodes and links.
+  const [, action, node, amount] = /^(\w+) n(\d+) \((.*)\)$/.exec(text) ?? [];
+  if (action === "request" || action === "fire") return { kind: action, sides: [[Number(node)]], oneWay: false, amount };
+
   const nodesIn = (/** @type {string} */ side) => [...side.matchAll(/\bn(\d+)\b/g)].map(([, index]) => Number(index));
   for (const [kind, pattern] of FAULT_SYNTAX) {
     const found = pattern.exec(text);

@@ -1,0 +1,84 @@
+// The part of a node's menu that acts on its process: faults, requests and timers.
+
+import { faultsInForce, withFault, withRepair } from "./case.js";
+import { element } from "../view/dom.js";
+import { capitalized, counted, duration } from "../run/format.js";
+import { ROW, stepAt } from "../run/recording.js";
+import { timerInWords } from "../run/words.js";
+/** @import { Run } from "../run/run.js" */
+/** @import { Offers } from "./source.js" */
+
+/**
+ * A node at a moment, with its open menu.
+ * @typedef {object} Target
+ * @property {Run} run
+ * @property {number} node
+ * @property {number} at in nanoseconds
+ * @property {(text: string) => void} edit runs a changed case
+ * @property {(label: string, title: string, act: () => void) => HTMLButtonElement} item creates a button that closes the menu
+ * @property {(choice: HTMLElement) => void} turnTo shows a choice in place of the menu's buttons
+ */
+
+/** A busy server can have hundreds of timers. */
+const MAX_TIMERS = 5;
+
+/**
+ * Returns a round time between the cursor and the next event. A fault precedes the events of its instant, so at the time of an event
+ * it would change what the reader has seen. Actions from the same cursor follow each other.
+ * @param {Run} run
+ * @param {number} now
+ * @returns {number}
+ */
+export function timeOfAction(run, now) {
+  const { time, first, kind } = run.recording;
+  const step = stepAt(run.recording, now);
+  const last = time[first[step]];
+  const next = time[first[step + 1]] ?? Infinity;
+
+  for (let grain = run.unit.grain; grain >= 1; grain /= 10) {
+    const at = Math.max(Math.round(now / grain), Math.floor(last / grain) + 1) * grain;
+    if (at < next) return at;
+    if (at === next && kind[first[step + 1]] === ROW.fault) return timeOfAction(run, at);
+  }
+  return next;
+}
+
+/**
+ * Returns the buttons that stop the process of a node, or let it go on.
+ * @param {Target} target
+ */
+export function processItems({ run, node, at, edit, item }) {
+  const inForce = faultsInForce(run.json.case, at);
+  const has = (/** @type {string} */ word) => inForce.includes(`${word} n${node}`);
+  const begin = (/** @type {string} */ word) => () => edit(withFault(run.json.case, `${word} n${node}`, at));
+  const end = (/** @type {string} */ word) => () => edit(withRepair(run.json.case, `${word} n${node}`, at));
+
+  if (has("crash") || has("kill")) return [item("Restart it", "", end("crash"))];
+  return [
+    item("Crash it", "Its machine loses power", begin("crash")),
+    item("Kill it", "Only its process ends", begin("kill")),
+    has("pause") ? item("Resume it", "", end("pause")) : item("Pause it", "", begin("pause")),
+  ];
+}
+
+/**
+ * Returns the buttons for the requests and timers of a node, or says why there are none.
+ * @param {Target} target
+ * @param {Offers} offers
+ */
+export function offerItems({ run, node, at, edit, item }, { canAct, requests, timers }) {
+  if (!canAct) return [element("span", {}, "No requests or timers while it is down, paused or busy.")];
+
+  const add = (/** @type {string} */ word, /** @type {string} */ name) => () =>
+    edit(withFault(run.json.case, `${word} n${node} (${name})`, at));
+  const fire = (/** @type {Offers["timers"][0]} */ { name, due }) =>
+    item(`Fire ${timerInWords(run.recording, name)}, ${duration(due - at)} early`, "", add("fire", name));
+  const later = timers.filter(({ due }) => due > at);
+  const isMute = run.recording.nodes[node].client && !requests.length;
+  return [
+    ...requests.map((request) => item(capitalized(request), "", add("request", request))),
+    ...later.slice(0, MAX_TIMERS).map(fire),
+    later.length > MAX_TIMERS && element("span", {}, `Not shown: ${counted(later.length - MAX_TIMERS, "later timer")}.`),
+    isMute && element("span", {}, "This client cannot send a request for you."),
+  ];
+}

@@ -1,0 +1,82 @@
+// The part of a node's menu that cuts links and heals them.
+
+import { faultsInForce, withFault, withRepair } from "./case.js";
+import { button, element } from "../view/dom.js";
+import { faultOfCase } from "../run/faults.js";
+import { faultInWords } from "../run/words.js";
+/** @import { Target } from "./actions.js" */
+
+/**
+ * @param {number[]} one
+ * @param {number[]} other
+ */
+function partitionOf(one, other) {
+  const side = (/** @type {number[]} */ nodes) => `{${nodes.map((node) => `n${node}`).join(" ")}}`;
+  return `partition ${side(one)} | ${side(other)}`;
+}
+
+/**
+ * Returns the buttons that cut links of a node, and one that heals each partition in force that it is part of.
+ * @param {Target} target
+ */
+export function cutItems(target) {
+  const { run, node, at, edit, item, turnTo } = target;
+  const others = [...run.recording.nodes.keys()].filter((other) => other !== node);
+  const cuts = [...new Set(faultsInForce(run.json.case, at))].flatMap((text) => {
+    const fault = faultOfCase(text);
+    if (fault?.kind !== "partition" || !fault.sides.flat().includes(node)) return [];
+    const isolates = !fault.oneWay && fault.sides.some((side) => String(side) === String(others));
+    return [{ text, isolates, label: isolates ? "Reconnect it" : `Heal: ${faultInWords(run, fault)}` }];
+  });
+  const heals = cuts.map(({ text, label }) => item(label, "", () => edit(withRepair(run.json.case, text, at))));
+  if (!others.length || cuts.some(({ isolates }) => isolates)) return heals;
+
+  return [
+    item("Cut it off", "Cut its links to all other nodes", () => cutBetween(target, [node], others)),
+    others.length > 1 && button("Cut one link…", () => turnTo(linkChoice(target, others))),
+    others.length > 1 && button("Choose two sides…", () => turnTo(sideChoice(target, others))),
+    ...heals,
+  ];
+}
+
+/**
+ * @param {Target} target
+ * @param {number[]} one
+ * @param {number[]} other
+ */
+function cutBetween({ run, at, edit }, one, other) {
+  edit(withFault(run.json.case, partitionOf(one, other), at));
+}
+
+/**
+ * @param {Target} target
+ * @param {number[]} others
+ */
+function linkChoice(target, others) {
+  const { run, node, item } = target;
+  return element(
+    "fieldset",
+    { class: "acts" },
+    element("legend", {}, "Cut its link, in both directions, to:"),
+    ...others.map((other) => item(run.recording.nodes[other].name, "", () => cutBetween(target, [node], [other]))),
+  );
+}
+
+/**
+ * @param {Target} target
+ * @param {number[]} others
+ */
+function sideChoice(target, others) {
+  const { run, node, item } = target;
+  const boxes = others.map(() => element("input", { type: "checkbox" }));
+  const far = () => others.filter((_, place) => !boxes[place].checked);
+  const near = () => [node, ...others.filter((_, place) => boxes[place].checked)].sort((a, b) => a - b);
+  const split = item("Split the network", "", () => cutBetween(target, near(), far()));
+  return element(
+    "fieldset",
+    { class: "acts", onchange: () => (split.disabled = !far().length) },
+    element("legend", {}, "Choose the nodes on its side. Leave at least one for the other side."),
+    ...others.map((other, place) => element("label", {}, boxes[place], run.recording.nodes[other].name)),
+    element("div", {}, split),
+  );
+}
