@@ -305,6 +305,7 @@ impl Runner {
             trial: Trial { faults, ..*trial },
         };
         let outcome = if observe.story && is_whole { self.model.outcome(&ended) } else { Vec::new() };
+        recording.set_outcome(end, outcome.clone());
 
         let entries = place(&self.file_faults, ready, sim.cues());
         unused.iter().for_each(|unused| sim.observer(*unused).add_to(&mut tally, &entries));

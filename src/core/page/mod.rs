@@ -20,6 +20,7 @@
 //!
 //! ```text
 //! { name, seed, case, digest, command, test, hidesIds,
+//!   outcome: [line, ..], outcomeAt,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
 //!   account: [{ at, kind, node, text, details }],
@@ -186,6 +187,8 @@ impl Run {
                 Some(point) => Point::write(json, point),
                 None => json.plain("null"),
             }),
+            ("outcome", &|json| json.list(&self.recording.outcome, |json, line| json.text(line))),
+            ("outcomeAt", &|json| json.plain(self.recording.outcome_at.as_nanoseconds())),
             ("captions", &|json| self.recording.write_captions(json)),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
@@ -250,7 +253,7 @@ fn write_engine(json: &mut Json, engine: &Engine) {
 }
 
 /// The modules of the page's script. Each imports only those before it.
-const MODULES: [&str; 64] = [
+const MODULES: &[&str] = &[
     include_str!("web/view/dom.js"),
     include_str!("web/run/format.js"),
     include_str!("web/run/debug.js"),
@@ -266,8 +269,10 @@ const MODULES: [&str; 64] = [
     include_str!("web/run/causes.js"),
     include_str!("web/run/hues.js"),
     include_str!("web/run/messages.js"),
+    include_str!("web/run/queues.js"),
     include_str!("web/run/gauges.js"),
     include_str!("web/run/prices.js"),
+    include_str!("web/run/narration.js"),
     include_str!("web/run/captions.js"),
     include_str!("web/run/run.js"),
     include_str!("web/controls/case.js"),
@@ -284,6 +289,7 @@ const MODULES: [&str; 64] = [
     include_str!("web/diagram/closeup.js"),
     include_str!("web/diagram/glide.js"),
     include_str!("web/diagram/heads.js"),
+    include_str!("web/diagram/queues.js"),
     include_str!("web/diagram/arrows.js"),
     include_str!("web/diagram/bars.js"),
     include_str!("web/diagram/chart.js"),
@@ -300,11 +306,14 @@ const MODULES: [&str; 64] = [
     include_str!("web/controls/keys.js"),
     include_str!("web/controls/legend.js"),
     include_str!("web/controls/link.js"),
+    include_str!("web/controls/cuts.js"),
+    include_str!("web/controls/actions.js"),
     include_str!("web/controls/menu.js"),
     include_str!("web/run/votes.js"),
     include_str!("web/controls/logs.js"),
     include_str!("web/controls/moment.js"),
     include_str!("web/diagram/overview.js"),
+    include_str!("web/controls/outcome.js"),
     include_str!("web/controls/panel.js"),
     include_str!("web/controls/question.js"),
     include_str!("web/controls/steps.js"),

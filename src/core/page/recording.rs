@@ -34,6 +34,9 @@ pub struct Recording {
     pub(super) with_ids: BTreeMap<u32, String>,
     pub(super) captions: Vec<Caption>,
     pub(super) account: Vec<Entry>,
+    pub(super) outcome: Vec<String>,
+    /// The end of the duration, which can be long after the last record.
+    pub(super) outcome_at: Time,
     pub(super) inconclusive: Vec<Option<String>>,
     pub(super) hides_ids: bool,
     /// The texts of [minor](is_minor) messages and timers.
@@ -211,6 +214,13 @@ impl Recording {
         self.account = account;
     }
 
+    /// Sets the outcome of the run in the words of its subject, most important line first.
+    #[doc(hidden)]
+    pub fn set_outcome(&mut self, at: Time, outcome: Vec<String>) {
+        self.outcome_at = at;
+        self.outcome = outcome;
+    }
+
     /// Sets for each check why the run has not exercised it.
     #[doc(hidden)]
     pub fn set_inconclusive(&mut self, reasons: Vec<Option<String>>) {
@@ -271,6 +281,7 @@ impl Recording {
         if !self.has_no_states {
             self.fields_of(node, state);
         }
+        let status = status.filter(|status| !self.has_no_states || status.key != Status::ROUTINE);
         if self.node(node).status.as_ref() != status {
             self.node(node).status = status.cloned();
             let (text, key) = status.map_or((0, 0), |status| (self.texts.number(&status.text), status.key));

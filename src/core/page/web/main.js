@@ -1,6 +1,8 @@
 // The page of a run: puts its parts together, and draws them when something has changed.
 
 import { createAccount } from "./controls/account.js";
+import { timeOfAction } from "./controls/actions.js";
+import { captionInPlaceOf } from "./run/captions.js";
 import { Changes } from "./controls/changes.js";
 import { button, byId, element, fill, icon } from "./view/dom.js";
 import { Comparison } from "./controls/comparison.js";
@@ -11,11 +13,13 @@ import { createLegend, nextHit } from "./controls/legend.js";
 import { atLink, linkTo, readLink } from "./controls/link.js";
 import { createMenu } from "./controls/menu.js";
 import { drawMoment } from "./controls/moment.js";
+import { createOutcome } from "./controls/outcome.js";
 import { createOverview } from "./diagram/overview.js";
 import { Panel } from "./controls/panel.js";
 import { Player } from "./controls/player.js";
 import { mostLanes } from "./diagram/plot.js";
 import { Question } from "./controls/question.js";
+import { createQueues } from "./diagram/queues.js";
 import { drawResults } from "./controls/results.js";
 import { readRun } from "./run/run.js";
 import { createSetup } from "./controls/setup.js";
@@ -56,11 +60,21 @@ function change(transition) {
   requestAnimationFrame(draw);
 }
 
-const menu = createMenu(byId("menu"), change, (text) => changes.edit(text));
+const source = sourceOf(page.lab, page.runs[0].seed);
+const lab =
+  page.runs
+    .map(({ command }) => command)
+    .find(Boolean)
+    ?.replace(/ run /, " lab ")
+    .replace(/ --seed.*/, "") ?? "netsplit lab";
+const changes = new Changes(byId("changes"), source, showChanged);
+const menu = createMenu(byId("menu"), change, changes, lab);
 const stage = new Stage(byId("stage"), change, menu);
 const comparison = new Comparison(byId("other"), stage, change, menu);
 const drawLegend = createLegend(byId("legend"), change);
 const drawCaption = createSteps(byId("steps"), change);
+const drawOutcome = createOutcome(byId("outcome"));
+const drawQueues = createQueues(byId("queues"));
 const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
 const drawAccount = createAccount(byId("account"), (step, time) => glideTo(step, time));
 const question = new Question(byId("question"), () => change((now) => changed(now, {})));
@@ -71,14 +85,6 @@ const drawOverview = createOverview(byId("overview"), (time) =>
     return changed(atTime(now, time), { window: limited([time - width / 2, time + width / 2], now.run.recording.end) });
   }),
 );
-const source = sourceOf(page.lab, page.runs[0].seed);
-const lab =
-  page.runs
-    .map(({ command }) => command)
-    .find(Boolean)
-    ?.replace(/ run /, " lab ")
-    .replace(/ --seed.*/, "") ?? "netsplit lab";
-const changes = new Changes(byId("changes"), source, lab, showChanged);
 const linked = () => linkTo(view, place, changes.versions.length > 1 ? changes.current : null);
 const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), toggleSetup);
 changes.onDraw = () => {
@@ -123,8 +129,8 @@ function showChanged(run, isNew) {
   });
   // The part that a point shows says little about a changed run.
   const isAtPoint = view.run.json.point && String(window) === String(firstWindow(view.run));
-  const told = run.captions.at(-1)?.step;
-  if (told !== undefined) change(({ step }) => atStep(kept, Math.min(step, told)));
+  const caption = captionOf(view);
+  if (caption && run.captions.length) change(() => atStep(kept, captionInPlaceOf(run, caption, timeOfAction(view.run, now)).step));
   else change(() => (isNew || isAtPoint || run.json.point ? fresh : atTime(kept, now)));
   drawHeader();
 }
@@ -248,7 +254,7 @@ fill(
   byId("tools"),
   source && button("Change", toggleSetup, { title: "Change parameters, the seed and faults" }),
   details,
-  button("A+", magnify, { title: "Larger text (a)", "aria-label": "Larger text" }),
+  button("A+", magnify, { title: "Larger text (a)", "aria-label": "A+: larger text" }),
   button(icon("full"), toggleFullScreen, { title: "Full screen (f)", "aria-label": "Full screen" }),
   button("?", () => byId("help").togglePopover(), { title: "Keyboard shortcuts (?)", "aria-label": "Keyboard shortcuts" }),
 );
@@ -293,6 +299,8 @@ function draw() {
   const isVeiled = question.isWaiting || isUntold(view);
   view = view.isVeiled === isVeiled ? view : changed(view, { isVeiled });
   document.body.classList.toggle("veiled", view.isVeiled);
+  drawOutcome(view);
+  drawQueues(view);
   stage.draw(view);
   comparison.draw(view);
   drawOverview(view, stage.times());
@@ -300,7 +308,8 @@ function draw() {
   panel.draw(view);
   clearTimeout(linking);
   linking = setTimeout(() => history.replaceState(null, "", linked() + tasks.parts()), 400);
-  if (!player.isPlaying) byId("now").textContent = spoken(view.run, whatHappened(view.run, view.step));
+  const said = caption ? `${caption.text} ${caption.question}` : spoken(view.run, whatHappened(view.run, view.step));
+  if (!player.isPlaying && byId("now").textContent !== said) byId("now").textContent = said;
 }
 
 /**
@@ -329,15 +338,14 @@ function glideTo(step, time) {
   move(begun);
 }
 
-/** Opens the menu of the message that the last step has handled, or else sent. */
+/** Opens the menu of the messages that the last step, or any step of its caption, has handled or sent. */
 function chooseMessage() {
-  const { first } = view.run.recording;
-  const { ofRow } = view.run.messages;
-  const message = ofRow.subarray(first[view.step], first[view.step + 1]).find((it) => it >= 0);
-  if (message === undefined) return;
-  change((now) => changed(now, { message }));
+  const { recording, messages } = view.run;
+  const from = captionOf(view)?.from ?? view.step;
+  const found = messages.ofRow.subarray(recording.first[from], recording.first[view.step + 1]).filter((it) => it >= 0);
+  if (!found.length) return;
   const { left, top, width, height } = byId("stage").getBoundingClientRect();
-  menu.message(view, message, left + width / 3, top + height / 3);
+  menu.messages(view, [...new Set(found)], left + width / 3, top + height / 3);
 }
 
 /** Shows only what led to the violation, or everything. */

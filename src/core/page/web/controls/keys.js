@@ -13,8 +13,9 @@ export function listenToKeys(keys) {
   addEventListener("keydown", (event) => {
     const { target } = event;
     const isTyping = target instanceof Element && target.closest("input, textarea, select, pre, [popover], dialog");
+    const isPressable = target instanceof Element && target.matches("button, a, summary");
     if (isTyping || event.altKey || event.metaKey || (event.ctrlKey && event.key !== "z")) return;
-    if (target instanceof HTMLButtonElement && (event.key === " " || event.key === "Enter")) return;
+    if (isPressable && (event.key === " " || event.key === "Enter")) return;
     const key = keys.find((it) => it.keys.includes(event.key));
     if (!key) return;
     event.preventDefault();

@@ -91,7 +91,7 @@ function traces({ run, trace }, change) {
       button(
         element("span", {}, trace.isAlone ? "Only " : "", trace.title, element("b", { "aria-hidden": true }, "×")),
         close,
-        { class: "trace", title: "Show everything (w)", "aria-label": `${trace.title}: show everything` },
+        { class: "trace", title: "Show everything (w)" },
       ),
     ];
   }

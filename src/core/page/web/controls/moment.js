@@ -89,9 +89,12 @@ function differencesAt({ run, step }) {
  */
 function pathSection({ run, step, trace }, change) {
   const path = pathTo(run, step);
-  const { time, first, node, nodes } = run.recording;
+  const { time, first, kind, node, nodes, of } = run.recording;
   const isShown = trace?.steps.size === path.length && trace.steps.has(step);
   if (path.length < 2) return null;
+  // Nodes that start together share a step. Its effect tells which of them is meant.
+  const actor = (/** @type {number} */ cause, /** @type {number} */ effect) =>
+    nodes[node[kind[first[cause]] === ROW.started ? of[first[effect]] : first[cause]]].name;
   const only = () =>
     change((view) =>
       changed(
@@ -105,13 +108,13 @@ function pathSection({ run, step, trace }, change) {
     element("h3", {}, "What led to it", button("Only this", only, { "aria-pressed": isShown ? "true" : "false" })),
     ...path
       .slice(1, 1 + MOST_LINES)
-      .map((at) =>
+      .map((at, place) =>
         button(
           element(
             "span",
             {},
             element("i", {}, moment(time[first[at]], run.unit).split("\u00a0")[0]),
-            `${nodes[node[first[at]]].name}: ${inShort(run, at)}`,
+            `${actor(at, path[place])}: ${inShort(run, at)}`,
           ),
           () => change((view) => atStep(view, at)),
         ),

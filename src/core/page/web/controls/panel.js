@@ -22,7 +22,7 @@ export class Panel {
     this.open = 0;
     this.drawn = /** @type {View | null} */ (null);
     this.buttons = tabs.map(({ name }, place) => button(name, () => this.show(place)));
-    this.content = element("div", { id: "tab" });
+    this.content = element("div", { id: "tab", tabindex: 0 });
     fill(
       parent,
       element("div", { class: "tabs", role: "toolbar", "aria-label": "Tabs" }, ...this.buttons),

@@ -1,20 +1,24 @@
 // The caption above the close-up, with the buttons that step from one to the next.
 
 import { button, element, fill } from "../view/dom.js";
+import { stateInWords } from "../diagram/heads.js";
 import { atStep, captionOf, stepped } from "../view/view.js";
 /** @import { Change } from "./legend.js" */
 /** @import { Caption } from "../run/captions.js" */
 /** @import { View } from "../view/view.js" */
 
-const UNFIT = "Your change makes this a different run, and the captions no longer fit.";
+const NARRATED = "From here on, the captions describe your run.";
 
 /**
- * Returns whether the steps behind the cursor are hidden, because captions will tell them.
+ * Returns whether the steps behind the cursor are hidden, because captions will tell them. A reader who has changed the
+ * run sees the effect at once, unless it answers a question.
  * @param {View} view
  */
 export function isUntold(view) {
+  const { captions, isChanged } = view.run;
   const caption = captionOf(view);
-  return caption !== null && (view.run.lacksCaptions || caption !== view.run.captions.at(-1));
+  if (!caption) return false;
+  return isChanged ? captions.some(({ step, question }) => question && step >= caption.step) : caption !== captions.at(-1);
 }
 
 /**
@@ -33,46 +37,49 @@ export function createSteps(parent, change) {
    * @param {View} view
    * @param {Caption} caption
    */
-  function told({ run }, caption) {
+  function told(view, caption) {
+    const { run } = view;
+    const { choices } = caption;
     const place = run.captions.indexOf(caption);
     const isLast = place === run.captions.length - 1;
     const predicted = predictions.get(run.captions[place - 1]);
-    const isCut = isLast && run.lacksCaptions;
-    const choices = isCut ? [] : caption.choices;
+    const beginsNarration = caption.isNarrated && !run.captions[place - 1]?.isNarrated;
+    const end = goTo(run.captions[run.captions.length - 1].step);
     const choose = (/** @type {string} */ choice) => () => {
       predictions.set(caption, choice);
       move(1);
     };
     const next = !isLast
       ? button(choices.length ? "Skip" : "Next", () => move(1), { class: choices.length ? undefined : "go" })
-      : isCut || caption.step < run.recording.steps - 1
+      : caption.step < run.recording.steps - 1
         ? button("Show the rest", goTo(run.recording.steps - 1), { class: "go" })
         : button("Start again", goTo(run.captions[0].step));
     return [
       element(
         "div",
-        { class: "caption", "aria-live": "polite" },
+        { class: "caption" },
+        beginsNarration && element("p", { class: "aside" }, NARRATED),
         predicted && element("p", { class: "aside" }, "Your prediction: ", element("q", {}, predicted)),
         element("p", {}, caption.text),
-        isCut && element("p", { class: "aside" }, "Your change takes effect next, so the captions end here."),
-        !isCut && caption.question && element("strong", {}, caption.question),
+        caption.question && element("strong", {}, caption.question),
         ...choices.map((choice) => button(choice, choose(choice), { class: "go" })),
       ),
       element(
         "span",
         { class: "group" },
         button("Back", () => move(-1), { disabled: place === 0, title: "Previous step (←)" }),
-        run.lacksCaptions ? `Step ${place + 1}` : `${place + 1} of ${run.captions.length}`,
+        `${place + 1} of ${run.captions.length}`,
+        run.isChanged && button("To the end", end, { disabled: isLast }),
         next,
       ),
       // On narrow pages, the heads of the lanes have no room for the states.
       element(
         "dl",
         {},
-        ...caption.states.flatMap(({ text, isNew }, node) => [
-          element("dt", {}, run.recording.nodes[node].name),
-          element("dd", { class: isNew && "new" }, text),
-        ]),
+        ...run.recording.nodes.flatMap(({ name }, node) => {
+          const { text, isNew } = stateInWords(view, caption, node);
+          return [element("dt", {}, name), element("dd", { class: isNew && "new" }, text)];
+        }),
       ),
     ];
   }
@@ -80,12 +87,12 @@ export function createSteps(parent, change) {
   return (/** @type {View} */ view) => {
     const { run } = view;
     const caption = captionOf(view);
-    parent.hidden = !caption && !run.lacksCaptions;
+    parent.hidden = !caption;
     document.body.classList.toggle("captioned", caption !== null);
     if (drawn[0] === run && drawn[1] === caption) return;
     drawn = [run, caption];
     const hadFocus = parent.contains(document.activeElement);
-    fill(parent, ...(caption ? told(view, caption) : [element("p", { class: "aside" }, UNFIT)]));
+    fill(parent, ...(caption ? told(view, caption) : []));
     const next = parent.querySelector(".group button:last-child");
     if (hadFocus && next instanceof HTMLElement) next.focus({ preventScroll: true });
   };

@@ -56,8 +56,9 @@ export function drawColumns(closeup, labels) {
   for (const spell of partitions) drawPartition(closeup, spell, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
-    // Beside states in words, the colour of a refused message would look like a change of state.
-    if (!captionOf(view)) drawHeard(closeup, node, bottom);
+    // Beside states in words, bars say nothing new, and the colour of a refused message would look like a change of state.
+    if (captionOf(view)) continue;
+    drawHeard(closeup, node, bottom);
     for (const span of run.states.spans[node]) {
       const begin = Math.max(top, y(span.row));
       const end = span.last < run.recording.count ? Math.min(bottom, y(span.last)) : bottom;

@@ -8,6 +8,7 @@ import { upTo } from "../run/recording.js";
 import { spanAt, valueAt } from "../run/states.js";
 import { inShort } from "../run/words.js";
 import { captionOf } from "../view/view.js";
+/** @import { Caption } from "../run/captions.js" */
 /** @import { Child } from "../view/dom.js" */
 /** @import { View } from "../view/view.js" */
 
@@ -28,12 +29,13 @@ const mostValues = ({ zoom }) => (zoom > 1.2 ? 1 : 3);
  * Returns what a node does: it is down, it leads, or it waits for an answer.
  * @param {View} view
  * @param {number} node
+ * @param {number} [since] the first step whose changes are new
  * @returns {Doing | null}
  */
-export function doing({ run, step, now }, node) {
+export function doing({ run, step, now }, node, since = step) {
   const { recording, states, spells, hues, operations } = run;
   const { first, time } = recording;
-  const begun = time[first[step]];
+  const begun = time[first[since]];
   const down = spells.find(
     (spell) =>
       spell.nodes[0] === node &&
@@ -42,13 +44,13 @@ export function doing({ run, step, now }, node) {
       (spell.to < 0 || spell.to > step) &&
       (spell.kind === "crash" || spell.kind === "pause"),
   );
-  if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from === step };
-  const span = spanAt(states.spans[node], first[step + 1] - 1);
+  if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from >= since };
+  const span = spanAt(states.statuses[node], first[step + 1] - 1);
   if (span) {
     return {
       text: span.text,
       hue: hues.byKey.get(String(span.key)) ?? 0,
-      isNew: run.recording.step[span.row] === step,
+      isNew: run.recording.step[span.row] >= since,
     };
   }
   const own = operations.ofNode[node];
@@ -57,9 +59,21 @@ export function doing({ run, step, now }, node) {
   const isOpen = operations.end[last] > now || operations.outcome[last] === OUTCOME.open;
   const name = labelOf(run.recording, operations, last);
   const short = isOpen ? name.split(":")[0] : name;
-  const isNew = operations.begin[last] === begun || operations.end[last] === begun;
+  const isNew = (isOpen ? operations.begin : operations.end)[last] >= begun;
   const ending = isOpen ? "…" : operations.outcome[last] === OUTCOME.ok ? "" : ", no answer";
   return { text: short + ending, hue: 0, isNew };
+}
+
+/**
+ * Returns the state of a node after a caption: in its author's words, or else in those of the model.
+ * @param {View} view
+ * @param {Caption} caption
+ * @param {number} node
+ */
+export function stateInWords(view, caption, node) {
+  if (caption.states[node]?.text) return caption.states[node];
+  const { text = "", isNew = false } = doing(view, node, caption.from) ?? {};
+  return { text, isNew: isNew && caption.from > 0 };
 }
 
 /**
@@ -89,21 +103,29 @@ export function linesOfValues({ run, shown }, zoom) {
   return Math.min(mostValues({ zoom }), Math.max(0, ...shown.lanes.map((node) => states.watched[node].length)));
 }
 
+/** The number of characters that fit into a line beside the timeline. */
+const ONE_LINE = 26;
+
+/** The height of a line of a head. */
+export const LINE = 20;
+
 /**
  * Returns what is below the name of a node.
  * @param {View} view
  * @param {number} node
- * @param {boolean} isBrief whether there is only room for one line
+ * @param {number} room the number of lines that fit
  */
-function detailsOf(view, node, isBrief) {
-  const told = captionOf(view)?.states[node];
+function detailsOf(view, node, room) {
+  const caption = captionOf(view);
+  const told = caption && stateInWords(view, caption, node);
   if (told) return [element("div", { class: `told${told.isNew ? " new" : ""}` }, told.text)];
   const what = doing(view, node);
   const lines = [];
   const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);
   if (what) {
     const classes = `doing${what.hue < 0 ? " down" : ""}${what.isNew ? " new" : ""}`;
-    lines.push(element("div", { class: classes, style: what.hue > 0 && `color:var(--hue-${what.hue})` }, what.text));
+    const style = what.hue > 0 && `color:var(--hue-${what.hue})`;
+    lines.push(element("div", { class: classes, style, title: what.text }, what.text));
   }
   if (view.layout === "closeup") lines.push(...values.map(valueLine));
   else {
@@ -111,7 +133,8 @@ function detailsOf(view, node, isBrief) {
     // There is room for two short values, or for a longer one.
     const known = said.reduce((sum, { name, now }) => sum + name.length + now.length, 0) > 20 ? said.slice(0, 1) : said;
     if (!what && known.length) lines.push(element("div", { class: "values" }, ...known.map(valueLine)));
-    if (!isBrief) lines.push(element("div", { class: "last" }, lastEvent(view, node)));
+    const needed = view.run.states.longest[node].length > ONE_LINE ? 2 : 1;
+    if (room > needed) lines.push(element("div", { class: "last" }, lastEvent(view, node)));
   }
   return lines;
 }
@@ -170,8 +193,9 @@ export function createHeads(parent, choose) {
       const { left, top, width, height } = placeOfHead(node);
       it.head.classList.toggle("flat", height < 43 * view.zoom);
       it.head.classList.toggle("low", height < 24 * view.zoom);
-      it.head.style.cssText = `left:${left}px;top:${top}px;width:${width}px;height:${height}px`;
-      const lines = detailsOf(view, node, height < 62 * view.zoom);
+      const room = Math.max(1, Math.floor(height / view.zoom / LINE) - 1);
+      it.head.style.cssText = `left:${left}px;top:${top}px;width:${width}px;height:${height}px;--lines:${room}`;
+      const lines = detailsOf(view, node, room);
       const text = lines.map((line) => line.outerHTML).join("");
       if (text !== it.text) fill(it.details, ...lines);
       it.text = text;
@@ -195,9 +219,9 @@ function newHead({ run }, node, choose) {
   const short = whole.replace(/^(\w)\w*-(?=\d+$)/, "$1").slice(0, 5);
   const name = element(
     "button",
-    { type: "button", class: "name", "aria-haspopup": "dialog", "aria-label": whole },
+    { type: "button", class: "name", "aria-haspopup": "dialog" },
     element("span", { class: "whole" }, whole),
-    element("span", { class: "short" }, short),
+    element("span", { class: "short", "aria-hidden": "true" }, short),
   );
   name.addEventListener("click", () => choose(node, name));
   const details = element("div", {});

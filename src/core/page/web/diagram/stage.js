@@ -5,7 +5,7 @@ import { element, fill } from "../view/dom.js";
 import { Pen } from "../view/pen.js";
 import { closeupOf, drawCloseup, scrollable } from "./closeup.js";
 import { Glide } from "./glide.js";
-import { createHeads, linesOfValues } from "./heads.js";
+import { LINE, createHeads, linesOfValues } from "./heads.js";
 import { NAMES, NARROW } from "./plot.js";
 import { listenToPointer } from "./pointer.js";
 import { Timeline } from "./timeline.js";
@@ -20,10 +20,11 @@ import { createVerdict } from "./verdict.js";
 /** @import { Place } from "./heads.js" */
 /** @import { Plot } from "./plot.js" */
 
-/** The height of the name of a node, and of each line below it, in the close-up. */
+/** The height of the name of a node in the close-up. */
 const NAME = 40;
 
-const LINE = 21;
+/** The max number of lines of a status in the close-up, with a caption and without. */
+const STATUS_LINES = { told: 7, plain: 3 };
 
 /** Up to this width, `style.css` shows the states of a caption as a list. */
 const PHONE = 760;
@@ -118,7 +119,7 @@ export class Stage {
     this.drawHeads(view, (node) => {
       const { x, each } = closeup;
       const left = x[node] - Math.min(each / 2 - 6, captionOf(view) ? Infinity : 78);
-      return scaled({ left, top: 9, width: each - 10, height: head - 10 }, view.zoom);
+      return scaled({ left, top: 9, width: Math.min(each - 10, pen.width - left), height: head - 10 }, view.zoom);
     });
     this.drawVerdict(closeup);
     const foot = this.card.hidden || view.beside ? this.foot : Math.max(60, this.card.offsetHeight / view.zoom + 36);
@@ -176,15 +177,38 @@ export class Stage {
  * @param {Pen} pen
  * @param {View} view
  */
-function headHeight({ width }, view) {
-  if (captionOf(view)) return NAME + (innerWidth > PHONE ? LINE * 2.4 : 0);
+function headHeight(pen, view) {
   const { run, shown, beside } = view;
   const { states, operations, spells } = run;
+  // The longest words of the whole run decide, so that the diagram stays in place from step to step.
+  const width = (pen.width - 110) / shown.lanes.length - 20;
+  const written = run.captions.flatMap((caption) => caption.states.map(({ text }) => text));
+  const texts = [...states.longest, ...(beside ? beside.run.states.longest : written)];
+  const needed = Math.max(1, ...[...new Set(texts)].map((text) => wrappedLines(pen, text, width)));
+  if (captionOf(view)) return NAME + (innerWidth > PHONE ? LINE * Math.min(STATUS_LINES.told, Math.max(2, needed)) : 0);
+
   const hasStatus =
-    operations.count > 0 || spells.length > 0 || beside !== null || states.spans.some((all) => all.length);
-  const isNarrow = (width - 70) / shown.lanes.length < 88;
+    operations.count > 0 || spells.length > 0 || beside !== null || states.longest.some(Boolean);
+  const isNarrow = (pen.width - 70) / shown.lanes.length < 88;
   const lines = Math.max(linesOfValues(view, view.zoom), beside ? linesOfValues(beside, view.zoom) : 0);
-  return NAME + LINE * ((isNarrow ? 0 : lines) + (hasStatus ? 1 : 0));
+  return NAME + LINE * ((isNarrow ? 0 : lines) + (hasStatus ? Math.min(STATUS_LINES.plain, needed) : 0));
+}
+
+/**
+ * Returns the number of lines that a status takes in a head.
+ * @param {Pen} pen
+ * @param {string} text
+ * @param {number} width
+ */
+function wrappedLines(pen, text, width) {
+  let lines = 1;
+  let used = 0;
+  for (const word of text.split(" ")) {
+    const length = pen.measure(`${word} `, 15, 550);
+    if (used > 0 && used + length > width) [lines, used] = [lines + 1, 0];
+    used += length;
+  }
+  return lines;
 }
 
 /**

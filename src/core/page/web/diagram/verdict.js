@@ -21,7 +21,9 @@ export function createVerdict(card) {
     const last = violation ? violation.step : recording.steps - 1;
     const y = heightOf(recording.first[last]);
     const isLast = steps[steps.length - 1] === last;
-    card.hidden = !isLast || y > pen.height - 30 || y < head || !json.checks.length;
+    // A run in which nothing was achieved has no violation, either. The outcome tells them apart.
+    const hasVerdict = violation !== null || (json.checks.length > 0 && !json.outcome?.length);
+    card.hidden = !isLast || y > pen.height - 30 || y < head || !hasVerdict;
     if (card.hidden) return;
     const lane = x[recording.node[recording.first[last]]] ?? left + 20;
     card.className = `card${step < last ? " ahead" : ""}${violation ? "" : " holds"}`;

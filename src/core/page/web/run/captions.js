@@ -1,5 +1,6 @@
 // The captions that a scenario gives to the first events of its run, and which of them fit a changed run.
 
+import { narrated } from "./narration.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 /** @import { Run } from "./run.js" */
@@ -10,8 +11,14 @@ import { ROW } from "./recording.js";
  */
 
 /**
- * A caption, shown after `step`. It has the state of each node in words.
- * @typedef {{step: number, text: string, states: {text: string, isNew: boolean}[], question: string, choices: string[]}} Caption
+ * @typedef {object} Caption
+ * @property {number} from the first step that it tells
+ * @property {number} step the last one, after which it is shown
+ * @property {string} text
+ * @property {{text: string, isNew: boolean}[]} states by node: the author's words, which replace its status
+ * @property {string} question
+ * @property {string[]} choices
+ * @property {boolean} isNarrated whether the viewer has written it
  */
 
 /**
@@ -20,27 +27,44 @@ import { ROW } from "./recording.js";
  * @returns {Caption[]}
  */
 export function captionsOf(captions, recording) {
+  const steps = captions.map(({ rows }) => recording.step[Math.max(0, rows - 1)]);
   let states = recording.nodes.map(() => ({ text: "", isNew: false }));
   return captions.map((caption, place) => {
     states = states.map(({ text: was }, node) => {
       const text = caption.states.findLast((state) => state.node === node)?.text ?? was;
       return { text, isNew: place > 0 && text !== was };
     });
-    return { ...caption, step: recording.step[Math.max(0, caption.rows - 1)], states };
+    return { ...caption, from: place ? steps[place - 1] + 1 : 0, step: steps[place], states, isNarrated: false };
   });
 }
 
 /**
- * Gives a changed run the captions of the original, up to the first step in which the two differ.
+ * Marks a run as changed. It keeps the captions of the original up to the first step that differs, and the rest is narrated.
  * @param {Run} run
  * @param {Run} original
  * @returns {Run}
  */
 export function withCaptions(run, original) {
-  if (!original.captions.length) return run;
+  if (!original.captions.length) return { ...run, isChanged: true };
   const same = commonSteps(run.recording, original.recording);
-  const captions = original.captions.filter(({ step }) => step < same);
-  return { ...run, captions, lacksCaptions: captions.length < original.captions.length };
+  const kept = original.captions.filter(({ step }) => step < same);
+
+  // The answer to the last question was in a caption that no longer fits.
+  const last = kept.pop();
+  if (last) kept.push({ ...last, question: "", choices: [] });
+  return { ...run, isChanged: true, captions: [...kept, ...narrated(run, last ? last.step + 1 : 0)] };
+}
+
+/**
+ * Returns the caption at which a reader goes on after a change: the same one, or the one that tells the change.
+ * @param {Run} run the changed run, which has captions
+ * @param {Caption} caption the one before the change
+ * @param {number} at the time of the change
+ */
+export function captionInPlaceOf({ captions, recording }, caption, at) {
+  const latest = captions.findLast(({ step }) => recording.time[recording.first[step]] <= at) ?? captions[0];
+  const same = captions.find(({ from, text }) => from === caption.from && text === caption.text);
+  return latest.isNarrated ? latest : (same ?? latest);
 }
 
 /**

@@ -10,6 +10,7 @@ import { messagesOf } from "./messages.js";
 import { gaugesOf } from "./gauges.js";
 import { answeredAt, missedBy, operationAt, operationsOf } from "./operations.js";
 import { pricesOf } from "./prices.js";
+import { queuesOf } from "./queues.js";
 import { decode, stepAt } from "./recording.js";
 import { statesOf } from "./states.js";
 /** @import { Caption, CaptionJson } from "./captions.js" */
@@ -23,6 +24,7 @@ import { statesOf } from "./states.js";
 /** @import { Hues } from "./hues.js" */
 /** @import { Gauge } from "./gauges.js" */
 /** @import { Price, Prices } from "./prices.js" */
+/** @import { Queue } from "./queues.js" */
 /** @import { Task } from "../controls/tasks.js" */
 
 /**
@@ -66,6 +68,8 @@ import { statesOf } from "./states.js";
  * @property {string} test
  * @property {Check[]} checks
  * @property {Figure[]} figures
+ * @property {string[]} [outcome]
+ * @property {number} [outcomeAt]
  * @property {Point | null} [point]
  * @property {CaptionJson[]} [captions]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
@@ -101,9 +105,10 @@ import { statesOf } from "./states.js";
  * @property {Kinds} kinds
  * @property {Hues} hues
  * @property {Gauge[]} gauges
+ * @property {Queue[]} queues
  * @property {Prices} prices
  * @property {Caption[]} captions
- * @property {boolean} lacksCaptions whether it is a changed run that some captions of the original do not fit
+ * @property {boolean} isChanged whether the reader has changed it
  * @property {Violation | null} violation the first one
  */
 
@@ -133,9 +138,10 @@ export function readRun(json) {
     unit: unitOf(recording.end),
     operations,
     gauges: gaugesOf(recording, json.point?.gauge),
+    queues: queuesOf(recording),
     prices: pricesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
     captions: captionsOf(json.captions ?? [], recording),
-    lacksCaptions: false,
+    isChanged: false,
     kinds,
     hues,
   };

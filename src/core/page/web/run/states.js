@@ -25,7 +25,9 @@ import { ROW, upTo } from "./recording.js";
 /**
  * @typedef {object} States
  * @property {Field[][]} fields by node
- * @property {Span[][]} spans by node
+ * @property {Span[][]} statuses by node
+ * @property {Span[][]} spans by node: the statuses that are not routine, which get a bar and a colour
+ * @property {string[]} longest by node: the longest text of a status
  * @property {Watched[][]} watched for each node, the values that say most in few words
  */
 
@@ -34,6 +36,9 @@ import { ROW, upTo } from "./recording.js";
  * @typedef {{field: Field, path: string}} Watched
  */
 
+/** The key of `Status::routine`. */
+export const ROUTINE = 2 ** 32 - 1;
+
 /**
  * @param {Recording} recording
  * @param {Spell[]} spells
@@ -41,7 +46,17 @@ import { ROW, upTo } from "./recording.js";
  */
 export function statesOf(recording, spells) {
   const fields = fieldsOf(recording);
-  return { fields, spans: spansOf(recording, spells), watched: fields.map((list) => watchedOf(recording, list)) };
+  const statuses = spansOf(recording, spells);
+  const { kind, first, step } = recording;
+  // A node that has words for its state from the start needs no raw fields beside them.
+  const isDescribed = statuses.map(([status]) => status && kind[first[step[status.row]]] === ROW.started);
+  return {
+    fields,
+    statuses,
+    spans: statuses.map((all) => all.filter(({ key }) => key !== ROUTINE)),
+    longest: statuses.map((all) => all.reduce((longest, { text }) => (text.length > longest.length ? text : longest), "")),
+    watched: fields.map((list, node) => (isDescribed[node] ? [] : watchedOf(recording, list))),
+  };
 }
 
 /**

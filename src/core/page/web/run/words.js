@@ -2,7 +2,7 @@
 
 import { brief, scalar, taken } from "./debug.js";
 import { faultOfCase } from "./faults.js";
-import { capitalized, counted, duration, listed, rounded } from "./format.js";
+import { capitalized, counted, duration, exact, listed, nanoseconds, rounded } from "./format.js";
 import { TIMERS, nameOf } from "./kinds.js";
 import { OUTCOME } from "./operations.js";
 import { ROW } from "./recording.js";
@@ -39,6 +39,15 @@ export function spoken({ recording }, words) {
  * @param {string} timer
  */
 export const isUnnamed = (timer) => timer === "()";
+
+/**
+ * Names a timer of a case, with names in place of the ids of nodes.
+ * @param {Run["recording"]} recording
+ * @param {string} timer
+ */
+export function timerInWords({ nodes }, timer) {
+  return isUnnamed(timer) ? "the timer" : `timer ${timer.replace(/\bn(\d+)\b/g, (id, index) => nodes[index]?.name ?? id)}`;
+}
 
 /**
  * Says what happened in a step.
@@ -133,6 +142,9 @@ export function effectsOf(run, step) {
         break;
       case ROW.noted:
         effects.push(["notes: ", code]);
+        break;
+      case ROW.status:
+        if (!isStart && code.code) effects.unshift([code.code]);
         break;
       case ROW.invoked:
         effects.push(["invokes ", code]);
@@ -245,6 +257,10 @@ export function faultInWords({ recording }, fault) {
       return `${amount} % of the messages ${unreliable} arrive twice`;
     case "healLink":
       return `the ${amount} of messages ${unreliable} ends`;
+    case "request":
+      return `${names(one)} is asked to ${amount}`;
+    case "fire":
+      return `${timerInWords(recording, amount)} of ${names(one)} runs out early`;
     case "wipe":
       return `the disk of ${names(one)} is erased`;
     case "crash":
@@ -265,6 +281,7 @@ export function faultInWords({ recording }, fault) {
       return `${names(one)} resumes`;
     case "partition":
       if (isOneWay) return `a partition blocks messages ${links}`;
+      if (!isRest && one.length + other.length === 2) return `the link ${links} is cut`;
       return isRest ? `${names(small)} ${are} cut off` : `a partition separates ${names(one)} from ${names(other)}`;
     case "slow":
       return `messages ${links} take ${rounded(amount)} longer`;
@@ -315,7 +332,7 @@ export function lineInWords(run, line) {
   const edit = /^(drop|delay|duplicate) n(\d+)>n(\d+)#\d+ \(([^)]*)\) ?(.*)$/.exec(line);
   const [, what, times] = /^(.*) at (.*)$/.exec(line) ?? [];
   const fault = what && faultOfCase(what);
-  if (fault) return `${faultInWords(run, fault)} at ${times}`;
+  if (fault) return `${faultInWords(run, fault)} at ${times.replace(/\S+s\b/g, (time) => exact(nanoseconds(time)))}`;
   if (!edit) return withNames(run, line);
   const [, word, from, to, kind] = edit;
   const delay = rounded(edit[5]);

@@ -2,6 +2,7 @@
 
 import { SYNCS, TIMERS } from "../run/kinds.js";
 import { ROW } from "../run/recording.js";
+import { ROUTINE } from "../run/states.js";
 
 /** @import { Run } from "../run/run.js" */
 
@@ -76,7 +77,8 @@ function isStepShown({ recording, messages, kinds }, { folded, hidden, trace }, 
       sends = true;
     }
     if (rowKind === ROW.noted && isMinor) return true;
-    if (rowKind === ROW.status || rowKind === ROW.invoked || rowKind === ROW.responded) return true;
+    if (rowKind === ROW.status && recording.number[effect] !== ROUTINE) return true;
+    if (rowKind === ROW.invoked || rowKind === ROW.responded) return true;
   }
   // A timer that only sends folded messages, like that of heartbeats, is folded with them.
   return !folded.has(which) && !(what === ROW.fired && sends);
@@ -134,16 +136,18 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
     if (earlier?.length === lanes.length && lanes.every((lane) => earlier.includes(lane))) return earlier;
     return hasClients || lanes.length > MOST_ORDERED ? lanes : ordered(run, lanes);
   }
-  // Nodes of the steps that are followed come first, then those with faults. Of the others, clients and servers take turns, each
-  // with the most messages first.
+  // Nodes of the steps that are followed come first, then those with faults. Of the others, clients and servers on either side
+  // of the first fault take turns, each with the most messages first.
   const weight = new Float64Array(nodes.length);
   for (let message = 0; message < run.messages.count; message++) {
     weight[run.messages.from[message]]++;
     weight[run.messages.to[message]]++;
   }
   const heavier = (/** @type {number} */ a, /** @type {number} */ b) => weight[b] - weight[a];
-  for (const isClient of [true, false]) {
-    const group = lanes.filter((index) => nodes[index].client === isClient).sort(heavier);
+  const faulty = new Set(run.bands[0]?.nodes);
+  const groupOf = (/** @type {number} */ index) => 2 * Number(nodes[index].client) + Number(faulty.has(index));
+  for (const which of new Set(lanes.map(groupOf))) {
+    const group = lanes.filter((index) => groupOf(index) === which).sort(heavier);
     group.forEach((index, place) => (weight[index] = -place));
   }
   // A fault of so many nodes that they would fill the page says little about each.

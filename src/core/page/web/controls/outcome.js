@@ -1,0 +1,53 @@
+// The outcome of the run in the words of its subject, above the diagram.
+
+import { element, fill } from "../view/dom.js";
+import { duration, moment } from "../run/format.js";
+import { captionOf } from "../view/view.js";
+/** @import { Child } from "../view/dom.js" */
+/** @import { Run } from "../run/run.js" */
+/** @import { View } from "../view/view.js" */
+
+/**
+ * Returns the function that draws the outcome.
+ * @param {HTMLElement} parent A live region. It is emptied and never hidden, so that screen readers keep watching it.
+ */
+export function createOutcome(parent) {
+  let drawn = /** @type {unknown[]} */ ([]);
+  return (/** @type {View} */ view) => {
+    const { run } = view;
+    const isWithheld = wouldSpoil(view);
+    if (drawn[0] === run && drawn[1] === isWithheld) return;
+    drawn = [run, isWithheld];
+
+    if (isWithheld) fill(parent, run.isChanged && element("small", {}, "The outcome follows after the questions."));
+    else fill(parent, ...outcomeOf(run));
+  };
+}
+
+/**
+ * Returns whether a lesson has yet to tell or to ask something that the outcome would give away.
+ * @param {View} view
+ */
+function wouldSpoil(view) {
+  const { run, now, isVeiled } = view;
+  return isVeiled || (!captionOf(view) && (run.json.moments ?? []).some(({ at }) => at > now));
+}
+
+/**
+ * @param {Run} run
+ * @returns {Child[]}
+ */
+function outcomeOf({ json, violation, unit, isChanged, captions }) {
+  // The point of a lesson is its author's statement of the outcome.
+  const lines = json.point ? [] : (json.outcome ?? []);
+  // The header has the verdict, but captions hide it, and a change needs an answer.
+  if (!lines.length && !isChanged && !(violation && captions.length)) return [];
+
+  const violated = violation && `violated at ${moment(violation.check.at, unit)}: ${violation.check.name}`;
+  const [first = "no check is violated", ...others] = violated ? [violated, ...lines] : lines;
+  return [
+    element("small", {}, json.outcomeAt && !violation ? `Outcome after ${duration(json.outcomeAt)}: ` : "Outcome: "),
+    element("strong", { class: violation ? "bad" : undefined }, first),
+    ...others.map((line) => `; ${line}`),
+  ];
+}
