@@ -2,6 +2,7 @@
 
 use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::metrics::Metrics;
+use netsplit::node::NodeId;
 use netsplit::property::Property;
 use netsplit::simulation::Engine;
 use netsplit::world::World;
@@ -29,6 +30,14 @@ impl Ended<'_> {
         let mut metrics = self.metrics.clone().with_warm_up(Duration::ZERO);
         metrics.ended(self.sim.now());
         metrics
+    }
+
+    /// Returns whether `from` can get an answer from `to`: that node is neither down nor paused, and neither direction of their link
+    /// is cut or loses every message.
+    pub fn reaches(&self, from: impl Into<NodeId>, to: impl Into<NodeId>) -> bool {
+        let (from, to) = (from.into(), to.into());
+        let is_running = self.world().is_up(to) && !self.world().is_paused(to);
+        is_running && self.sim.may_deliver(from, to) && self.sim.may_deliver(to, from)
     }
 
     /// Repeats the run, and calls `visit` after each event. Use it for facts that the final state no longer shows.

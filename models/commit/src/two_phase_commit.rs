@@ -59,6 +59,7 @@ mod mistake;
 mod outcome;
 pub mod parameters;
 mod participant;
+mod status;
 
 pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};

@@ -152,6 +152,10 @@ macro_rules! key_value_requests {
                     _ => None,
                 }
             }
+
+            fn describe_client(activity: netsplit::client::Activity<'_, Self>) -> Option<String> {
+                Some($crate::words::store::client(&activity))
+            }
         }
     };
 }

@@ -1,4 +1,6 @@
-//! Phrases for the outcomes of runs.
+//! Phrases for the statuses of nodes and the outcomes of runs.
+
+pub mod store;
 
 use netsplit::prelude::*;
 
@@ -14,6 +16,11 @@ pub fn counted(count: usize, noun: &str) -> String {
     }
 }
 
+/// Returns `no message is`, `1 message is` or `2 messages are`.
+pub fn counted_are(count: usize, noun: &str) -> String {
+    format!("{} {}", counted(count, noun), if count > 1 { "are" } else { "is" })
+}
+
 /// Returns `a is down` or `a, b and c are down`, or `None` without nodes.
 pub fn nodes_are(world: &World, nodes: impl IntoIterator<Item = NodeId>, state: &str) -> Option<String> {
     let names = Vec::from_iter(nodes.into_iter().map(|node| world.name(node)));
@@ -26,7 +33,9 @@ pub fn nodes_are(world: &World, nodes: impl IntoIterator<Item = NodeId>, state: 
     Some(format!("{subject} {state}"))
 }
 
-/// Names the nodes that are down, if there are any.
-pub fn down(world: &World) -> Option<String> {
-    nodes_are(world, world.ids().filter(|node| !world.is_up(*node)), "down")
+/// Names the nodes that are down, and those that are paused.
+pub fn halted(world: &World) -> impl Iterator<Item = String> {
+    let down = world.ids().filter(|node| !world.is_up(*node));
+    let paused = world.ids().filter(|node| world.is_up(*node) && world.is_paused(*node));
+    nodes_are(world, down, "down").into_iter().chain(nodes_are(world, paused, "paused"))
 }

@@ -13,6 +13,8 @@ pub mod hotstuff;
 #[cfg(feature = "models")]
 pub mod multi_paxos;
 #[cfg(feature = "models")]
+mod outcome;
+#[cfg(feature = "models")]
 pub mod paxos;
 mod preconditions;
 pub mod raft;

@@ -23,6 +23,7 @@ mod consensus;
 mod mistake;
 mod outcome;
 pub mod parameters;
+mod status;
 mod text;
 mod votes;
 
@@ -145,6 +146,10 @@ impl Process for Acceptor {
         }
         self.vote = ctx.read(VOTE).expect("the vote was written as a vote");
     }
+
+    fn status(&self) -> Option<Status> {
+        Some(status::of_acceptor(self))
+    }
 }
 
 /// How long a proposer waits before it tries again.
@@ -250,7 +255,7 @@ impl Proposer {
     fn prepare(&mut self, ctx: &mut Context<Self>) {
         self.round += 1;
         self.phase = Phase::Preparing(Map::new());
-        if !self.has_restarted {
+        if !self.has_restarted && self.round == 1 {
             self.invoke_once(1, ctx);
         }
         ctx.write(ROUND, &self.round);
@@ -348,5 +353,22 @@ impl Process for Proposer {
         self.round = ctx.read(ROUND).expect("the round was written as a number").unwrap_or(0);
         self.has_restarted = true;
         self.on_start(ctx);
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        &["propose in a new ballot"]
+    }
+
+    /// A proposer that has decided learns the value again, in a new operation.
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        if self.decided().is_some() {
+            self.operation = None;
+        }
+        ctx.cancel_timer(&Timer::Begin);
+        self.prepare(ctx);
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(status::of_proposer(self))
     }
 }

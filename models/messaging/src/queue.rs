@@ -83,6 +83,7 @@ pub mod parameters;
 #[doc(hidden)]
 pub mod part;
 mod producer;
+mod status;
 mod subscription;
 mod window;
 

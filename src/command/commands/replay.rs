@@ -5,6 +5,7 @@ use crate::Exit;
 use crate::arguments::ScenarioArguments;
 use crate::inspection::{gdb, keep, say_logs};
 use crate::results::failure::tell;
+use crate::results::outcome;
 use crate::system::output::{Directory, say_written};
 use crate::system::progress;
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
@@ -78,6 +79,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
             .case
             .iter()
             .for_each(|_| say_fitted(&format!("\n  the saved case:\n{}", finding.describe_case())));
+        outcome::print_in_failure(&finished);
         say("");
     }
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);

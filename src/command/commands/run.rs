@@ -7,6 +7,7 @@ use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
 use crate::results::operations::{Operations, percent, three_digits};
+use crate::results::outcome;
 use crate::results::received::{Per, Received};
 use crate::results::trace::{Trace, export, format_of};
 use crate::system::output::{Directory, say_written};
@@ -197,6 +198,7 @@ fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is
         return print_summary(runner, finished, is_verbose);
     }
 
+    outcome::print_of_shrunk(runner, finding.trial(), finished);
     say_fitted(&format!("\n  violated  {}: {}", finding.violated.when, finding.check()));
     say_caveats([&finished.tally.caveats]);
     crate::results::assertions::print(&finished.tally.assertions, 1, "");
@@ -427,9 +429,7 @@ fn availability(scenario: &Scenario, measures: &Measures) -> Vec<String> {
 
 fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     let metrics = &finished.metrics;
-    // The heading has the time, because the measures below follow open operations beyond it.
-    let heading = format!("after {}", format_span(runner.scenario.content.duration));
-    say_under(&heading, finished.outcome.iter().cloned());
+    outcome::print_in_summary(runner, finished);
 
     if !metrics.operations().is_empty() {
         print_operations(&runner.scenario, metrics);

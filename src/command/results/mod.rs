@@ -7,11 +7,17 @@ pub(crate) mod document;
 pub(crate) mod failure;
 pub(crate) mod gaps;
 pub(crate) mod junit;
+mod offers;
 pub(crate) mod lessons;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod manual;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod markdown;
 pub(crate) mod operations;
+pub(crate) mod outcome;
 pub(crate) mod received;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod text;
 pub(crate) mod trace;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod url;

@@ -97,6 +97,10 @@ impl Network {
         }
     }
 
+    pub(crate) fn loses_all(&self, from: NodeId, to: NodeId) -> bool {
+        self.own_link(from, to).unwrap_or(&self.default_link).loss_probability.is_certain()
+    }
+
     /// Returns the link that is set for these nodes or for their roles.
     fn own_link(&self, from: NodeId, to: NodeId) -> Option<&Link> {
         let own = if self.links.is_empty() { None } else { self.links.get(&(from, to)) };

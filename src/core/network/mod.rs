@@ -81,6 +81,10 @@ impl Probability {
         self.threshold > 0
     }
 
+    pub(crate) fn is_certain(self) -> bool {
+        self.threshold == u64::MAX
+    }
+
     /// Returns true if an event with this probability occurs, given a uniform random number.
     #[inline]
     pub(crate) fn holds_for(self, number: u64) -> bool {
@@ -167,8 +171,13 @@ impl Network {
     /// Returns whether any link loses messages.
     #[cfg(feature = "explorer")]
     pub(crate) fn loses_messages(&self) -> bool {
+        self.losses().any(Probability::may_hold)
+    }
+
+    /// Returns the loss probability of each setting for links.
+    pub(crate) fn losses(&self) -> impl Iterator<Item = Probability> {
         let links = self.links.values().chain(self.links_by_role.iter().map(|(_, link)| link));
-        links.chain([&self.default_link]).any(|link| link.loss_probability.may_hold())
+        links.chain([&self.default_link]).map(|link| link.loss_probability)
     }
 
     /// Sets the loss and duplication probabilities of all links to zero.
@@ -180,7 +189,7 @@ impl Network {
 
     /// Like [`lose_nothing`](Self::lose_nothing), but a link that loses every message stays broken.
     pub(crate) fn end_random_faults(&mut self) {
-        for link in self.links_mut().filter(|link| !link.loss_probability.holds_for(u64::MAX)) {
+        for link in self.links_mut().filter(|link| !link.loss_probability.is_certain()) {
             (link.loss_probability, link.duplication_probability) = (Probability::ZERO, Probability::ZERO);
         }
     }

@@ -99,9 +99,21 @@ pub trait Process: Value {
     }
 
     /// Describes what the node is doing, for people who watch a run: `leads in term 3`. Nothing by default.
+    ///
+    /// A [`NodeId`] in the text prints the name of its node. A watched run calls this after each event, so keep it cheap.
     fn status(&self) -> Option<Status> {
         None
     }
+
+    /// Returns the requests that a reader in the lab can let this node make now, each as a verb phrase: `publish a message`. None
+    /// by default.
+    fn manual_requests(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Called to make one of the [manual requests](Self::manual_requests). Does nothing by default.
+    #[allow(unused_variables)]
+    fn on_manual_request(&mut self, request: &str, ctx: &mut Context<Self>) {}
 
     /// Returns the servers of a [`Client`](crate::client::Client), in the order in which it asks them.
     #[doc(hidden)]
@@ -172,9 +184,17 @@ pub struct Status {
 }
 
 impl Status {
+    /// The key of routine statuses. The viewer's numbers cannot hold `u64::MAX`.
+    pub(crate) const ROUTINE: u64 = u32::MAX as u64;
+
     /// Returns a status with this text and key.
     pub fn new(text: impl Display, key: u64) -> Status {
         Status { text: text.to_string(), key }
+    }
+
+    /// Returns a status without a colour, for states that are usual or change often: `is idle`.
+    pub fn routine(text: impl Display) -> Status {
+        Status::new(text, Status::ROUTINE)
     }
 }
 
@@ -427,6 +447,8 @@ impl<P: Process> Context<'_, P> {
     ///
     /// A gauge keeps its value until it is set again, even through a crash. A process whose count is reset by a
     /// crash should set it in [`on_restart`](Process::on_restart).
+    ///
+    /// The viewer draws the gauges `line`, `handed out` and `queue capacity` as a queue. The last is a setting, and not in the metrics.
     pub fn gauge(&mut self, name: &'static str, value: u64) {
         if self.core.environment.observed() {
             self.core.request(Other::Gauge { name, value });

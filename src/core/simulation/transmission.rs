@@ -8,7 +8,7 @@ use crate::base::random::Domain;
 use crate::base::time::nanoseconds_of;
 use crate::faults::event::Verb;
 use crate::faults::fault::{Change, FaultKind, LinkFault};
-use crate::network::{Address, Block, Fate, drawn};
+use crate::network::{Address, Block, Fate, Probability, drawn};
 use crate::observe::record::{DropReason, Record, What, kind_of};
 use crate::protocol::mail::Letter;
 use crate::world::Event;
@@ -118,6 +118,23 @@ impl Engine {
             self.check_pending();
         }
         self.schedule_arrival(message, after);
+    }
+
+    /// Returns whether a link is neither cut nor loses every message.
+    #[doc(hidden)]
+    pub fn may_deliver(&self, from: NodeId, to: NodeId) -> bool {
+        let losses = self.world.link_faults(from, to).filter(|fault| fault.kind() == FaultKind::Loss);
+        self.world.connected(from, to)
+            && !self.network.loses_all(from, to)
+            && !LinkFault::any_of(losses).is_certain()
+    }
+
+    /// Says whether the network has links that lose every message. No fault shows them, and they never heal.
+    pub(crate) fn describe_total_loss(&self) -> Option<&'static str> {
+        if self.network.losses().all(Probability::is_certain) {
+            return Some("the network loses 100 % of messages");
+        }
+        self.network.losses().any(Probability::is_certain).then_some("some links lose 100 % of messages")
     }
 
     /// Loses or duplicates a message, if a fault of its link hits it.

@@ -13,13 +13,35 @@ impl World {
         let (first, others) = quorums.split_first()?;
 
         let mut core = Vec::new();
-        for node in self.ids().filter(|id| !self.is_client(*id) && !quorums.iter().any(|it| it.has(*id))) {
+        for node in self.indispensable(quorums) {
             if !self.can_join(node, &core) {
                 return None;
             }
             core.push(node);
         }
         self.complete(&mut core, (&first.nodes, first.size), others, &mut 0).then_some(core)
+    }
+
+    /// Says which part of a core the faults in force have taken away.
+    pub(crate) fn why_no_core(&self, quorums: &[Quorum]) -> String {
+        if let Some(node) = self.indispensable(quorums).find(|node| !self.is_healthy(*node)) {
+            return format!("progress needs {}", self.name(node));
+        }
+
+        let is_lost = |it: &&Quorum| !self.complete(&mut Vec::new(), (&it.nodes, it.size), &[], &mut 0);
+        let Some(Quorum { nodes, size }) = quorums.iter().find(is_lost) else {
+            return "the nodes that progress needs have faulty links".to_string();
+        };
+        let role = self.roster.role_of(nodes[0].index());
+        match *size == 1 && self.role(role).eq(nodes.iter().copied()) {
+            true => format!("no healthy {role} is left"),
+            false => "no quorum is left".to_string(),
+        }
+    }
+
+    /// Returns the servers that are in no quorum.
+    fn indispensable(&self, quorums: &[Quorum]) -> impl Iterator<Item = NodeId> {
+        self.ids().filter(|id| !self.is_client(*id) && !quorums.iter().any(|it| it.has(*id)))
     }
 
     /// Adds `missing` of the `candidates` to `core`, and then the other quorums. Returns whether that is possible.

@@ -103,7 +103,12 @@ impl World {
     /// Returns the process on `node` and its status, or `None` if the node is crashed.
     pub(crate) fn watched(&self, node: NodeId) -> Option<(&dyn Debug, Option<Status>)> {
         let process = self.nodes[node.index()].process.as_ref()?.get();
-        Some((process.process(), process.status()))
+        Some((process.process(), Names::of(self).scope(|| process.status())))
+    }
+
+    /// See [`Process::manual_requests`](crate::process::Process::manual_requests).
+    pub(crate) fn manual_requests(&self, node: NodeId) -> &'static [&'static str] {
+        self.nodes[node.index()].process.as_ref().map_or(&[], |process| process.get().manual_requests())
     }
 
     /// Returns the state of an async client whose function is still to return.

@@ -1,7 +1,7 @@
 //! Clients of commit protocols. Two-phase, three-phase and Paxos Commit share them.
 
 use super::{Decision, TransactionId};
-use netsplit::client::{Arrivals, Client, ClientOptions, Protocol, Reply, RequestId};
+use netsplit::client::{Activity, Arrivals, Client, ClientOptions, Protocol, Reply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::Value;
 use std::marker::PhantomData;
@@ -39,6 +39,10 @@ impl<M: ClientMessage> Protocol for Transactions<M> {
             Decision::Abort => Reply::Rejected(decision),
         };
         Some((transaction, reply))
+    }
+
+    fn describe_client(activity: Activity<'_, Self>) -> Option<String> {
+        Some(super::status::of_client(&activity))
     }
 }
 

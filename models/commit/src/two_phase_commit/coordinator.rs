@@ -15,11 +15,11 @@ pub struct VotesDue(pub TransactionId);
 /// The coordinator of any number of transactions.
 #[derive(Clone, Debug, Hash)]
 pub struct Coordinator {
-    participants: Vec<NodeId>,
+    pub(super) participants: Vec<NodeId>,
     vote_timeout: Duration,
     ledger: Ledger,
     /// The participants that have promised, for each undecided transaction.
-    votes: Map<TransactionId, Set<NodeId>>,
+    pub(super) votes: Map<TransactionId, Set<NodeId>>,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
     pub(super) mistake: Mistake,
@@ -144,5 +144,9 @@ impl Process for Coordinator {
     /// Only decisions survive a crash. They are not announced again: participants in doubt ask.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.ledger = Ledger::read(ctx.log());
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(super::status::of_coordinator(self))
     }
 }

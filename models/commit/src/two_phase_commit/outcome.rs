@@ -3,7 +3,7 @@
 use super::checks::all_nodes;
 use super::{Coordinator, Decision, Participant, TransactionId, ledger};
 use netsplit::prelude::*;
-use netsplit_models_common::words::{counted, down, nodes_are};
+use netsplit_models_common::words::{counted, counted_are, halted, nodes_are};
 use netsplit_scenario::model::Ended;
 use std::collections::BTreeSet;
 
@@ -16,10 +16,10 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let (blocked, waiting): (Vec<_>, Vec<_>) = world
         .ids()
         .filter(|node| in_doubt(*node).next().is_some())
-        .partition(|node| in_doubt(*node).any(|transaction| is_blocked(world, *node, transaction)));
+        .partition(|node| in_doubt(*node).any(|transaction| is_blocked(run, *node, transaction)));
     lines.extend(nodes_are(world, blocked, "blocked: in doubt, and no reachable node knows the decision"));
     lines.extend(nodes_are(world, waiting, "in doubt, waiting for a decision"));
-    lines.extend(down(world));
+    lines.extend(halted(world));
     lines
 }
 
@@ -36,20 +36,24 @@ fn decisions(world: &World) -> Vec<String> {
         (committed.intersection(&aborted).count(), "committed at one node and aborted at another"),
         (committed.difference(&aborted).count(), "committed"),
         (aborted.difference(&committed).count(), "aborted"),
-        (in_doubt.difference(&(&committed | &aborted)).count(), "remained undecided"),
     ];
     let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-    let lines =
+    let mut lines =
         Vec::from_iter(counts.map(|(count, fate)| format!("{} {fate}", counted(count, "transaction"))));
+
+    let undecided = in_doubt.difference(&(&committed | &aborted)).count();
+    lines.extend(
+        (undecided > 0).then(|| format!("{} still undecided", counted_are(undecided, "transaction"))),
+    );
     if lines.is_empty() { vec!["no transaction was prepared or decided".to_string()] } else { lines }
 }
 
 /// Returns whether no node can answer an inquiry. Every server can, unless it is in doubt itself.
-fn is_blocked(world: &World, node: NodeId, transaction: TransactionId) -> bool {
+fn is_blocked(run: &Ended<'_>, node: NodeId, transaction: TransactionId) -> bool {
+    let world = run.world();
     let coordinators = world.nodes_of::<Coordinator>().map(NodeId::from);
     let servers = coordinators.chain(world.nodes_of::<Participant>().map(NodeId::from));
     servers
-        .filter(|&other| world.is_up(other) && !world.is_paused(other))
-        .filter(|&other| world.connected(node, other) && world.connected(other, node))
+        .filter(|&other| run.reaches(node, other))
         .all(|other| ledger(world, other).is_in_doubt(transaction))
 }

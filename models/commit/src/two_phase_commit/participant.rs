@@ -166,4 +166,8 @@ impl Process for Participant {
             self.inquire(transaction, ctx);
         }
     }
+
+    fn status(&self) -> Option<Status> {
+        Some(super::status::of_participant(self))
+    }
 }

@@ -10,7 +10,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -124,5 +124,9 @@ impl Model for MultiPaxos {
 
     fn targets(&self) -> Vec<(&'static str, Target)> {
         vec![("leader", latest_leader)]
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        crate::outcome::describe(run, "ballot", |replica: &Replica| Some(replica.leads()?.round))
     }
 }

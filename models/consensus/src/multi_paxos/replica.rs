@@ -1,6 +1,7 @@
 //! A replica: proposer, acceptor and learner in one process.
 
 mod election;
+mod status;
 
 use super::acceptor::Acceptor;
 use super::learner::Learner;
@@ -321,7 +322,6 @@ impl Process for Replica {
     }
 
     fn status(&self) -> Option<Status> {
-        let ballot = self.leads()?;
-        Some(Status::new(format_args!("leads in ballot {}", ballot.round), ballot.round))
+        Some(status::of(self))
     }
 }

@@ -4,7 +4,7 @@ use super::{Acceptor, Ballot, Proposer, Vote, Votes};
 use crate::majority;
 use netsplit::prelude::*;
 use netsplit::sorted::Map;
-use netsplit_models_common::words::{counted, down};
+use netsplit_models_common::words::{counted, halted, nodes_are};
 use netsplit_scenario::model::Ended;
 
 pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
@@ -23,7 +23,8 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     }
 
     lines.extend(learned(world));
-    lines.extend(down(world));
+    lines.extend(undecided(run));
+    lines.extend(halted(world));
     lines
 }
 
@@ -55,4 +56,19 @@ fn learned(world: &World) -> Vec<String> {
         .iter()
         .map(|(value, count)| format!("{count} of {all} learned \"{}\"", world.name(*value)))
         .collect()
+}
+
+/// Tells the proposers that only need more time from those that cannot succeed.
+fn undecided(run: &Ended<'_>) -> impl Iterator<Item = String> {
+    let world = run.world();
+    let acceptors = || world.nodes_of::<Acceptor>();
+    let needed = majority(acceptors().count());
+
+    let (trying, stuck): (Vec<_>, Vec<_>) = world
+        .ids()
+        .filter(|node| !world.is_paused(*node))
+        .filter(|node| world.get::<Proposer>(*node).is_some_and(|it| it.decided().is_none()))
+        .partition(|node| acceptors().filter(|acceptor| run.reaches(*node, *acceptor)).count() >= needed);
+    let stuck = nodes_are(world, stuck, "stuck: no majority of the acceptors is reachable");
+    stuck.into_iter().chain(nodes_are(world, trying, "not done yet, and can reach a majority"))
 }

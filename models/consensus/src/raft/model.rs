@@ -14,7 +14,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup, Switch};
+use netsplit_scenario::model::{Ended, Model, Setup, Switch};
 
 fn simulation(
     parameters: &Parameters,
@@ -100,5 +100,9 @@ impl Model for Raft {
 
     fn targets(&self) -> Vec<(&'static str, Target)> {
         vec![("leader", latest_leader)]
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        crate::outcome::describe(run, "term", <Server>::leads)
     }
 }

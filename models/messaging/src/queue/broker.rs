@@ -143,7 +143,7 @@ impl Broker {
         self.syncs_soon
     }
 
-    fn is_full(&self) -> bool {
+    pub(super) fn is_full(&self) -> bool {
         let held = self.line.len() + self.handed_out.len();
         self.options.capacity > 0 && held >= self.options.capacity
     }
@@ -252,6 +252,10 @@ impl Process for Broker {
     type Message = Message;
     type Timer = BrokerTimer;
 
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.report_capacity(ctx);
+    }
+
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
         match message {
             Message::Publish { incarnation, .. } if incarnation != self.incarnation => {
@@ -286,8 +290,13 @@ impl Process for Broker {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;
         self.recover(ctx.log().flatten());
+        self.report_capacity(ctx);
         self.report_gauges(ctx);
         ctx.write(INCARNATION, &self.incarnation);
         ctx.sync();
+    }
+
+    fn status(&self) -> Option<netsplit::process::Status> {
+        Some(super::status::of_broker(self))
     }
 }

@@ -29,7 +29,7 @@ impl Processed {
     }
 
     /// Reads all logs, also what is not yet stable.
-    fn so_far(world: &World) -> Processed {
+    pub(super) fn so_far(world: &World) -> Processed {
         let mut all = Processed::default();
         for id in processed(world) {
             *all.times.entry(id).or_default() += 1;

@@ -60,7 +60,7 @@ pub struct Consumer {
     session: u64,
     deliveries: Window<Tag, Stage>,
     /// The messages that it has not processed; the first is being served.
-    in_hand: VecDeque<(Tag, MessageId)>,
+    pub(super) in_hand: VecDeque<(Tag, MessageId)>,
     /// The number of recognised repetitions.
     recognised: u64,
 }
@@ -179,5 +179,9 @@ impl Process for Consumer {
         ctx.write(SESSION, &self.session);
         ctx.sync();
         self.subscribe(ctx);
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(super::status::of_consumer(self))
     }
 }

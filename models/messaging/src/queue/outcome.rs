@@ -1,35 +1,103 @@
 //! The outcome of a run: the fates of the messages.
 
-use super::{Broker, count_lost, count_repeated};
+use super::broker::LogEntry;
+use super::{Broker, Consumer, MessageId, Processed};
+use netsplit::metrics::Operation;
+use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit_models_common::words::{counted, down};
+use netsplit_models_common::words::{counted, counted_are, halted};
 use netsplit_scenario::model::Ended;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The fate of a message that is not processed. Each has exactly one, so the counts add up.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fate {
+    Lost,
+    Rejected,
+    GivenUp,
+    Unconfirmed,
+    OnDisk,
+    Waiting,
+    HandedOut,
+}
+
+impl Fate {
+    /// Returns the fate of a message that neither the broker nor a consumer holds.
+    fn of_absent(publication: &Operation) -> Fate {
+        match publication.responded {
+            Some((_, Outcome::Ok)) => Fate::Lost,
+            Some((_, Outcome::Failed)) => Fate::Rejected,
+            Some((_, Outcome::Unknown)) => Fate::GivenUp,
+            None => Fate::Unconfirmed,
+        }
+    }
+
+    fn describe(self, count: usize) -> String {
+        let (messages, messages_are) = (counted(count, "message"), counted_are(count, "message"));
+        match self {
+            Fate::Lost => format!("{messages} got lost: confirmed, but held by no node"),
+            Fate::Rejected => format!("{messages} found the queue full"),
+            Fate::GivenUp => format!("producers gave up on {messages}"),
+            Fate::Unconfirmed => format!("{messages_are} neither queued nor confirmed so far"),
+            Fate::OnDisk => format!("{messages_are} still on the broker's disk"),
+            Fate::Waiting => format!("{messages_are} still waiting in the queue"),
+            Fate::HandedOut => format!("{messages_are} handed out, and not processed yet"),
+        }
+    }
+}
 
 pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let (world, metrics) = (run.world(), run.metrics());
-    let processed = metrics.measures_of_processing().map_or(0, |measures| measures.latencies.len());
-    let mut lines = vec![match metrics.operations().len() {
+    let (held, logged) = (held(world), Processed::so_far(world));
+
+    let (mut processed, mut repeated, mut fates) = (0, 0, BTreeMap::<Fate, usize>::new());
+    for (id, publication, marked) in metrics.queued() {
+        // Without `audit` nothing is logged, and a crash during a sync can keep an effect that was never marked.
+        let times = logged.times(id).max(marked.into());
+        if times == 0 {
+            let fate = held.get(&id).copied().unwrap_or_else(|| Fate::of_absent(publication));
+            *fates.entry(fate).or_default() += 1;
+        } else {
+            processed += 1;
+            repeated += usize::from(times > 1);
+        }
+    }
+
+    let mut summary = match metrics.queued().count() {
         0 => "no message was published".to_string(),
         published => {
             format!("consumers processed {processed} of {}", counted(published, "published message"))
         }
-    }];
+    };
+    summary.extend((repeated > 0).then(|| format!(", {repeated} of them more than once")));
 
-    let brokers = || world.each::<Broker>();
-    let counts = [
-        (count_lost(world).unwrap_or(0) as usize, "got lost after confirmation"),
-        (count_repeated(world).unwrap_or(0) as usize, "took effect more than once"),
-        (metrics.count(Outcome::Failed), "found the queue full"),
-        (metrics.count(Outcome::Unknown), "got no confirmation"),
-        (BTreeSet::from_iter(brokers().flat_map(Broker::line)).len(), "remained in the queue"),
-        (brokers().map(|broker| broker.handed_out().len()).sum(), "awaited a consumer's acknowledgement"),
-    ];
-    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-    lines.extend(counts.map(|(count, fate)| format!("{} {fate}", counted(count, "message"))));
-    lines.extend(down(world));
-    if world.ids().any(|node| !world.is_up(node)) {
-        lines.push("lost messages cannot be counted while a node is down".to_string());
+    let fates = fates.into_iter().map(|(fate, count)| fate.describe(count));
+    [summary].into_iter().chain(fates).chain(halted(world)).collect()
+}
+
+/// Returns the messages that some node holds. If one has several copies, the most advanced counts.
+fn held(world: &World) -> BTreeMap<MessageId, Fate> {
+    let mut held = BTreeMap::new();
+    for node in world.nodes_of::<Broker>() {
+        if let Some(broker) = world.get::<Broker>(node) {
+            held.extend(broker.line().map(|id| (id, Fate::Waiting)));
+            held.extend(broker.handed_out().map(|(id, _)| (id, Fate::HandedOut)));
+        } else {
+            held.extend(on_disk(world, node.id()).map(|id| (id, Fate::OnDisk)));
+        }
     }
-    lines
+    held.extend(world.each::<Consumer>().flat_map(Consumer::in_hand).map(|id| (id, Fate::HandedOut)));
+    held
+}
+
+/// Returns the messages that a crashed broker is going to recover.
+fn on_disk(world: &World, broker: NodeId) -> impl Iterator<Item = MessageId> {
+    let mut items = BTreeSet::new();
+    for entry in world.storage(broker).log().flatten() {
+        match entry {
+            LogEntry::Accepted(item) | LogEntry::HandedOut(item, ..) => items.insert(item),
+            LogEntry::Forgotten(item) => items.remove(&item),
+        };
+    }
+    items.into_iter().map(|item| item.id)
 }

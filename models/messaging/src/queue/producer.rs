@@ -51,6 +51,9 @@ pub struct Producer {
     burst: Burst,
     /// The number of the last message.
     sequence: u64,
+    /// How many of the messages were manual requests.
+    manual: u64,
+    has_restarted: bool,
     /// The number of the last publication.
     number: u64,
     /// A recorded run has no further message; see [`Written`].
@@ -70,6 +73,8 @@ impl Producer {
             options,
             burst: Burst::default(),
             sequence: 0,
+            manual: 0,
+            has_restarted: false,
             number: 0,
             is_over: false,
             incarnation: 0,
@@ -94,19 +99,40 @@ impl Producer {
         self.confirmed.iter()
     }
 
+    /// Returns the numbers of the messages that wait for their confirmation.
+    pub(super) fn open(&self) -> impl ExactSizeIterator<Item = &u64> {
+        self.open.keys()
+    }
+
     /// Returns true if it has published all its messages and waits for no confirmation.
     pub fn is_done(&self) -> bool {
-        (self.is_over || self.sequence == self.options.messages) && self.open.is_empty()
+        (self.is_over || self.scheduled() == self.options.messages) && self.open.is_empty()
+    }
+
+    /// Returns how many messages it has published by itself.
+    fn scheduled(&self) -> u64 {
+        self.sequence - self.manual
     }
 
     fn wait_for_next(&mut self, ctx: &mut Context<Self>) {
-        match self.options.arrivals.next(self.sequence, &mut self.burst, ctx) {
+        match self.options.arrivals.next(self.scheduled(), &mut self.burst, ctx) {
             None => self.is_over = true,
             Some((next, after)) => {
-                self.sequence = next - 1;
+                self.sequence = self.manual + next - 1;
                 ctx.set_timer(ProducerTimer::Next, after);
             }
         }
+    }
+
+    fn publish_new(&mut self, ctx: &mut Context<Self>) {
+        self.sequence += 1;
+        self.open.insert(self.sequence, Open { number: 0, publications: 0 });
+        ctx.invoke(self.sequence, ());
+
+        let id = MessageId { client: ctx.id(), operation: self.sequence };
+        ctx.mark(id, Mark::OpenLoop);
+        ctx.mark(id, Mark::Queued);
+        self.publish(self.sequence, ctx);
     }
 
     /// Enabled while the message is open. Only with exactly once, a repetition keeps its number.
@@ -168,14 +194,8 @@ impl Process for Producer {
     fn on_timer(&mut self, timer: ProducerTimer, ctx: &mut Context<Self>) {
         match timer {
             ProducerTimer::Next => {
-                self.sequence += 1;
-                self.open.insert(self.sequence, Open { number: 0, publications: 0 });
-                ctx.invoke(self.sequence, ());
-                let id = MessageId { client: ctx.id(), operation: self.sequence };
-                ctx.mark(id, Mark::OpenLoop);
-                ctx.mark(id, Mark::Queued);
-                self.publish(self.sequence, ctx);
-                if self.sequence != self.options.messages {
+                self.publish_new(ctx);
+                if self.scheduled() != self.options.messages {
                     self.wait_for_next(ctx);
                 }
             }
@@ -191,5 +211,20 @@ impl Process for Producer {
     }
 
     /// Publishes no more: it has lost its numbers, and must not use them for other messages.
-    fn on_restart(&mut self, _: &mut Context<Self>) {}
+    fn on_restart(&mut self, _: &mut Context<Self>) {
+        self.has_restarted = true;
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        if self.has_restarted { &[] } else { &["publish a message"] }
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual += 1;
+        self.publish_new(ctx);
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(super::status::of_producer(self))
+    }
 }

@@ -1,5 +1,7 @@
 //! A replica: stores values, and coordinates the operations of clients.
 
+mod status;
+
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
@@ -306,5 +308,9 @@ impl Process for Replica {
             let newest = self.stored.entry(key).or_insert(value);
             *newest = value.max(*newest);
         }
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(status::of(self))
     }
 }

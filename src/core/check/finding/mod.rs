@@ -51,6 +51,7 @@ pub struct Finding {
     has_programs: bool,
     /// The faults and edits at events that every run has, in words.
     cues: Vec<String>,
+    total_loss: Option<&'static str>,
 }
 
 /// The events that led to a violation.
@@ -82,6 +83,7 @@ impl Finding {
             digest: None,
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
+            total_loss: sim.as_ref().and_then(Engine::describe_total_loss),
             names,
             has_programs: world.is_some_and(World::has_programs),
         }

@@ -3,7 +3,7 @@
 use super::{Finding, Nondeterminism, Trace};
 use crate::check::Way;
 use crate::check::report::Document;
-use crate::check::shrink::{Shrunk, Size};
+use crate::check::shrink::{Base, Shrunk, Size};
 use crate::check::twice;
 use crate::page::Entry;
 
@@ -70,6 +70,7 @@ impl Finding {
             lines.push(format!("... and {more} more"));
         }
         lines.extend_from_slice(&self.cues);
+        lines.extend(self.total_loss.filter(|_| case.base == Base::Drawn).map(String::from));
         format!("    {}", lines.join("\n    "))
     }
 

@@ -82,7 +82,10 @@ fn obstacle(property: &Property<'_>, sim: &Engine, has_core: bool) -> Option<Dec
     let tolerates_faults = property.phase() == Some(Phase::Faults) && !sim.quorums.is_empty();
     match sim.world().lasting_faults() {
         Some(faults) if !tolerates_faults => Some(inconclusive(Lack::Repair, faults)),
-        Some(faults) if !has_core => Some(inconclusive(Lack::Repair, faults + ", and no quorum is left")),
+        Some(faults) if !has_core => {
+            let why = sim.world().why_no_core(&sim.quorums);
+            Some(inconclusive(Lack::Repair, format!("{faults}, and {why}")))
+        }
         _ => property.unmet_precondition(sim.world()).map(|why| inconclusive(Lack::Precondition, why)),
     }
 }

@@ -237,6 +237,12 @@ impl Metrics {
         self.synced_writes
     }
 
+    /// Returns the [queued](Mark::Queued) operations, including those of the warm-up, and how often each was [processed](Mark::Processed).
+    pub fn queued(&self) -> impl Iterator<Item = (RequestId, &Operation, u32)> {
+        let queued = self.indices.iter().filter(|(_, index)| self.details[**index].is_queued);
+        queued.map(|(id, index)| (*id, &self.operations[*index], self.details[*index].times_processed))
+    }
+
     /// Returns all gauges by name and node; see [`Context::gauge`](crate::process::Context::gauge).
     pub fn gauges(&self) -> &BTreeMap<(&'static str, NodeId), Gauge> {
         &self.gauges
@@ -354,6 +360,8 @@ impl Metrics {
             Fault::Kill(node) => format!("kill {}", name(node)),
             Fault::Terminate { node, .. } => format!("terminate {}", name(node)),
             Fault::Wipe(node) => format!("wipe {}", name(node)),
+            Fault::Request { node, request } => format!("request {} ({request})", name(node)),
+            Fault::FireEarly { node, timer } => format!("fire {} ({timer})", name(node)),
             Fault::Link { links, fault } if links.from == links.to && links.to.len() == self.names.len() => {
                 fault.to_string()
             }
@@ -479,6 +487,7 @@ impl Observer for Metrics {
                 }
             }
             What::Fault { fault, .. } => self.fault(record.time, fault),
+            What::Gauge { name: gauge::QUEUE_CAPACITY, .. } => {}
             What::Gauge { node, name, value } => {
                 self.gauges.entry((name, node)).or_default().set(record.time, value);
             }

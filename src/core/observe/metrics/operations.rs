@@ -20,6 +20,7 @@ pub(crate) struct Details {
     pub is_refused: bool,
     pub is_queued: bool,
     pub processed: Option<Time>,
+    pub times_processed: u32,
     /// `None` unless it is a read that has succeeded.
     pub is_stale: Option<bool>,
     /// The number of messages that were under way or waited for a busy node when it was invoked.
@@ -118,7 +119,10 @@ impl Metrics {
             Mark::OpenLoop => details.is_open_loop = true,
             Mark::Refused => details.is_refused = true,
             Mark::Queued => details.is_queued = true,
-            Mark::Processed => details.processed = details.processed.or(Some(time)),
+            Mark::Processed => {
+                details.processed = details.processed.or(Some(time));
+                details.times_processed += 1;
+            }
         }
     }
 

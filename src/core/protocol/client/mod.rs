@@ -17,13 +17,18 @@
 //! **Randomness.** Random numbers are addressed by client, operation and attempt, so an operation and its
 //! arrival do not depend on the outcome of earlier ones.
 //!
+//! **Manual requests.** A [manual request](Process::manual_requests) comes on top of the workload, even in a closed loop.
+//! The operations of the workload keep their random numbers.
+//!
 //! **Client numbers.** Checkers that expect clients with one operation at a time get numbers that are
 //! computed from the records, as in Jepsen.
 
+mod activity;
 mod options;
 mod workload;
 
 pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
+pub use activity::Activity;
 pub use options::{Arrivals, Burst, ClientOptions};
 pub use workload::{
     Draws, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Keys, NextOperation, Same,
@@ -31,8 +36,10 @@ pub use workload::{
 };
 
 use crate::base::node::{NodeId, Nodes};
-use crate::protocol::process::{Context, Mark, Outcome, Process, Value};
+use crate::protocol::process::{Context, Mark, Outcome, Process, Status, Value};
+use activity::Ending;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::Duration;
 use workload::{ARRIVAL_SLOT, OPERATION_SLOT};
 
@@ -63,10 +70,16 @@ pub trait Protocol: Value {
     fn is_unknown(response: &Self::Response) -> bool {
         false
     }
+
+    /// Returns the text of a client's [status](Process::status). By default there is none, and the viewer shows its last operation.
+    #[allow(unused_variables)]
+    fn describe_client(activity: Activity<'_, Self>) -> Option<String> {
+        None
+    }
 }
 
 /// A process that invokes operations on the servers of a model; see the [module documentation](self).
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Hash)]
 pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     protocol: P,
     workload: W,
@@ -76,6 +89,9 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     server: usize,
     /// The number of the latest operation.
     operation: u64,
+    /// How many of the operations were manual requests.
+    manual: u64,
+    has_restarted: bool,
     /// Whether [`NextOperation`] allows no more operations.
     is_over: bool,
     /// The latest operation that took effect, with its number and its response.
@@ -84,6 +100,26 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     /// Operations whose outcome is unknown, for late responses.
     unknown: BTreeSet<u64>,
     burst: Burst,
+    ending: Ending,
+}
+
+/// Shows the fields that are hashed, so that equal states print alike.
+impl<P: Protocol, W: fmt::Debug> fmt::Debug for Client<P, W> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client")
+            .field("protocol", &self.protocol)
+            .field("workload", &self.workload)
+            .field("servers", &self.servers)
+            .field("options", &self.options)
+            .field("server", &self.server)
+            .field("operation", &self.operation)
+            .field("is_over", &self.is_over)
+            .field("latest", &self.latest)
+            .field("open", &self.open)
+            .field("unknown", &self.unknown)
+            .field("burst", &self.burst)
+            .finish()
+    }
 }
 
 /// An operation without an outcome.
@@ -95,6 +131,7 @@ struct Open<T> {
     server: usize,
     /// How often this attempt was redirected.
     redirects: usize,
+    is_manual: bool,
 }
 
 /// The timers of a client.
@@ -143,11 +180,14 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             options,
             server: 0,
             operation: 0,
+            manual: 0,
+            has_restarted: false,
             is_over: false,
             latest: None,
             open: BTreeMap::new(),
             unknown: BTreeSet::new(),
             burst: Burst::default(),
+            ending: Ending::None,
         }
     }
 
@@ -171,10 +211,15 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         self.is_last() && self.open.is_empty()
     }
 
+    /// Returns the place of the latest operation of the workload, which manual requests do not change.
+    fn scheduled(&self) -> u64 {
+        self.operation - self.manual
+    }
+
     fn is_last(&self) -> bool {
         let asked_for = Some(self.options.operations).filter(|&operations| operations != 0);
         let ends = [asked_for, self.workload.length()];
-        self.is_over || ends.into_iter().flatten().any(|end| self.operation >= end)
+        self.is_over || ends.into_iter().flatten().any(|end| self.scheduled() >= end)
     }
 
     /// Returns how many operations have no outcome yet.
@@ -187,9 +232,9 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         if self.is_last() {
             return;
         }
-        let after = match NextOperation::from(self.operation + 1, ctx) {
+        let after = match NextOperation::from(self.scheduled() + 1, ctx) {
             NextOperation::Unrestricted => {
-                let draws = &mut Draws::new(&mut *ctx.core.environment, self.operation + 1, 0, ARRIVAL_SLOT);
+                let draws = &mut Draws::new(&mut *ctx.core.environment, self.scheduled() + 1, 0, ARRIVAL_SLOT);
                 self.options.arrivals.wait(&mut self.burst, |spans| draws.sample(spans))
             }
             NextOperation::Stop => {
@@ -197,7 +242,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
                 return;
             }
             NextOperation::Invoke(operation, after) => {
-                self.operation = operation - 1;
+                self.operation = self.manual + operation - 1;
                 self.is_over = self.is_last();
                 after
             }
@@ -210,15 +255,21 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
     fn invoke(&mut self, ctx: &mut Context<Self>) {
         self.operation += 1;
         let id = RequestId { client: ctx.id(), operation: self.operation };
-        let draws = &mut Draws::new(&mut *ctx.core.environment, self.operation, 0, OPERATION_SLOT);
+        let draws = &mut Draws::new(&mut *ctx.core.environment, self.scheduled(), 0, OPERATION_SLOT);
         let operation = self.workload.next(id, draws);
+        self.begin(id, operation, false, ctx);
+    }
+
+    fn begin(&mut self, id: RequestId, operation: P::Operation, is_manual: bool, ctx: &mut Context<Self>) {
         ctx.invoke(self.operation, operation.clone());
-        let open = Open { operation, attempt: 1, server: self.server, redirects: 0 };
+        let open = Open { operation, attempt: 1, server: self.server, redirects: 0, is_manual };
         self.open.insert(self.operation, open);
         self.ask(self.operation, ctx);
         if !self.options.arrivals.is_closed(ctx) {
             ctx.mark(id, Mark::OpenLoop);
-            self.schedule(ctx);
+            if !is_manual {
+                self.schedule(ctx);
+            }
         }
     }
 
@@ -265,14 +316,16 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
     }
 
     fn finish<R: Value>(&mut self, number: u64, outcome: Outcome, response: R, ctx: &mut Context<Self>) {
-        if self.open.remove(&number).is_some() {
+        if let Some(open) = self.open.remove(&number) {
+            self.ending = Ending::Outcome(outcome);
             ctx.cancel_timer(&ClientTimer::Timeout(number));
             ctx.cancel_timer(&ClientTimer::Retry(number));
             ctx.respond(number, outcome, response);
-            if self.options.arrivals.is_closed(ctx) {
+            if !open.is_manual && self.options.arrivals.is_closed(ctx) {
                 self.schedule(ctx);
             }
         } else if self.unknown.remove(&number) {
+            self.ending = Ending::Late;
             ctx.respond(number, outcome, response);
         }
     }
@@ -323,8 +376,28 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
         }
     }
 
-    /// Does nothing: the client has lost count of its operations.
-    fn on_restart(&mut self, _: &mut Context<Self>) {}
+    /// Invokes no more: the client has lost count of its operations.
+    fn on_restart(&mut self, _: &mut Context<Self>) {
+        self.has_restarted = true;
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        if self.has_restarted { &[] } else { self.workload.manual_requests() }
+    }
+
+    fn on_manual_request(&mut self, request: &str, ctx: &mut Context<Self>) {
+        let id = RequestId { client: ctx.id(), operation: self.operation + 1 };
+        let Some(operation) = self.workload.manual_operation(request, id) else {
+            panic!("the workload offers the request {request:?}, but `manual_operation` returns None")
+        };
+        self.operation += 1;
+        self.manual += 1;
+        self.begin(id, operation, true, ctx);
+    }
+
+    fn status(&self) -> Option<Status> {
+        P::describe_client(self.activity()).map(Status::routine)
+    }
 
     fn servers_to_ask(&mut self) -> &mut [NodeId] {
         &mut self.servers

@@ -9,7 +9,6 @@ use crate::base::node::NodeId;
 use crate::protocol::process::{AnyMessage, Context, Process, Status, Style, Unfinished, Value};
 use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::marker::PhantomData;
 use std::ops::Deref;
 use std::panic::Location;
 use std::sync::Arc;
@@ -35,7 +34,7 @@ use std::sync::Arc;
 /// ```
 pub struct Async<S = ()> {
     executor: Executor,
-    state: PhantomData<fn() -> S>,
+    status: fn(&S) -> Option<Status>,
 }
 
 impl Async {
@@ -76,7 +75,7 @@ impl<S: Value> Async<S> {
             is_endless: false,
             may_keep_memory,
         };
-        Async { executor: Executor::new(program), state: PhantomData }
+        Async { executor: Executor::new(program), status: |_| None }
     }
 
     /// Like [`with_state`](Self::with_state), for a function that returns a `Result`. An error fails the test, as a panic does.
@@ -111,6 +110,13 @@ impl<S: Value> Async<S> {
     pub fn endless(mut self) -> Self {
         self.executor.program.is_endless = true;
         self
+    }
+
+    /// Describes the declared state for people who watch a run, as [`Process::status`] does. While `status` returns `None`, they see
+    /// where the tasks wait.
+    #[must_use]
+    pub fn with_status(self, status: fn(&S) -> Option<Status>) -> Self {
+        Async { status, ..self }
     }
 
     /// Returns whether the function has returned since the node last started. Tasks that it has spawned may still run.
@@ -155,10 +161,11 @@ impl<S: Value> Process for Async<S> {
         self.executor.is_copyable()
     }
 
-    /// Says where the tasks wait.
     fn status(&self) -> Option<Status> {
-        let text = self.executor.status();
-        (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
+        (self.status)(self).or_else(|| {
+            let text = self.executor.status();
+            (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
+        })
     }
 
     fn may_keep_memory(&self) -> bool {
@@ -183,7 +190,7 @@ impl<S: Value> Deref for Async<S> {
 
 impl<S> Clone for Async<S> {
     fn clone(&self) -> Self {
-        Async { executor: self.executor.clone(), state: PhantomData }
+        Async { executor: self.executor.clone(), status: self.status }
     }
 }
 

@@ -9,7 +9,7 @@ use netsplit::sorted::Map;
 
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Candidacy {
-    ballot: Ballot,
+    pub(super) ballot: Ballot,
     /// The replicas that have promised, with the votes they reported.
     promises: Map<NodeId, Map<Slot, Vote>>,
 }

@@ -71,6 +71,12 @@ impl Broker {
         ctx.gauge(HANDED_OUT, self.handed_out.len() as u64);
     }
 
+    pub(super) fn report_capacity(&self, ctx: &mut Context<Self>) {
+        if self.options.capacity > 0 {
+            ctx.gauge("queue capacity", self.options.capacity as u64);
+        }
+    }
+
     fn next_consumer(&self) -> Option<NodeId> {
         let with_credit =
             self.consumers.iter().filter(|(_, s)| s.unacknowledged.len() < self.options.prefetch);

@@ -1,0 +1,55 @@
+//! Phrases that all key-value stores share.
+
+use super::{counted, counted_are};
+use netsplit::client::{Activity, KeyValueOperation, KeyValueResponse, Protocol, RequestId};
+use netsplit::metrics::Metrics;
+use netsplit::process::Outcome;
+
+/// Names a value after the operation that wrote it: `client-0's value 3`.
+pub fn value(write: RequestId) -> String {
+    format!("{}'s value {}", write.client, write.operation)
+}
+
+/// Returns the status of a client.
+pub fn client<P>(activity: &Activity<'_, P>) -> String
+where
+    P: Protocol<Operation = KeyValueOperation, Response = KeyValueResponse>,
+{
+    use KeyValueOperation::{Read, Write};
+    match activity {
+        Activity::Waiting(Read { .. }, server) => format!("waits for its read at {server}"),
+        Activity::Waiting(Write { .. }, server) => format!("waits for its write at {server}"),
+        Activity::Done(Write { value, .. }, _) => format!("wrote its value {}", value.operation),
+        Activity::Done(_, KeyValueResponse::Read(Some(write))) => format!("read {}", value(*write)),
+        Activity::Done(_, KeyValueResponse::Read(None)) => "read, and found no value".to_string(),
+        other => other.to_string(),
+    }
+}
+
+/// Says whether the store has answered, and whether its answers were current.
+pub fn answers(metrics: &Metrics) -> Vec<String> {
+    [requests(metrics)].into_iter().chain(reads(metrics)).collect()
+}
+
+fn requests(metrics: &Metrics) -> String {
+    let all = metrics.operations().len();
+    if all == 0 {
+        return "no client sent a request".to_string();
+    }
+
+    let answered = metrics.count(Outcome::Ok) + metrics.count(Outcome::Failed);
+    let unanswered = metrics.count(Outcome::Unknown);
+    let open = all - answered - unanswered;
+
+    let mut line = format!("the store answered {answered} of {}", counted(all, "request"));
+    line.extend((unanswered > 0).then(|| format!("; {unanswered} got no answer in time")));
+    line.extend((open > 0).then(|| format!("; {} still open", counted_are(open, "request"))));
+    line
+}
+
+fn reads(metrics: &Metrics) -> Option<String> {
+    let staleness = metrics.staleness();
+    let reads = staleness.reads();
+    let stale = reads.iter().filter(|read| read.stale.is_some()).count();
+    (!reads.is_empty()).then(|| format!("{} missed a completed write", counted(stale, "read")))
+}
