@@ -104,9 +104,26 @@ impl PartialFile {
     }
 
     pub(crate) fn finish(&mut self) -> Result<()> {
-        let rename = |temporary: &Unfinished| fs::rename(&temporary.0, &self.path);
-        let written = self.writer.flush().and_then(|()| self.temporary.as_ref().map_or(Ok(()), rename));
-        self.check(written)
+        self.complete()?.finish()
+    }
+
+    fn complete(&mut self) -> Result<CompleteFile> {
+        let written = self.writer.flush();
+        self.check(written)?;
+        Ok(CompleteFile { path: self.path.clone(), temporary: self.temporary.take() })
+    }
+}
+
+/// A [`PartialFile`] that only waits to be renamed. A site can have more files than a process may keep open.
+struct CompleteFile {
+    path: PathBuf,
+    temporary: Option<Unfinished>,
+}
+
+impl CompleteFile {
+    fn finish(&self) -> Result<()> {
+        let renamed = self.temporary.iter().try_for_each(|temporary| fs::rename(&temporary.0, &self.path));
+        renamed.with_context(|| format!("{}: cannot write the file", self.path.display()))
     }
 }
 
@@ -176,29 +193,36 @@ fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
 type WriteTree = Box<dyn FnOnce(&Path) -> Result<bool> + Send>;
 
 /// The directory of `--out`. Its files appear together when it is finished.
+#[derive(Default)]
 pub(crate) struct Directory {
     path: PathBuf,
     failures: BTreeSet<String>,
     /// The results, with their paths.
-    files: Vec<(String, PartialFile)>,
+    files: Vec<(String, CompleteFile)>,
     results: BTreeSet<Entry>,
     has_page: bool,
     tree: Option<(PathBuf, WriteTree)>,
     /// The earlier results. `None` if this command only writes failures.
     written: Option<(Written, Lock)>,
     /// The directories that did not exist before, the innermost first.
-    _created: Vec<Unfinished>,
+    created: Vec<Unfinished>,
 }
 
 impl Directory {
     /// Creates the directory if it does not exist. Several commands can save failures in it at the same time.
     pub(crate) fn for_failures(path: &Path) -> Result<Directory> {
+        let mut directory = Directory { path: path.to_path_buf(), ..Directory::default() };
+        directory.create(path)?;
+        Ok(directory)
+    }
+
+    /// Creates a directory and its parents.
+    fn create(&mut self, path: &Path) -> Result<()> {
         let missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
         let missing: Vec<&Path> = path.ancestors().take_while(missing).collect();
-        let mut created = Vec::new();
         for directory in missing.into_iter().rev() {
             match Unfinished::create(directory.to_path_buf(), |path| fs::create_dir(path)) {
-                Ok((directory, ())) => created.insert(0, directory),
+                Ok((directory, ())) => self.created.insert(0, directory),
                 // Parts of a sweep start together, and share the outer directory.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => {
@@ -207,16 +231,7 @@ impl Directory {
                 }
             }
         }
-        Ok(Directory {
-            path: path.to_path_buf(),
-            failures: BTreeSet::new(),
-            files: Vec::new(),
-            results: BTreeSet::new(),
-            has_page: false,
-            tree: None,
-            written: None,
-            _created: created,
-        })
+        Ok(())
     }
 
     /// Creates the directory if it does not exist, and checks that a command may write these files and figures into it.
@@ -253,6 +268,27 @@ impl Directory {
         Directory::prepare(path, &[PAGE], &[])
     }
 
+    /// Prepares the directory for files that replace all earlier results, and creates their subdirectories.
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) fn for_site<'n>(path: &Path, names: impl Iterator<Item = &'n String>) -> Result<Directory> {
+        let mut directory = Directory { has_page: true, ..Directory::for_page(path)? };
+        for name in names {
+            directory.create(directory.path_of(name)?.parent().unwrap_or(path))?;
+            directory.written.iter_mut().try_for_each(|(written, _)| written.check(name))?;
+        }
+        Ok(directory)
+    }
+
+    fn path_of(&self, name: &str) -> Result<PathBuf> {
+        if !written::stays_in(&self.path, name) {
+            bail!(
+                "{}: cannot write {name:?}: expected a path inside the directory, without links",
+                self.path.display()
+            );
+        }
+        Ok(self.path.join(name))
+    }
+
     /// Adds a result, which appears with [`Directory::finish`].
     pub(crate) fn add(&mut self, name: &str, content: impl AsRef<[u8]>) -> Result<()> {
         self.results.insert(entry(name, content.as_ref()));
@@ -272,21 +308,18 @@ impl Directory {
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
-        let (path, mut file) = self.write(name, content.as_bytes())?;
+        let (path, file) = self.write(name, content.as_bytes())?;
         file.finish()?;
         self.failures.insert(path.clone());
         Ok(path)
     }
 
-    fn write(&self, name: &str, content: &[u8]) -> Result<(String, PartialFile)> {
-        if !written::is_file_name(name) {
-            bail!("{}: cannot write {name:?}: expected a file name without a directory", self.path.display());
-        }
-        let path = self.path.join(name);
+    fn write(&self, name: &str, content: &[u8]) -> Result<(String, CompleteFile)> {
+        let path = self.path_of(name)?;
         let mut file = PartialFile::create(&path)?;
-        let written = file.writer.write_all(content).and_then(|()| file.writer.flush());
+        let written = file.writer.write_all(content);
         file.check(written)?;
-        Ok((path.display().to_string(), file))
+        Ok((path.display().to_string(), file.complete()?))
     }
 
     /// Returns the text of a file in the directory, or `None` if there is none with this name.
@@ -327,7 +360,7 @@ impl Directory {
             written.add(&self.results);
         }
         self.save_list()?;
-        self.files.iter_mut().try_for_each(|(_, file)| file.finish())?;
+        self.files.iter().try_for_each(|(_, file)| file.finish())?;
         if let Some((written, _)) = &mut self.written {
             written.finish(&self.results, self.has_page);
         }
@@ -344,7 +377,7 @@ impl Directory {
 
     fn save_list(&self) -> Result<()> {
         let Some((written, _)) = &self.written else { return Ok(()) };
-        let (_, mut list) = self.write(written::NAME, written.text().as_bytes())?;
+        let (_, list) = self.write(written::NAME, written.text().as_bytes())?;
         list.finish()
     }
 }

@@ -39,9 +39,11 @@ pub(crate) fn entry(name: &str, content: &[u8]) -> Entry {
     (format!("{:032x}", fingerprint(content)), name.to_string())
 }
 
-/// Returns whether `name` stays in the directory to which it is joined.
-pub(crate) fn is_file_name(name: &str) -> bool {
-    Path::new(name).file_name().is_some_and(|last| last == name)
+/// Returns whether a path such as `a.svg` or `figures/a.svg` stays in `directory`.
+pub(crate) fn stays_in(directory: &Path, name: &str) -> bool {
+    let is_plain = |part: &str| Path::new(part).file_name().is_some_and(|last| last == part);
+    let mut parents = name.match_indices('/').map(|(end, _)| directory.join(&name[..end]));
+    name.split('/').all(is_plain) && !parents.any(|parent| parent.is_symlink())
 }
 
 impl Written {
@@ -60,7 +62,7 @@ impl Written {
                 }
                 let entry =
                     |line: &str| line.split_once(' ').map(|(print, name)| (print.into(), name.into()));
-                lines.filter_map(entry).filter(|(_, name): &Entry| is_file_name(name)).collect()
+                lines.filter_map(entry).filter(|(_, name): &Entry| stays_in(directory, name)).collect()
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 unlisted = has_results(directory).then(BTreeSet::new);
@@ -129,7 +131,9 @@ impl Written {
         fs::create_dir(&old).with_context(|| old.display().to_string())?;
         for name in names {
             let path = self.directory.join(&name);
-            fs::rename(&path, old.join(&name)).with_context(|| path.display().to_string())?;
+            let to = old.join(&name);
+            let moved = fs::create_dir_all(to.parent().unwrap_or(&old)).and_then(|()| fs::rename(&path, &to));
+            moved.with_context(|| path.display().to_string())?;
         }
         let (directory, old) = (self.directory.display(), old.display());
         say_aside(&format!("{directory}: {why}; moved them to {old}"));
@@ -161,7 +165,8 @@ impl Written {
 }
 
 /// A result of each command of netsplit 0.1.0, which wrote no list, and a part of its text.
-const SIGNS: [(&str, &str); 3] = [
+const SIGNS: [(&str, &str); 4] = [
+    ("index.html", "<h2>Runs to watch and to change</h2>"),
     ("index.html", "<title>netsplit</title>"),
     ("table.md", "| bug | seeds | before | after |"),
     ("decided.svg", "viewBox=\"0 0 1000 640\""),
