@@ -1,4 +1,4 @@
-//! The simulator as WebAssembly, for the pages of the site.
+//! The simulator as WebAssembly, for the pages of `netsplit lab --out`.
 //!
 //! A page writes a `Question` to the memory at `room(length)`, calls `run()`, and reads as many bytes as that returns at
 //! `answer()`: `{"run": ..}` or `{"error": ".."}`. If a model panics, the instance stops, and `answer()` has the message.
@@ -7,6 +7,20 @@ use netsplit_command::Portable;
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::{Mutex, PoisonError};
+
+/// Custom sections, by which the command refuses the file of another version.
+#[cfg(target_family = "wasm")]
+mod sections {
+    const TEXT: &[u8] = env!("CARGO_PKG_VERSION").as_bytes();
+
+    #[used]
+    #[unsafe(link_section = "netsplit-version")]
+    static VERSION: [u8; TEXT.len()] = *TEXT.first_chunk().expect("its own length");
+
+    #[used]
+    #[unsafe(link_section = "netsplit-engine")]
+    static ENGINE: [u8; 4] = netsplit::ENGINE.to_le_bytes();
+}
 
 /// A change of the run of a scenario.
 #[derive(Deserialize)]

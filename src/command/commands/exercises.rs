@@ -1,4 +1,4 @@
-//! What `netsplit lab` and the site share: the list of all scenarios, and the known bugs as exercises under neutral names.
+//! The list of all scenarios in `netsplit lab`, and the known bugs as exercises under neutral names.
 
 use crate::results::change::{Portable, page};
 use crate::results::document::escaped;
@@ -65,12 +65,6 @@ pub fn contents(models: &Models, scenarios: &[Listed], address: &dyn Fn(&str) ->
     }
     let anywhere = address("NAME");
     html + &include_str!("handed_in.html").replace("{address}", &anywhere)
-}
-
-/// Returns the number of an exercise, if `name` names one: `bug-7`.
-#[cfg_attr(target_family = "wasm", allow(dead_code, reason = "the site has no lab"))]
-pub(crate) fn number_of(name: &str) -> Option<usize> {
-    name.strip_prefix("bug-")?.parse().ok()
 }
 
 /// Returns a known bug as an exercise, which does not tell its name. The first one has number 1.

@@ -6,7 +6,7 @@ use netsplit_scenario::Models;
 pub(crate) struct Lesson {
     /// The name of its file, without the extension.
     pub(crate) file: &'static str,
-    text: &'static str,
+    pub(crate) text: &'static str,
 }
 
 impl Lesson {

@@ -1,0 +1,85 @@
+//! Writes a site into a directory. Its pages run the simulator as WebAssembly.
+
+use super::site::{INDEX, Item, Lab, Site, own_inputs};
+use super::wasm;
+use crate::results::url;
+use crate::system::output::Directory;
+use crate::system::terminal::{progress_bar, say, warn};
+use anyhow::{Result, ensure};
+use netsplit::page::Engine;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::runner::Runner;
+use std::path::{Path, PathBuf};
+
+pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>) -> Result<()> {
+    let (mut files, mut runs) = (Vec::new(), Vec::new());
+    for (path, item) in &site.items {
+        match item {
+            Item::File(file) => files.push((path, file)),
+            Item::Run(run) => runs.push((path, run, lab.runner(run, &[])?)),
+        }
+    }
+
+    // All checks come before the runs, which can take minutes.
+    let scenarios = runs.iter().flat_map(|(.., runner)| own_inputs(&runner.scenario));
+    check_apart(out, site.inputs.iter().chain(scenarios))?;
+    let mut directory = Directory::for_site(out, site.items.keys())?;
+    if runs.iter().any(|(.., runner)| why_not_in_browser(runner).is_none()) {
+        let module = wasm::read(wasm)?;
+        directory.add(wasm::SCRIPT, wasm::script(&module))?;
+        directory.add(wasm::FILE, module)?;
+    }
+    files.into_iter().try_for_each(|(path, file)| directory.add(path, file.content()?))?;
+
+    let progress = progress_bar(Some(runs.len() as u64), "{pos} of {len} runs");
+    for (path, run, runner) in runs {
+        let mut page = lab.page(run, &runner)?;
+        if let Some(why) = why_not_in_browser(&runner) {
+            warn(&format!("{}: readers can watch this run, but not change it: {why}", runner.scenario.file));
+            page.parameters.clear();
+        } else {
+            page.engine = Some(engine(path, &runner.scenario));
+        }
+        directory.add(path, page.to_html())?;
+        progress.inc(1);
+    }
+    progress.finish_and_clear();
+
+    directory.finish()?;
+    let front = out.join(if site.front.is_empty() { INDEX } else { &site.front });
+    say(&format!(
+        "{}\n\nOpen this file in a browser, or copy its directory to any web server.",
+        front.display()
+    ));
+    Ok(())
+}
+
+/// Refuses a directory with an input, which may be an earlier result that the site would remove.
+fn check_apart<'p>(out: &Path, inputs: impl Iterator<Item = &'p PathBuf>) -> Result<()> {
+    let Ok(real) = out.canonicalize() else { return Ok(()) };
+    for input in inputs {
+        ensure!(
+            !input.canonicalize().is_ok_and(|input| input.starts_with(&real)),
+            "--out {} contains the input {}; give the site a directory of its own",
+            out.display(),
+            input.display()
+        );
+    }
+    Ok(())
+}
+
+fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
+    if runner.model.runs_programs() {
+        return Some("browsers cannot run programs");
+    }
+    let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models::"));
+    (!is_built_in).then_some("the simulator for browsers has only the built-in models")
+}
+
+/// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::Portable).
+fn engine(path: &str, scenario: &Scenario) -> Engine {
+    let mut fields =
+        vec![("name", scenario.name.clone()), ("text", scenario.text_with_requests(str::to_string))];
+    fields.extend(scenario.matrix.iter().map(|matrix| ("matrix", matrix.text.clone())));
+    Engine { url: url::relative(path, wasm::FILE), fields }
+}

@@ -1,0 +1,185 @@
+//! The site of a user's lesson: its page, and all that it refers to inside its directory.
+
+use super::site::{File, INDEX, Item, Lab, Run, Site, check_inside};
+use super::wasm;
+use crate::resolve::{Named, resolve};
+use crate::results::markdown::{Addresses, Call, Reference, render};
+use crate::results::url;
+use crate::system::terminal::{is_new, warn};
+use anyhow::{Context, Result, bail, ensure};
+use netsplit::fingerprint::fingerprint;
+use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to, shipped};
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+
+pub(super) fn is_markdown(file: &Path) -> bool {
+    file.extension().is_some_and(|it| it.eq_ignore_ascii_case("md") || it.eq_ignore_ascii_case("markdown"))
+}
+
+/// Reads a lesson and those that it links to. The error lists all of their mistakes.
+pub(super) fn site(lab: &Lab<'_>, file: &Path) -> Result<Site> {
+    let directory = file.parent().unwrap_or(Path::new(""));
+    let root = directory.join(".").canonicalize();
+    let mut reader = Reader {
+        lab,
+        directory,
+        root: root.with_context(|| format!("{}: cannot read the lesson", file.display()))?,
+        lesson: String::new(),
+        unread: VecDeque::new(),
+        site: Site::default(),
+        mistakes: Vec::new(),
+    };
+    let front = reader.add_file(&file.file_name().unwrap_or_default().to_string_lossy())?;
+
+    let mut pages = Vec::new();
+    while let Some(lesson) = reader.unread.pop_front() {
+        reader.lesson.clone_from(&lesson);
+        match read_text_up_to(LARGEST_SCENARIO, &directory.join(&lesson), "the lesson") {
+            Ok(text) => pages.push((path_of(&lesson), render(&lesson, &text, &mut reader).document())),
+            Err(error) => reader.mistakes.push(format!("{error:#}")),
+        }
+    }
+    ensure!(reader.mistakes.is_empty(), "{}", reader.mistakes.join("\n"));
+
+    let mut site = Site { front, ..reader.site };
+    pages.into_iter().for_each(|(path, page)| site.add_text(&path, page));
+    // Some file systems ignore case.
+    if !site.items.keys().any(|path| path.eq_ignore_ascii_case(INDEX)) {
+        site.items.insert(INDEX.to_string(), site.items[&site.front].clone());
+    }
+    if !site.items.values().any(|item| matches!(item, Item::Run(_))) {
+        warn_once(&format!("{}: the lesson has no run; {HOW_TO_EMBED}", file.display()));
+    }
+    Ok(site)
+}
+
+const HOW_TO_EMBED: &str = "a paragraph of only `netsplit lab SCENARIO`, with the backticks, shows one";
+
+/// Returns the path of a file on the site.
+fn path_of(file: &str) -> String {
+    match file.rsplit_once('.') {
+        Some((name, _)) if is_markdown(Path::new(file)) => format!("{name}.html"),
+        _ => file.to_string(),
+    }
+}
+
+/// The server reads a lesson again for each reload.
+fn warn_once(problem: &str) {
+    if is_new(problem) {
+        warn(problem);
+    }
+}
+
+/// Collects the references of lessons. Files that are strings are relative to `directory`.
+struct Reader<'a> {
+    lab: &'a Lab<'a>,
+    /// The directory of the first lesson as the user has named it, for messages.
+    directory: &'a Path,
+    /// The same, but canonical.
+    root: PathBuf,
+    /// The lesson that is being read.
+    lesson: String,
+    unread: VecDeque<String>,
+    /// Until all are read, the item of a lesson is its Markdown file.
+    site: Site,
+    mistakes: Vec<String>,
+}
+
+impl Reader<'_> {
+    /// Adds an item, and returns whether it is new.
+    fn add(&mut self, path: &str, item: Item) -> Result<bool> {
+        let known = self.site.items.get(path);
+        let is_free = known.is_none_or(|known| *known == item) && ![wasm::FILE, wasm::SCRIPT].contains(&path);
+        ensure!(is_free, "the site has another file at {path}; rename this one");
+        Ok(self.site.items.insert(path.to_string(), item).is_none())
+    }
+
+    /// Adds a lesson or another file, and returns its path on the site.
+    fn add_file(&mut self, file: &str) -> Result<String> {
+        let (path, input) = (path_of(file), self.directory.join(file));
+        if self.add(&path, Item::File(File::Copy(input.clone())))? {
+            self.unread.extend(is_markdown(&input).then(|| file.to_string()));
+            self.site.inputs.push(input);
+        }
+        Ok(path)
+    }
+
+    /// Resolves a path in the current lesson.
+    fn beside(&self, path: &str) -> Result<String> {
+        url::joined(&self.lesson, path).with_context(|| {
+            format!("{path} is outside the directory of the lesson; copy it there, and use a relative path")
+        })
+    }
+
+    fn link(&mut self, url: &str, reference: Reference) -> Result<String> {
+        let (path, anchor) = url::split(url);
+        let file = self.beside(&url::decoded(path))?;
+        check_inside(&self.root, &self.directory.join(&file))?;
+        ensure!(
+            !(reference.is_embedded && file.ends_with(".toml")),
+            "an image cannot be a run; {HOW_TO_EMBED}"
+        );
+
+        let path = self.add_file(&file)?;
+        Ok(url::relative(&self.lesson, &path) + anchor)
+    }
+
+    /// Finds a file beside the lesson, or else a built-in name. Returns its name on the site, and for the command.
+    fn scenario(&self, typed: &str) -> Result<(String, PathBuf)> {
+        let beside = self.beside(typed)?;
+        let own = [self.directory.join(&beside), self.directory.join(format!("{beside}.toml"))];
+        if let Some(file) = own.iter().find(|file| file.is_file()) {
+            check_inside(&self.root, file)?;
+            ensure!(!is_markdown(file), "{typed} is not a scenario; link to it as [title]({typed})");
+            return Ok((beside.trim_end_matches(".toml").to_string(), file.clone()));
+        }
+
+        let name = typed.trim_end_matches(".toml");
+        let built_in = Path::new(shipped::DIRECTORY).join(format!("{name}.toml"));
+        if name == typed && shipped::text(&built_in).is_some() {
+            return Ok((name.to_string(), built_in));
+        }
+        match resolve(self.lab.models, Path::new(typed))? {
+            Named::Model(model) => Ok((model.to_string(), model.into())),
+            Named::Scenario(file) if name == typed && shipped::text(&file).is_some() => Ok((beside, file)),
+            _ => bail!("there is no file {}", own[0].display()),
+        }
+    }
+
+    /// Gives each command the page that it opens in a terminal, so its flags do not count as a reader's changes in tasks.
+    fn run(&mut self, code: &str) -> Result<Option<String>> {
+        let Some(Call { scenario, mut settings, seed }) = Call::parse(code)? else { return Ok(None) };
+        settings.extend(seed.map(|seed| format!("seed={seed}")));
+
+        let (mut page, name) = self.scenario(&scenario)?;
+        if !settings.is_empty() {
+            // Unlike a counter, this keeps readers' links valid when the lesson is edited.
+            page += &format!("-{:08x}", fingerprint(&settings) as u32);
+        }
+
+        let run = Run::OfLesson { name, settings, root: self.root.clone() };
+        self.lab.runner(&run, &[])?;
+        self.add(&self.lab.path_of(&page), Item::Run(run))?;
+        Ok(Some(self.lab.address_of(&page, &self.lesson)))
+    }
+
+    fn placed(&self, reference: Reference, error: &anyhow::Error) -> String {
+        format!("{}:{}: {error:#}", self.directory.join(&self.lesson).display(), reference.line)
+    }
+}
+
+impl Addresses for Reader<'_> {
+    fn of_file(&mut self, url: &str, reference: Reference) -> Option<String> {
+        self.link(url, reference).map_err(|error| self.mistakes.push(self.placed(reference, &error))).ok()
+    }
+
+    fn of_run(&mut self, code: &str, reference: Reference) -> Option<String> {
+        match self.run(code) {
+            Ok(address) => return address,
+            Err(error) if reference.is_embedded => self.mistakes.push(self.placed(reference, &error)),
+            // Prose can name a file that the reader is to write.
+            Err(error) => warn_once(&self.placed(reference, &error.context("the command gets no link"))),
+        }
+        None
+    }
+}

@@ -1,0 +1,139 @@
+//! The pages and files of a lab. Nothing else is served or exported.
+
+use crate::commands::exercises::{exercise, exercise_page};
+use crate::consent::Consent;
+use crate::resolve;
+use crate::results::text::manual_page;
+use crate::results::{change, url};
+use anyhow::{Context, Result, ensure};
+use netsplit::page::Page;
+use netsplit_scenario::Models;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Scenario, shipped};
+use netsplit_scenario::runner::Runner;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+pub(super) const INDEX: &str = "index.html";
+
+#[derive(Default)]
+pub(super) struct Site {
+    /// By their paths, which are relative and not percent-encoded.
+    pub(super) items: BTreeMap<String, Item>,
+    /// The path to open first.
+    pub(super) front: String,
+    /// The user's files that determine the items.
+    pub(super) inputs: Vec<PathBuf>,
+}
+
+#[derive(Clone, PartialEq)]
+pub(super) enum Item {
+    File(File),
+    Run(Run),
+}
+
+/// An item that is the same on a server and in a directory.
+#[derive(Clone, PartialEq)]
+pub(super) enum File {
+    Text(String),
+    /// The Markdown of a page of the manual, which is rendered on demand.
+    Manual(&'static str),
+    Copy(PathBuf),
+}
+
+impl File {
+    pub(super) fn content(&self) -> Result<Vec<u8>> {
+        match self {
+            File::Text(text) => Ok(text.clone().into()),
+            File::Manual(markdown) => Ok(manual_page(markdown).into()),
+            File::Copy(path) => {
+                fs::read(path).with_context(|| format!("{}: cannot read the file", path.display()))
+            }
+        }
+    }
+}
+
+/// The page of a run.
+#[derive(Clone, PartialEq)]
+pub(super) enum Run {
+    /// A name as on the command line.
+    Named(PathBuf),
+    /// A command in a lesson of the directory `root`.
+    OfLesson { name: PathBuf, settings: Vec<String>, root: PathBuf },
+    /// A known bug, by its number.
+    Exercise(usize),
+}
+
+impl Site {
+    pub(super) fn add_text(&mut self, path: &str, text: impl Into<String>) {
+        self.items.insert(path.to_string(), Item::File(File::Text(text.into())));
+    }
+}
+
+/// The options that apply to all runs of a site.
+pub(super) struct Lab<'a> {
+    pub(super) models: &'a Models,
+    pub(super) settings: &'a [String],
+    pub(super) consent: &'a Consent,
+    pub(super) is_static: bool,
+}
+
+impl Lab<'_> {
+    /// Returns the path of the run with this name. A served page posts changes to `run`, relative to its own address.
+    pub(super) fn path_of(&self, name: &str) -> String {
+        if self.is_static { format!("scenarios/{name}.html") } else { format!("{name}/") }
+    }
+
+    /// Returns the address of the run with this name, for a link in `page`.
+    pub(super) fn address_of(&self, name: &str, page: &str) -> String {
+        url::relative(page, &self.path_of(name))
+    }
+
+    /// Reads the scenario of a run with the settings of a reader.
+    pub(super) fn scenario(&self, run: &Run, changed: &[String]) -> Result<Scenario> {
+        let read = |name: &Path, own: &[String]| {
+            resolve::read(
+                self.models,
+                name,
+                &Setting::all(&[own, self.settings, changed].concat()),
+                self.consent,
+            )
+        };
+        match run {
+            Run::Named(name) => read(name, &[]),
+            Run::OfLesson { name, settings, root } => {
+                let scenario = read(name, settings)?;
+                own_inputs(&scenario).try_for_each(|input| check_inside(root, input))?;
+                Ok(scenario)
+            }
+            Run::Exercise(number) => exercise(self.models, *number)?.scenario(changed),
+        }
+    }
+
+    pub(super) fn runner(&self, run: &Run, changed: &[String]) -> Result<Runner> {
+        Runner::new(self.models, self.scenario(run, changed)?)
+    }
+
+    /// Returns the page of a run, given its runner.
+    pub(super) fn page(&self, run: &Run, runner: &Runner) -> Result<Page> {
+        match run {
+            Run::Exercise(number) => exercise_page(self.models, *number),
+            _ => change::page(runner),
+        }
+    }
+}
+
+/// Returns the files that a scenario was read from, without the built-in ones.
+pub(super) fn own_inputs(scenario: &Scenario) -> impl Iterator<Item = &PathBuf> {
+    scenario.inputs.iter().filter(|input| input.exists() && shipped::text(input).is_none())
+}
+
+/// Fails unless `path` is a file in the canonical directory `root`, also after following symbolic links.
+pub(super) fn check_inside(root: &Path, path: &Path) -> Result<()> {
+    let shown = path.display();
+    let real = path.canonicalize().with_context(|| format!("cannot read {shown}"))?;
+    ensure!(real.starts_with(root), "{shown} is outside the directory of the lesson; copy it there");
+    ensure!(real.is_file(), "{shown} is not a file");
+    Ok(())
+}

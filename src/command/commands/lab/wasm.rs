@@ -1,0 +1,93 @@
+//! Finds and checks the simulator as WebAssembly, which `models/site` builds.
+//!
+//! It is a file beside the command and not a part of it, because that would compile all models twice in the first build.
+
+use anyhow::{Context, Result, bail, ensure};
+use netsplit::ENGINE;
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+/// Its name on a site.
+pub(super) const FILE: &str = "netsplit.wasm";
+/// The name of its copy for pages without a server, which browsers let read only scripts.
+pub(super) const SCRIPT: &str = "netsplit.wasm.js";
+
+const INSTALLED: &str = "share/netsplit/netsplit.wasm";
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+const HOW_TO_BUILD: &str = "\
+Wheels and archives contain it. To build it, run this in the source of this version:
+  rustup target add wasm32-unknown-unknown
+  cargo build --profile site --target wasm32-unknown-unknown -p netsplit-site --lib
+Then add `--wasm target/wasm32-unknown-unknown/site/netsplit_site.wasm`";
+
+/// Reads this file, or else the installed one. Another version would give other runs than the pages show.
+pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
+    let path = file.map_or_else(installed, |file| Ok(file.to_path_buf()))?;
+    let shown = path.display();
+    let module = fs::read(&path).with_context(|| format!("{shown}: cannot read the WebAssembly"))?;
+
+    let Some((version, engine)) = version_of(&module) else {
+        bail!("{shown}: expected the WebAssembly of netsplit {VERSION}\n{HOW_TO_BUILD}");
+    };
+    ensure!(
+        (version, engine) == (VERSION, ENGINE),
+        "{shown} is from netsplit {version}, engine {engine}; expected the WebAssembly of {VERSION}, engine {ENGINE}\n{HOW_TO_BUILD}"
+    );
+    Ok(module)
+}
+
+/// Looks beside the executable, as in an archive, and beside its directory `bin`.
+fn installed() -> Result<PathBuf> {
+    let executable =
+        env::current_exe().and_then(fs::canonicalize).context("cannot find this command; add --wasm FILE")?;
+    let mut path = PathBuf::new();
+    for directory in executable.ancestors().skip(1).take(2) {
+        path = directory.join(INSTALLED);
+        if path.exists() {
+            return Ok(path);
+        }
+    }
+    bail!(
+        "--out needs the simulator as WebAssembly, which is not installed\n{HOW_TO_BUILD}, or copy that file to\n  {}",
+        path.display()
+    )
+}
+
+/// Returns the version and the engine from the custom sections of a module, unless it is truncated.
+fn version_of(module: &[u8]) -> Option<(&str, u32)> {
+    const CUSTOM: u8 = 0;
+    let mut rest = module.strip_prefix(b"\0asm\x01\0\0\0")?;
+    let (mut version, mut engine) = (None, None);
+    while let Some((id, sized)) = rest.split_first() {
+        let (section, after) = split_sized(sized)?;
+        match split_sized(section).filter(|_| *id == CUSTOM) {
+            Some((b"netsplit-version", content)) => version = str::from_utf8(content).ok(),
+            Some((b"netsplit-engine", content)) => engine = content.try_into().ok().map(u32::from_le_bytes),
+            _ => {}
+        }
+        rest = after;
+    }
+    version.zip(engine)
+}
+
+/// Reads a length in LEB128, and splits the rest after that many bytes.
+fn split_sized(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (digits, rest) = bytes.split_at(1 + bytes.iter().take(5).position(|byte| byte & 0x80 == 0)?);
+    rest.split_at_checked(digits.iter().rev().fold(0, |length, byte| length << 7 | usize::from(byte & 0x7f)))
+}
+
+/// Returns the content of [`SCRIPT`]: the module in Base64.
+pub(super) fn script(module: &[u8]) -> String {
+    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let mut text = String::from("netsplitEngine=\"");
+    for three in module.chunks(3) {
+        let number =
+            three.iter().fold(0, |number, byte| number << 8 | u32::from(*byte)) << (8 * (3 - three.len()));
+        for place in 0..4 {
+            let digit = DIGITS[(number >> (18 - 6 * place)) as usize & 63];
+            text.push(if place > three.len() { '=' } else { digit.into() });
+        }
+    }
+    text + "\""
+}

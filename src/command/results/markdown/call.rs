@@ -1,0 +1,66 @@
+//! Reads a command in a lesson with the parser of the command line.
+
+use crate::Arguments;
+use crate::settings::Settings;
+use anyhow::{Result, anyhow, ensure};
+use clap::{Command, CommandFactory, FromArgMatches};
+use std::cell::RefCell;
+use std::path::PathBuf;
+
+thread_local! {
+    /// Built once: the built-in lessons have hundreds of commands.
+    static PARSER: RefCell<Command> = RefCell::new(Arguments::command());
+}
+
+/// The run of a command such as `netsplit run power_failure --loss 10%`.
+pub(crate) struct Call {
+    pub(crate) scenario: String,
+    pub(crate) settings: Vec<String>,
+    pub(crate) seed: Option<u64>,
+}
+
+impl Call {
+    /// Returns `None` for code that names no run.
+    pub(crate) fn parse(code: &str) -> Result<Option<Call>> {
+        let ["netsplit", "lab" | "run" | "sweep", _, ..] = Vec::from_iter(code.split_whitespace())[..] else {
+            return Ok(None);
+        };
+
+        let words = words(code)?;
+        let matches = match PARSER.with_borrow_mut(|parser| parser.try_get_matches_from_mut(words)) {
+            Ok(matches) => matches,
+            Err(help) if !help.use_stderr() => return Ok(None),
+            Err(error) => {
+                let error = error.to_string();
+                return Err(anyhow!(
+                    "{}",
+                    error.lines().next().unwrap_or_default().trim_start_matches("error: ")
+                ));
+            }
+        };
+
+        let Some((_, flags)) = matches.subcommand() else { return Ok(None) };
+        let Some(scenario) = flags.try_get_one::<PathBuf>("scenario")? else { return Ok(None) };
+        Ok(Some(Call {
+            scenario: scenario.display().to_string(),
+            settings: Settings::from_arg_matches(flags)?.0,
+            seed: flags.try_get_one("seed").ok().flatten().copied(),
+        }))
+    }
+}
+
+/// Splits a command at the spaces outside of quotes. A backslash escapes nothing, because paths of Windows have it.
+fn words(command: &str) -> Result<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    for c in command.chars() {
+        match quote {
+            None if c.is_whitespace() => words.extend(word.take()),
+            None if c == '"' || c == '\'' => quote = Some(c),
+            Some(open) if c == open => quote = None,
+            _ => word.get_or_insert_default().push(c),
+        }
+    }
+    ensure!(quote.is_none(), "a quote is not closed");
+    words.extend(word);
+    Ok(words)
+}

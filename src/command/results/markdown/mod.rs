@@ -1,0 +1,174 @@
+//! Renders Markdown as HTML. A command such as `netsplit lab paxos_ballot` becomes a link to its run, or shows the run.
+
+mod call;
+mod front_matter;
+mod raw_html;
+
+pub(crate) use call::Call;
+
+use super::document::{attribute, document_in, escaped};
+use super::url;
+use front_matter::FrontMatter;
+use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// The place of a reference to a file or a run.
+#[derive(Clone, Copy)]
+pub(crate) struct Reference {
+    pub(crate) line: usize,
+    /// Whether the page shows the target, and does not just link to it.
+    pub(crate) is_embedded: bool,
+}
+
+/// Gives the references of a text their addresses. A reference without one becomes plain text.
+pub(crate) trait Addresses {
+    fn of_file(&mut self, url: &str, reference: Reference) -> Option<String>;
+    /// Is called for each code span.
+    fn of_run(&mut self, code: &str, reference: Reference) -> Option<String>;
+}
+
+/// A text as HTML.
+pub(crate) struct Rendered {
+    title: String,
+    language: String,
+    pub(crate) body: String,
+}
+
+impl Rendered {
+    pub(crate) fn document(&self) -> String {
+        document_in(&self.language, &self.title, &self.body)
+    }
+}
+
+/// Renders a text. `name` is its title if it has no other.
+pub(crate) fn render(name: &str, markdown: &str, addresses: &mut dyn Addresses) -> Rendered {
+    let (front, text) = FrontMatter::split(&markdown.replace("\r\n", "\n").replace('\r', "\n"));
+    let mut events = parse(&text);
+    let heading = add_anchors(&mut events);
+
+    let mut body = String::new();
+    if let (Some(title), None) = (&front.title, &heading) {
+        body = format!("<h1>{}</h1>\n", escaped(title));
+    }
+    html::push_html(&mut body, with_addresses(&text, events, addresses).into_iter());
+
+    Rendered {
+        title: front.title.or(heading).unwrap_or_else(|| name.to_string()),
+        language: front.language.unwrap_or_else(|| "en".to_string()),
+        // These scroll sideways, which needs the focus on a keyboard.
+        body: body.replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">"),
+    }
+}
+
+type Events<'t> = Vec<(Event<'t>, Range<usize>)>;
+
+/// Parses a text. A block of HTML is one event, because tags and comments can span lines.
+fn parse(text: &str) -> Events<'_> {
+    let options = Options::ENABLE_TABLES | Options::ENABLE_FOOTNOTES | Options::ENABLE_STRIKETHROUGH;
+    let mut events = Events::new();
+    for (event, source) in Parser::new_ext(text, options).into_offset_iter() {
+        match (events.last_mut(), event) {
+            (Some((Event::Html(block), _)), Event::Html(line)) => *block = format!("{block}{line}").into(),
+            (_, event) => events.push((event, source)),
+        }
+    }
+    events
+}
+
+/// Gives the headings the anchors that code hosts give them, and returns the first heading of the top level.
+fn add_anchors(events: &mut Events<'_>) -> Option<String> {
+    let (mut title, mut taken) = (None, BTreeSet::new());
+    let mut rest = &mut events[..];
+    while let [(event, _), later @ ..] = rest {
+        if let Event::Start(Tag::Heading { id, level, .. }) = event {
+            let inside = later.iter().map_while(|(event, _)| match event {
+                Event::End(TagEnd::Heading(_)) => None,
+                Event::Text(text) | Event::Code(text) => Some(&**text),
+                _ => Some(""),
+            });
+            let heading: String = inside.collect();
+
+            let words = heading.to_lowercase().replace(' ', "-");
+            let anchor = words.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), "");
+            let mut anchors =
+                [anchor.clone()].into_iter().chain((1..).map(|number| format!("{anchor}-{number}")));
+            *id = anchors.find(|anchor| taken.insert(anchor.clone())).map(Into::into);
+            title = title.or((*level == HeadingLevel::H1).then_some(heading));
+        }
+        rest = later;
+    }
+    title
+}
+
+/// Resolves all references. A run is embedded if its command is a whole paragraph, or the first one after `**Watch**`.
+fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addresses) -> Vec<Event<'t>> {
+    let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
+    let of_file = |addresses: &mut dyn Addresses, url: &str, reference| match url::is_external(url) {
+        true => Some(url.to_string()),
+        false => addresses.of_file(url, reference),
+    };
+
+    let (mut resolved, mut runs) = (Vec::new(), Vec::new());
+    let (mut paragraph, mut is_watched) = ("", false);
+    // For each link or image around the event, whether it has an address.
+    let mut links: Vec<bool> = Vec::new();
+    for (mut event, source) in events {
+        let line = 1 + line_ends.partition_point(|end| *end < source.start);
+        let source = text[source].trim();
+        match &mut event {
+            Event::Start(Tag::Paragraph) => paragraph = source,
+            Event::Start(Tag::Strong) => is_watched |= source.trim_matches(['*', '_', ':']) == "Watch",
+            Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => links.push(true),
+            Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
+                let address =
+                    of_file(addresses, dest_url, Reference { line, is_embedded: source.starts_with('!') });
+                links.push(address.is_some());
+                let Some(address) = address else { continue };
+                *dest_url = address.into();
+            }
+            Event::End(TagEnd::Link | TagEnd::Image) => {
+                let Some(true) = links.pop() else { continue };
+            }
+            Event::Html(html) | Event::InlineHtml(html) => {
+                let mut address = |url: &str, lines: usize| {
+                    of_file(addresses, url, Reference { line: line + lines, is_embedded: false })
+                };
+                *html = raw_html::with_addresses(html, &mut address).into();
+            }
+            Event::Code(code) if links.is_empty() => {
+                let is_embedded = is_watched || source == paragraph;
+                if let Some(address) = addresses.of_run(code, Reference { line, is_embedded }) {
+                    let (address, code) = (attribute(&address), attribute(code));
+                    runs.extend(is_embedded.then(|| frame(&address, &code)));
+                    is_watched = false;
+                    event =
+                        Event::InlineHtml(format!("<a href=\"{address}\"><code>{code}</code></a>").into());
+                }
+            }
+            Event::End(TagEnd::Paragraph | TagEnd::Heading(_) | TagEnd::Table) => {
+                resolved.push(event);
+                resolved.append(&mut runs);
+                (paragraph, is_watched) = ("", false);
+                continue;
+            }
+            // The items of a tight list have no paragraphs.
+            Event::End(TagEnd::Item) => {
+                resolved.append(&mut runs);
+                is_watched = false;
+            }
+            _ => {}
+        }
+        resolved.push(event);
+    }
+    resolved
+}
+
+/// Returns the frame that shows a run. Both arguments are HTML.
+fn frame(address: &str, command: &str) -> Event<'static> {
+    let html = format!(
+        "<figure class=\"run\"><iframe src=\"{address}\" loading=\"lazy\" title=\"The run of {command}\"></iframe>\n\
+         <figcaption><a href=\"{address}\">Open this run on a page of its own</a></figcaption></figure>\n"
+    );
+    Event::Html(html.into())
+}

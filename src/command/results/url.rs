@@ -1,0 +1,61 @@
+//! The addresses in lessons, and the paths that they stand for. Paths have `/` on all systems.
+
+/// Returns whether an address names no file: it has a scheme or a host, or stays on its page.
+pub(crate) fn is_external(url: &str) -> bool {
+    // One letter is a drive of Windows.
+    let is_scheme =
+        |it: &str| it.len() > 1 && it.chars().all(|c| c.is_ascii_alphanumeric() || "+-.".contains(c));
+    url.starts_with("//")
+        || split(url).0.is_empty()
+        || url.split_once(':').is_some_and(|(it, _)| is_scheme(it))
+}
+
+/// Splits an address before its query or fragment.
+pub(crate) fn split(url: &str) -> (&str, &str) {
+    url.split_at(url.find(['?', '#']).unwrap_or(url.len()))
+}
+
+/// Percent-encodes a path or a value.
+pub(crate) fn encoded(text: &str) -> String {
+    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._/".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
+}
+
+/// Decodes a path. As in browsers, a `%` without two hexadecimal digits stands for itself.
+pub(crate) fn decoded(url: &str) -> String {
+    let mut parts = url.split('%');
+    let mut bytes = Vec::from(parts.next().unwrap_or_default());
+    for part in parts {
+        let digits = part.get(..2).filter(|digits| !digits.starts_with('+'));
+        let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        bytes.push(byte.unwrap_or(b'%'));
+        bytes.extend(part.bytes().skip(if byte.is_some() { 2 } else { 0 }));
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// Resolves a path that occurs in `page`. Returns `None` if it is absolute or leaves the root.
+pub(crate) fn joined(page: &str, path: &str) -> Option<String> {
+    if path.starts_with(['/', '\\']) || path.get(1..2) == Some(":") {
+        return None;
+    }
+
+    let mut parts: Vec<&str> = page.split('/').collect();
+    parts.pop();
+    for part in path.split(['/', '\\']) {
+        match part {
+            "" | "." => {}
+            ".." => _ = parts.pop()?,
+            _ => parts.push(part),
+        }
+    }
+    Some(parts.join("/"))
+}
+
+/// Returns the address of `path` as seen from `page`, which works wherever the site is.
+pub(crate) fn relative(page: &str, path: &str) -> String {
+    "../".repeat(page.matches('/').count()) + &encoded(path)
+}
