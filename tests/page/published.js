@@ -1,0 +1,59 @@
+// Follows docs/lessons.md as a teacher, and then uses the site as a student: `node published.js NETSPLIT EMPTY_DIRECTORY`.
+// The command must have its WebAssembly, as that of a wheel has.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { pathToFileURL } from "node:url";
+import { assertAccessible } from "./axe.js";
+import { start } from "./browser.js";
+
+const [netsplit, directory] = process.argv.slice(2).map((path) => resolve(path));
+
+function publish() {
+  const manual = readFileSync(new URL("../../docs/lessons.md", import.meta.url), "utf8");
+  for (const [, name, text] of manual.matchAll(/as `([\w.]+)`:\n\n```\w+\n(.*?)^```$/gms)) writeFileSync(join(directory, name), text);
+  for (const [, words] of manual.matchAll(/^netsplit (.* --(?:trace|out) .*)$/gm))
+    execFileSync(netsplit, words.split(" "), { cwd: directory, env: {} });
+}
+
+/**
+ * @param {import("playwright-core").Page} page
+ * @param {string} address
+ */
+async function study(page, address) {
+  await page.goto(address);
+  await assertAccessible(page);
+  assert.ok(await page.evaluate(() => document.images[0].naturalWidth), "the figure is missing");
+
+  const run = page.frameLocator("iframe");
+  await run.getByText("A proposer asks three acceptors").waitFor();
+  for (const [node, outcome] of Object.entries({ "acceptor-0": /proposer-0. was chosen/, "acceptor-1": /no value was chosen/i })) {
+    await run.locator(".head .name", { hasText: node }).click();
+    await run.getByRole("button", { name: /^Crash it/ }).click();
+    await run.locator("#changes", { hasText: node }).waitFor();
+    await run.locator("#outcome", { hasText: outcome }).waitFor();
+    console.log(`${address}, after the crash of ${node}: ${await run.locator("#outcome strong").textContent()}`);
+  }
+  await run.getByText("✓ Solved with 2 changes").waitFor();
+}
+
+publish();
+const browser = await start();
+const server = spawn("python3", ["-u", "-m", "http.server", "--bind", "127.0.0.1", "0"], {
+  cwd: directory,
+  stdio: ["ignore", "pipe", "ignore"],
+});
+try {
+  const [line] = await once(createInterface(server.stdout), "line");
+  const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
+  await study(page, `http://127.0.0.1:${/port (\d+)/.exec(line)?.[1]}/site/`);
+  await study(page, pathToFileURL(join(directory, "site/index.html")).href);
+} finally {
+  server.kill();
+  await browser.close();
+}
