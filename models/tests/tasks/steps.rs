@@ -31,18 +31,37 @@ fn steps_that_do_not_fit_the_run_are_refused() {
     let crash = shipped("paxos_crash");
     let other_value = error(&crash, "mistake=ignores_accepted_values");
     assert!(other_value.starts_with("paxos_crash.toml:"), "{other_value}");
-    assert!(other_value.contains("the next event is \"acceptor-0 receives Accept(n4@1.n4)"), "{other_value}");
+    assert!(other_value.contains("closest event is \"acceptor-2 receives Accept(n4@1.n4)"), "{other_value}");
     assert!(error(&crash, "network.delay=11ms").contains("at 0.011s"));
     assert!(error(&crash, "duration=90ms").ends_with("the run has no further event"));
+}
 
-    let edited =
-        |from: &str, to: &str| Portable { text: crash.text.replacen(from, to, 1), ..shipped("paxos_crash") };
-    let first = "receives Prepare(1.n3) from proposer-0 at 0.01s";
-    assert!(captioned(&edited(first, "receives Prepare"), &[]).is_ok());
-    assert!(captioned(&edited(first, "receives Prep"), &[]).is_err());
-    assert!(
-        error(&edited("{ acceptor =", "{ aceptor-0 ="), "seed=1").contains("did you mean \"acceptor-0\"?")
-    );
+/// Returns a run of twelve events, in four rounds, with these steps from line 7 on.
+fn ballot(steps: &[&str]) -> Portable {
+    let steps: String = steps.iter().map(|keys| format!("{{ caption = '', {keys} }},\n")).collect();
+    let head = "model = 'paxos'\nduration = '50ms'\nparameters = { acceptors = 3, proposers = 1 }\n\
+                network.delay = '10ms'\nstorage.sync_latency = '0ms'";
+    Portable { name: "ballot".to_string(), text: format!("{head}\nsteps = [\n{steps}]"), matrix: None }
+}
+
+#[test]
+fn a_step_ends_with_the_next_event_that_fits() {
+    assert_eq!(captioned(&ballot(&["events = ['acceptor-1 receives Accept']"]), &[]), Ok((8, 12)));
+    assert_eq!(captioned(&ballot(&["events = ['proposer-0 receives']"; 2]), &[]), Ok((5, 12)));
+}
+
+#[test]
+fn all_mistakes_in_steps_are_reported_at_once() {
+    let steps = [
+        ("events = ['acceptor-1 receives Prep']", "the closest event is \"acceptor-1 receives Prepare"),
+        ("events = ['acceptor-0 receives Accept', 'acceptor-0 receives Prepare']", "does not happen after"),
+        ("states = { aceptor-0 = '' }", "did you mean \"acceptor-0\"?"),
+    ];
+    let error = captioned(&ballot(&steps.map(|step| step.0)), &[]).expect_err("three mistakes");
+    assert_eq!(error.lines().count(), 3, "{error}");
+    for ((line, (_, problem)), number) in error.lines().zip(steps).zip(7..) {
+        assert!(line.starts_with(&format!("ballot.toml:{number}: ")) && line.contains(problem), "{line}");
+    }
 }
 
 #[test]

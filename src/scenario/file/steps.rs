@@ -7,7 +7,7 @@ use toml::Spanned;
 section! {
     /// An entry of `[[steps]]`.
     pub struct StepEntry {
-        /// All events since the last step, or their first words: `["broker receives Publish"]`.
+        /// The event that ends the step, after any others to check, or their first words: `["broker receives Publish"]`.
         #[serde(default)]
         pub events: Vec<Spanned<String>>,
         /// The caption, shown after these events. Required.

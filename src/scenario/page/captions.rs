@@ -3,36 +3,50 @@
 use super::lesson::role_of;
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
-use crate::file::steps::StepEntry;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use netsplit::node::NodeId;
 use netsplit::page::{Caption, Recording};
+use std::cmp::Reverse;
 
-/// Returns a caption for each step.
+/// Returns a caption for each step. A step ends with the last event that it lists, and may leave out those before.
 ///
 /// # Errors
-/// If the run does not begin with exactly the events of the steps, or lacks a node that they name.
+/// With a line for each event that the run does not have in this order, and for each unknown node.
 pub fn captions(scenario: &Scenario, recording: &Recording) -> Result<Vec<Caption>> {
-    let (mut actual, mut events) = (recording.events(), 0);
-    let caption = |step: &StepEntry| {
+    if scenario.content.steps.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let (events, names) = (Vec::from_iter(recording.events()), recording.names());
+    let (mut captions, mut mistakes, mut told) = (Vec::new(), Vec::new(), 0);
+    for step in &scenario.content.steps {
         for expected in &step.events {
-            let problem = match actual.next() {
-                Some(event) if begins_with(&event, expected.get_ref()) => continue,
-                Some(event) => format!("the next event is \"{event}\""),
-                None => "the run has no further event".to_string(),
-            };
-            return Err(scenario.error(expected.span(), format!("expected \"{expected}\", but {problem}")));
+            let (past, rest) = events.split_at(told);
+            match rest.iter().position(|event| begins_with(event, expected.get_ref())) {
+                Some(skipped) => told += skipped + 1,
+                None => {
+                    mistakes.push(scenario.error(expected.span(), missing(expected.get_ref(), past, rest)))
+                }
+            }
         }
-        events += step.events.len();
-        Ok(Caption {
-            events,
-            text: step.caption.clone(),
-            states: states(scenario, step, &recording.names())?,
-            question: step.question.clone(),
-            choices: step.choices.clone(),
-        })
-    };
-    scenario.content.steps.iter().map(caption).collect()
+
+        // A role sorts before the names of its nodes, so the state of a single node overrides that of its role.
+        let mut states = Vec::new();
+        for (key, state) in &step.states {
+            let is_meant = |node: &usize| [names[*node], role_of(names[*node])].contains(&&**key.get_ref());
+            let before = states.len();
+            states.extend((0..names.len()).filter(is_meant).map(|node| (NodeId::new(node), state.clone())));
+            if states.len() == before {
+                mistakes.push(scenario.error(key.span(), unknown("node", key.get_ref(), &names)));
+            }
+        }
+
+        let (text, question, choices) = (step.caption.clone(), step.question.clone(), step.choices.clone());
+        captions.push(Caption { events: told, text, states, question, choices });
+    }
+
+    ensure!(mistakes.is_empty(), "{}", Vec::from_iter(mistakes.iter().map(ToString::to_string)).join("\n"));
+    Ok(captions)
 }
 
 /// Compares whole words, so that `Accept` is not the beginning of `Accepted`.
@@ -40,16 +54,18 @@ fn begins_with(event: &str, words: &str) -> bool {
     event.strip_prefix(words).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
 }
 
-/// A role sorts before the names of its nodes, so the state of a single node overrides that of its role.
-fn states(scenario: &Scenario, step: &StepEntry, names: &[&str]) -> Result<Vec<(NodeId, String)>> {
-    let mut states = Vec::new();
-    for (key, state) in &step.states {
-        let is_meant = |node: &usize| [names[*node], role_of(names[*node])].contains(&&**key.get_ref());
-        let before = states.len();
-        states.extend((0..names.len()).filter(is_meant).map(|node| (NodeId::new(node), state.clone())));
-        if states.len() == before {
-            return Err(scenario.error(key.span(), unknown("node", key.get_ref(), names)));
+/// Explains why no event of `rest` is the expected one.
+fn missing(expected: &str, past: &[String], rest: &[String]) -> String {
+    let likeness = |event: &str| {
+        let words = expected.split(' ').zip(event.split(' '));
+        words.map(|(a, b)| a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count()).sum::<usize>()
+    };
+    let problem = match (past.last(), rest.iter().min_by_key(|event| Reverse(likeness(event)))) {
+        (Some(last), _) if past.iter().any(|event| begins_with(event, expected)) => {
+            format!("that does not happen after \"{last}\", which is listed before it")
         }
-    }
-    Ok(states)
+        (_, Some(closest)) => format!("the closest event is \"{closest}\""),
+        (_, None) => "the run has no further event".to_string(),
+    };
+    format!("expected \"{expected}\", but {problem}")
 }
