@@ -3,6 +3,7 @@
 use super::colour::{BLACK, Colour};
 use super::empty::Missing;
 use super::measure::Measure;
+use super::spot::Datum;
 use super::values::Unit;
 use crate::base::time::{Duration, Time, format_span, seconds};
 use crate::observe::metrics::Band;
@@ -53,6 +54,9 @@ impl Point {
     }
 }
 
+/// A datum with its place. The ends of the values are its extent.
+pub(super) type Link = (Point, Datum);
+
 /// How a series is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Mark {
@@ -85,11 +89,12 @@ pub(super) struct Series {
     pub points: Vec<Point>,
     /// The place of its panel, or `usize::MAX` for all.
     pub panel: usize,
+    pub links: Vec<Link>,
 }
 
 impl Series {
     pub fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
-        Series { name: name.into(), mark, colour, points, panel: 0 }
+        Series { name: name.into(), mark, colour, points, panel: 0, links: Vec::new() }
     }
 
     /// Returns a remark for the legend.

@@ -2,6 +2,7 @@
 
 use super::canvas::Canvas;
 use super::empty::Missing;
+use super::spot::Spot;
 use super::{pdf, raster, svg};
 use std::path::Path;
 use std::{fmt, fs, io};
@@ -20,6 +21,7 @@ pub struct Drawing {
     pub warnings: Vec<String>,
     pub(super) missing: Option<Missing>,
     pub(super) canvas: Canvas,
+    pub(super) spots: Vec<Spot>,
 }
 
 /// Begins the description of an SVG without data.
@@ -33,6 +35,12 @@ impl Drawing {
     #[doc(hidden)]
     pub fn needs(&self) -> Option<&'static str> {
         self.missing.map(Missing::needs)
+    }
+
+    /// Returns the points of a sweep's figure that can lead to runs, series by series.
+    #[doc(hidden)]
+    pub fn spots(&self) -> &[Spot] {
+        &self.spots
     }
 
     /// Returns the figure as an SVG document.

@@ -11,6 +11,7 @@ use super::empty::Missing;
 use super::formula::evaluate;
 use super::marks::{Area, sample};
 use super::reference::Source;
+use super::spot::Spot;
 use super::text::{EM, missing, shorten, text_width, wrap};
 use super::values::{Names, Size};
 use crate::observe::metrics::Band;
@@ -29,8 +30,8 @@ const PIECES: u32 = 400;
 /// Draws a chart. `title` is the default title.
 pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Result<Drawing, PlotError> {
     let mut warnings = Vec::new();
-    let canvas = paint(&mut chart, plot, title, &mut warnings);
-    let canvas = canvas.map_err(|why| PlotError::Invalid(format!("the figure `{name}`: {why}")))?;
+    let painted = paint(&mut chart, plot, title, &mut warnings);
+    let (canvas, spots) = painted.map_err(|why| PlotError::Invalid(format!("the figure `{name}`: {why}")))?;
     let texts = canvas
         .shapes
         .iter()
@@ -46,6 +47,7 @@ pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Re
         missing: chart.why_empty,
         warnings,
         canvas,
+        spots,
     })
 }
 
@@ -66,7 +68,12 @@ fn blank(plot: &Plot) -> Result<Canvas, String> {
     Ok(Canvas { size: (side(width), side(height)), points: (width, height), shapes: Vec::new() })
 }
 
-fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>) -> Result<Canvas, String> {
+fn paint(
+    chart: &mut Chart,
+    plot: &Plot,
+    title: &str,
+    warnings: &mut Vec<String>,
+) -> Result<(Canvas, Vec<Spot>), String> {
     let mut canvas = blank(plot)?;
     let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
@@ -123,6 +130,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
         let point = |at: f64| Point::new(at * x.unit, value(at).filter(|y| *y >= 0.0).unwrap_or(f64::NAN));
         chart.series[place].points = (0..=PIECES).map(at).filter(|at| *at >= 0.0).map(point).collect();
     }
+    let mut spots = Vec::new();
     for (place, panel) in chart.panels.iter().enumerate() {
         let lower = bottom - (panels - 1 - place as i32) * each;
         let area = area(lower - each + name, lower);
@@ -138,6 +146,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
         draw_axes(&mut canvas, &area, chart, &panel.shaded, widest);
         let is_here = |series: &&Series| series.panel == place || series.panel == usize::MAX;
         area.draw(&mut canvas, &Vec::from_iter(chart.series.iter().filter(is_here)));
+        spots.extend(area.spots(&chart.series, place, canvas.size));
     }
     warnings.extend(hidden(&chart.series, &area(top, bottom)));
     for ((value, _), lines) in x.ticks.iter().zip(&x_ticks) {
@@ -155,7 +164,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
     if let Some(why) = chart.why_empty {
         canvas.write(why.text(), TITLE, ((left + right) / 2, (top + bottom) / 2), Anchor::Middle);
     }
-    Ok(canvas)
+    Ok((canvas, spots))
 }
 
 /// Applies the keys that change series. Returns each formula with the place of its series, which has no points yet.

@@ -5,6 +5,7 @@ use super::canvas::{Anchor, Canvas, Pixel, Shape};
 use super::chart::{LINE, Mark, Point, Series};
 use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
 use super::labels::{self, Rect};
+use super::spot::Spot;
 use super::text::{EM, shorten, text_width};
 use std::collections::BTreeMap;
 
@@ -46,6 +47,22 @@ impl Area<'_> {
     /// Returns the pixel of a point, if the area includes it.
     pub fn place(&self, point: &Point) -> Option<Pixel> {
         Some(self.shares(point.x.middle, point.y.middle)).filter(is_inside).map(|shares| self.pixel(shares))
+    }
+
+    /// Returns the visible links of the series in a panel, on a canvas of this size.
+    pub fn spots(&self, all: &[Series], panel: usize, (width, height): Pixel) -> Vec<Spot> {
+        let mut spots = Vec::new();
+        for (index, series) in all.iter().enumerate().filter(|(_, series)| series.panel == panel) {
+            let is_visible = |point| series.mark == Mark::Bar || self.place(point).is_some();
+            for (Point { x, y, .. }, datum) in series.links.iter().filter(|(point, _)| is_visible(point)) {
+                let [(left, bottom), (right, top)] =
+                    [0, 1].map(|end| self.pixel(self.shares(x.ends[end], y.ends[end])));
+                let edges = [(left, width), (top, height), (right, width), (bottom, height)];
+                let edges = edges.map(|(edge, side)| f64::from(edge) / f64::from(side));
+                spots.push(Spot { edges, series: index, datum: datum.clone() });
+            }
+        }
+        spots
     }
 
     /// Returns the path through the points at the heights `y`, with more points where it crosses an edge.

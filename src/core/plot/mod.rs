@@ -28,6 +28,7 @@ mod raster;
 mod reference;
 mod released;
 mod run;
+mod spot;
 mod svg;
 pub mod sweep;
 mod text;

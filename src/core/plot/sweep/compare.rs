@@ -128,8 +128,9 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             }
             Some(Point { x, y: runs.value(&y[place])?.into(), is_hollow: is_unreliable(runs) })
         };
-        let points =
-            settings.iter().filter(|runs| sweep.label(runs, it.along) == names[line]).filter_map(point);
+        let own = || settings.iter().filter(|runs| sweep.label(runs, it.along) == names[line]);
+        let links =
+            own().filter_map(|runs| sweep.link(runs, &y[place], extent(point(runs)?, it.kind))).collect();
         let parts = [names[line].clone(), if y.len() > 1 { y[place].label() } else { String::new() }];
         let name = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(", ");
         let (mark, colour) = match it.kind {
@@ -137,7 +138,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             _ if names.len() == 1 => (Mark::Joined(place, 0), line_colour(place, y.len())),
             _ => (Mark::Joined(line, place), line_colour(line, names.len())),
         };
-        series.push(Series::new(name, mark, colour, points.collect()));
+        series.push(Series { links, ..Series::new(name, mark, colour, own().filter_map(point).collect()) });
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
@@ -178,6 +179,14 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     Ok(Chart::new(x_axis, y_axis, series, csv))
 }
 
+/// Returns the room that the mark of a point takes, without its band.
+fn extent(Point { x, y: Value { middle, .. }, .. }: Point, kind: Kind) -> Point {
+    match kind {
+        Kind::Bars => Point::new(x, Value { middle, ends: [0.0, middle] }),
+        _ => Point::new(x.middle, middle),
+    }
+}
+
 /// Returns 1 if higher values of a measure are better, and else -1.
 fn direction(measure: &Measure) -> f64 {
     if measure.is_good() { 1.0 } else { -1.0 }
@@ -201,15 +210,13 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
         let stale =
             stale.map(|share| format!(": {} % stale reads", significant(share.median as f64 / 1e7, 2)));
         let (name, colour) = (sweep.label(runs, None), line_colour(index, sweep.settings.len()));
-        match runs.value(&x).zip(runs.value(&y)) {
-            Some((x, y)) => series.push(Series::new(
-                name + &stale.unwrap_or_default(),
-                Mark::Named,
-                colour,
-                vec![Point::new(x, y)],
-            )),
-            None => notes.push(Series::note(name + ": no value")),
-        }
+        let Some(point) = runs.value(&x).zip(runs.value(&y)).map(|(x, y)| Point::new(x, y)) else {
+            notes.push(Series::note(name + ": no value"));
+            continue;
+        };
+        let links = [&x, &y].into_iter().filter_map(|it| sweep.link(runs, it, extent(point, Kind::Points)));
+        let name = name + &stale.unwrap_or_default();
+        series.push(Series { links: links.collect(), ..Series::new(name, Mark::Named, colour, vec![point]) });
     }
     let all = Vec::from_iter(
         series
@@ -264,7 +271,8 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
             }
             (text, scale_colour(0.5 + (share - 0.5) * direction(&measure)))
         });
-        series.push(Series::new(text, Mark::Cell, colour, vec![Point::new(x, y)]));
+        let links = Vec::from_iter(sweep.link(runs, &measure, Point::new(x, y)));
+        series.push(Series { links, ..Series::new(text, Mark::Cell, colour, vec![Point::new(x, y)]) });
     }
     let [x, y] = [across, 1 - across].map(|key| sweep.keys[key].categories().0);
     let signs = [
@@ -309,7 +317,11 @@ pub(super) fn distributions(sweep: &SweepData, measure: &Measure) -> Chart {
             None if is_recovery => format!("{}: no recovery", sweep.label(runs, None)),
             None => format!("{}: {}", sweep.label(runs, None), runs.why_no_latency()),
         };
-        series.push(Series::new(name, Mark::Line(LINE, 0), line_colour(index, count), points));
+        let links = sweep.links_by_rank(runs, measure, &points);
+        series.push(Series {
+            links,
+            ..Series::new(name, Mark::Line(LINE, 0), line_colour(index, count), points)
+        });
         csv += &rows;
     }
 

@@ -23,6 +23,12 @@ pub struct Key {
 }
 
 impl Key {
+    /// Returns whether its values reach a real program as they are, such as arguments and variables.
+    #[doc(hidden)]
+    pub fn is_text_of_program(&self) -> bool {
+        self.name.starts_with("nodes.") && !self.name.ends_with(".count")
+    }
+
     /// Returns whether all values are numbers, durations or distributions, rather than names.
     pub(super) fn has_quantities(&self) -> bool {
         self.values.iter().all(|value| is_quantity(value))
@@ -55,7 +61,7 @@ impl Key {
             let value = plain(&value.replace('_', "").replace('µ', "u"));
             let (form, last) = value.rsplit_once(' ').unwrap_or(("", &value));
             // For a program, `64m` is more often a size.
-            let is_size = self.name.starts_with("nodes.") && last.ends_with('m');
+            let is_size = self.is_text_of_program() && last.ends_with('m');
             let span = parse_span(last).ok().filter(|_| !is_size).map(|span| span.as_secs_f64());
             let number = percentage(last).or(last.parse().ok());
             numbers.push(span.or(number.filter(|number| number.is_finite()))?);

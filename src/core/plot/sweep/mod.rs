@@ -9,7 +9,10 @@ mod counts;
 mod data;
 mod durations;
 mod earlier;
+mod example;
+mod examples;
 mod groups;
+mod links;
 pub(super) mod model;
 mod over_time;
 mod pool;
@@ -23,6 +26,8 @@ pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
 pub use runs::Runs;
 pub use trend::Warning;
+#[doc(hidden)]
+pub use {super::spot::Datum, super::spot::Spot, example::Example, examples::Examples};
 
 use super::chart::{Caption, Chart};
 use super::colour::COLOURS;
@@ -63,8 +68,14 @@ impl SweepData<'_> {
         let mut chart = match it.grouping {
             Some(grouping) => {
                 let (key, groups) = self.divide(grouping, it.plot.only.as_ref())?;
-                let keys = &[self.keys, &[key]].concat();
-                SweepData { title: self.title, keys, settings: groups.iter().collect() }.chart(&it)?
+                let keys = &[self.keys, std::slice::from_ref(&key)].concat();
+                let mut chart =
+                    SweepData { title: self.title, keys, settings: groups.iter().collect() }.chart(&it)?;
+                for (_, datum) in chart.series.iter_mut().flat_map(|series| &mut series.links) {
+                    datum.group = Some((grouping, key.values[datum.setting % key.values.len()].clone()));
+                    datum.setting /= key.values.len();
+                }
+                chart
             }
             None => self.chart(&it)?,
         };

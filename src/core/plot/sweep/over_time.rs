@@ -65,7 +65,8 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
                 quantity == "rate" || *measure == Measure::StaleReads && y.iter().any(Measure::is_good);
             has_gap |= !all.is_empty() && covered < Time::ZERO + runs.duration && !is_explained;
             let points = steps(all.iter().map(|step| (step.from, step.to, step.value.into())));
-            series.push(Series { panel, ..Series::new("", Mark::Line(LINE, 0), GREY, points) });
+            let links = sweep.links_over_time(runs, measure, &all);
+            series.push(Series { panel, links, ..Series::new("", Mark::Line(LINE, 0), GREY, points) });
         }
         let mut name = undivided.label(setting[0], None);
         if series[panel * names.len()..].iter().all(|line| line.points.is_empty()) && !name.is_empty() {

@@ -29,7 +29,7 @@ pub struct Runs {
     /// The length of the longest run, if its start-up has made it longer than `duration`.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
     pub(super) longest: Option<Duration>,
-    window: Option<Duration>,
+    pub(super) window: Option<Duration>,
     count: u64,
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) pooled: Pooled,

@@ -1,0 +1,66 @@
+//! The points of a sweep's figure, with the values that they stand for. The page of the sweep links them to runs.
+
+use super::grouping::Grouping;
+use super::measure::Measure;
+use crate::base::time::Time;
+use std::ops::Range;
+
+/// One value in a figure or a table.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Datum {
+    /// The index of its setting.
+    pub setting: usize,
+    /// The measure.
+    pub measure: Measure,
+    /// The value in billionths.
+    pub value: u64,
+    /// Its interval, if it is a value over time.
+    pub period: Option<Range<Time>>,
+    /// Whether the period has several windows, of which the worst has this value.
+    pub is_worst: bool,
+    /// Whether it is one of many points along a line. These accept an example within 1 %, so that few seeds serve them all.
+    pub is_on_line: bool,
+    pub(super) group: Option<(Grouping, String)>,
+    /// The types of operation that it is about, unless it is about all.
+    pub(super) types: Option<Vec<String>>,
+}
+
+impl Datum {
+    /// Creates a value of all operations over whole runs.
+    pub fn new(setting: usize, measure: Measure, value: u64) -> Datum {
+        Datum {
+            setting,
+            measure,
+            value,
+            period: None,
+            is_worst: false,
+            is_on_line: false,
+            group: None,
+            types: None,
+        }
+    }
+
+    /// Returns the name of its measure, after that of its group.
+    pub fn label(&self) -> String {
+        let measure = match self.measure {
+            Measure::SmallerSide | Measure::LargerSide => {
+                format!("availability on the {}", self.measure.label())
+            }
+            _ => self.measure.label(),
+        };
+        self.group.iter().map(|(_, group)| format!("{group}, ")).chain([measure]).collect()
+    }
+}
+
+/// A datum at its place in a figure.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Spot {
+    /// The left, top, right and bottom edge, as fractions of the figure. Only bars, cells and steps have an extent.
+    pub edges: [f64; 4],
+    /// The index of its series.
+    pub series: usize,
+    /// The value.
+    pub datum: Datum,
+}

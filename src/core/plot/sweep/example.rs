@@ -1,0 +1,189 @@
+//! Chooses the example for a value of a figure, and describes it.
+
+use super::counts::{coarse, rounded};
+use super::examples::{Ending, Examples, Facts, Sample, Subject, magnitude};
+use super::groups::{SIDES, STAGES};
+use crate::base::node::NodeId;
+use crate::base::time::{Duration, Time, format_span};
+use crate::observe::metrics::gauge_label;
+use crate::plot::chart::significant;
+use crate::plot::grouping::Grouping;
+use crate::plot::measure::Measure;
+use crate::plot::spot::Datum;
+use std::fmt;
+use std::ops::Range;
+
+/// One in billionths.
+const ONE: u64 = 1_000_000_000;
+
+/// A part of a run that shows what a value means. It prints as a sentence.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Example {
+    /// The seed of the run.
+    pub seed: u64,
+    /// The client, if it is an operation.
+    pub client: Option<NodeId>,
+    /// Its interval. That of an operation is from the invocation to the outcome.
+    pub during: Range<Time>,
+    subject: Subject,
+    value: u64,
+}
+
+impl Example {
+    /// Returns a run from its start.
+    pub fn run(seed: u64) -> Example {
+        Example { seed, client: None, during: Time::ZERO..Time::MAX, subject: Subject::Run, value: 0 }
+    }
+
+    /// Returns whether it is an operation that went wrong.
+    pub fn is_anomaly(&self) -> bool {
+        matches!(self.subject, Subject::Operation(it, _) if !it.is_served() || it.is_stalled || it.is_stale == Some(true))
+    }
+}
+
+impl Datum {
+    /// Restricts it to the messages of a queue, from their publication to their processing.
+    #[must_use]
+    pub fn of_processing(self) -> Datum {
+        Datum { group: Some((Grouping::Stage, STAGES[1].to_string())), ..self }
+    }
+}
+
+impl Examples {
+    /// Returns the lowest seed.
+    pub fn first_seed(&self) -> Option<u64> {
+        self.samples.get(&Subject::Run)?.values().next().map(|Sample(seed, ..)| *seed)
+    }
+
+    /// Returns the best example for a value, if any fits.
+    pub fn find(&self, datum: &Datum) -> Option<Example> {
+        let period = datum.period.as_ref().map(|period| period.start.as_nanoseconds() / self.period);
+        let slots = (period.unwrap_or(0), 0)..=(period.unwrap_or(u64::MAX), u64::MAX);
+        let fitting =
+            self.samples.iter().filter_map(|(subject, all)| Some((rank(subject, datum)?, subject, all)));
+        let candidates = fitting.flat_map(|(rank, subject, all)| {
+            all.range(slots.clone()).filter_map(move |(_, sample @ Sample(.., value))| {
+                Some((distance(*value, datum)?, rank, *sample, subject))
+            })
+        });
+        let (.., Sample(seed, from, client, value), subject) = candidates.min()?;
+
+        let to = match subject {
+            Subject::Operation(..) | Subject::Recovery => from.after(value),
+            Subject::Count(_) if from == Time::ZERO => Time::MAX,
+            _ => from.after(self.period),
+        };
+        let client = matches!(subject, Subject::Operation(..)).then(|| NodeId::new(client));
+        Some(Example { seed, client, during: from..to, subject: subject.clone(), value })
+    }
+}
+
+/// Returns the drawbacks of a subject as an example, the worst first, or `None` if it is not one.
+fn rank(subject: &Subject, datum: &Datum) -> Option<[bool; 3]> {
+    match (subject, &datum.measure) {
+        (Subject::Recovery, Measure::Recovery) => datum.group.is_none().then_some([false; 3]),
+        (Subject::Gauge(own), Measure::Gauge(name)) | (Subject::Count(own), Measure::Count(name)) => {
+            (own == name).then_some([false; 3])
+        }
+        (Subject::Operation(facts, groups), _)
+            if is_counted(*facts, groups, datum) && shows(*facts, datum) =>
+        {
+            Some([facts.is_stalled && facts.is_served(), facts.is_carried, facts.is_drained])
+        }
+        _ => None,
+    }
+}
+
+/// Returns whether an operation is among those from which a value was computed.
+fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
+    let wanted = |grouping: Grouping| match (grouping, &datum.measure, &datum.group) {
+        (.., Some((own, name))) if *own == grouping => Some(name.as_str()),
+        (Grouping::Side, Measure::SmallerSide, _) => Some(SIDES[0]),
+        (Grouping::Side, Measure::LargerSide, _) => Some(SIDES[1]),
+        (Grouping::Stage, ..) => Some(STAGES[0]),
+        _ => None,
+    };
+    let is_member =
+        Grouping::ALL.iter().zip(groups).all(|(it, own)| wanted(*it).is_none_or(|name| name == own));
+    let is_selected =
+        datum.types.as_ref().is_none_or(|types| types.contains(&groups[Grouping::Operation as usize]));
+
+    // Totals leave out the warm-up, and those of a side are about the time of its partition.
+    let is_in_total = facts.is_measured && (facts.is_in_partition || wanted(Grouping::Side).is_none());
+    is_member && is_selected && (datum.period.is_some() || is_in_total)
+}
+
+/// Returns whether an operation shows what a value says. If any operation went wrong, it must be one of these.
+fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
+    let is_outage = !facts.is_served() || facts.is_stalled;
+    match measure {
+        Measure::Recovery | Measure::Gauge(_) | Measure::Count(_) => false,
+        Measure::Latency | Measure::Mean | Measure::Percentile(_) => facts.has_latency(),
+        Measure::StaleReads => facts.is_stale == Some(*value > 0),
+        Measure::Refused => (facts.ending == Ending::Refused) == (*value > 0),
+        Measure::Errors => (facts.ending == Ending::Error) == (*value > 0),
+        Measure::Unanswered => matches!(facts.ending, Ending::Late | Ending::Unanswered) == (*value > 0),
+        Measure::LongestOutage => is_outage == (*value > 0),
+        Measure::Throughput if *value == 0 => facts.ending != Ending::Ok || facts.is_stalled,
+        Measure::Throughput => matches!(facts.ending, Ending::Ok | Ending::Late),
+        Measure::Load | Measure::Messages | Measure::Syncs => true,
+        _ if *value < ONE => is_outage,
+        _ => facts.is_served(),
+    }
+}
+
+/// Returns how far the value of a sample is from that of a datum, or `None` if it is too far.
+fn distance(value: u64, datum: &Datum) -> Option<u64> {
+    let round = if datum.is_on_line { coarse } else { rounded };
+    let apart = round(value).abs_diff(round(datum.value));
+    match datum.measure {
+        Measure::Percentile(_) => (value.abs_diff(datum.value) <= datum.value / 100).then_some(apart),
+        // No operation needs to be near a mean.
+        Measure::Mean | Measure::Recovery => Some(apart),
+        Measure::Gauge(_) => Some(magnitude(value).abs_diff(magnitude(datum.value)))
+            .filter(|_| (value > 0) == (datum.value > 0)),
+        Measure::Count(_) => ((value > 0) == (datum.value > 0)).then_some(0),
+        _ => Some(0),
+    }
+}
+
+impl fmt::Display for Example {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Range { start, end }, took) =
+            (&self.during, format_span(Duration::from_nanos(rounded(self.value))));
+        match (&self.subject, self.client) {
+            (Subject::Operation(facts, groups), Some(client)) => {
+                let kind = match groups[Grouping::Operation as usize].as_str() {
+                    "" | "unnamed" => "an operation",
+                    kind => kind,
+                };
+                let ending = words(*facts, groups[Grouping::Stage as usize] == STAGES[1]);
+                let beyond = if facts.is_drained { ", beyond the end of the run" } else { "" };
+                write!(f, "{client} invoked {kind} at {start}. It {ending} after {took}{beyond}.")
+            }
+            (Subject::Recovery, _) => write!(f, "After the fault at {start}, the next success took {took}."),
+            (Subject::Gauge(name), _) => {
+                let mean = significant(self.value as f64 / 1e9, 3);
+                write!(f, "From {start} to {end}, “{}” has a mean of {mean} in this run.", gauge_label(name))
+            }
+            (Subject::Count(name), _) => write!(f, "This run counts {} for “{name}”.", self.value / ONE),
+            _ => f.write_str("The first run of this setting, from its start."),
+        }
+    }
+}
+
+fn words(facts: Facts, is_of_processing: bool) -> &'static str {
+    match facts.ending {
+        Ending::Ok | Ending::Late if is_of_processing => "was processed",
+        Ending::Unanswered if is_of_processing => "was not yet processed",
+        Ending::Late if facts.is_stale == Some(true) => "missed its deadline, and returned a stale value",
+        Ending::Late => "missed its deadline, and succeeded",
+        Ending::Ok if facts.is_stale == Some(true) => "returned a stale value",
+        Ending::Ok if facts.is_stalled => "stalled during a fault, and succeeded",
+        Ending::Ok => "succeeded",
+        Ending::Refused => "was correctly refused",
+        Ending::Error => "failed with an error",
+        Ending::Unanswered => "had no answer",
+    }
+}

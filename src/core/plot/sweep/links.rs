@@ -1,0 +1,58 @@
+//! Ties the points of a sweep's charts to the values that they stand for.
+
+use super::data::SweepData;
+use super::examples::period;
+use super::runs::{Runs, Step};
+use crate::base::time::Time;
+use crate::plot::chart::{Link, Point, Value};
+use crate::plot::measure::Measure;
+use crate::plot::spot::Datum;
+
+impl SweepData<'_> {
+    fn datum(&self, runs: &Runs, measure: &Measure, value: u64) -> Datum {
+        let setting = self.settings.iter().position(|other| std::ptr::eq(*other, runs));
+        let datum = Datum::new(setting.expect("the runs are of this sweep"), measure.clone(), value);
+        Datum { types: runs.pooled.method.types.clone(), ..datum }
+    }
+
+    /// Ties a point to a measure over whole runs.
+    pub(super) fn link(&self, runs: &Runs, measure: &Measure, point: Point) -> Option<Link> {
+        Some((point, self.datum(runs, measure, runs.value(measure)?.median)))
+    }
+
+    /// Returns a link for each period of a line over time, at the height of its worst step.
+    pub(super) fn links_over_time(&self, runs: &Runs, measure: &Measure, steps: &[Step]) -> Vec<Link> {
+        let length = period(runs.duration, runs.window.unwrap_or_default());
+        let index = |step: &Step| step.from.as_nanoseconds() / length;
+        let link = |steps: &[Step]| {
+            let values = steps.iter().map(|step| step.value.median);
+            let value = if measure.is_good() { values.min() } else { values.max() }?;
+            let from = Time::from_nanoseconds(index(&steps[0]) * length);
+            let to = from.after(length).min(Time::ZERO + runs.longest.unwrap_or(runs.duration));
+
+            let ends = [from.as_seconds(), to.as_seconds()];
+            let point = Point::new(Value { middle: ends[0].midpoint(ends[1]), ends }, value as f64 / 1e9);
+            let datum = self.datum(runs, measure, value);
+            Some((
+                point,
+                Datum { period: Some(from..to), is_worst: steps.len() > 1, is_on_line: true, ..datum },
+            ))
+        };
+        steps.chunk_by(|a, b| index(a) == index(b)).filter_map(link).collect()
+    }
+
+    /// Returns a link at every fifth percentile of a cumulative distribution, and more in its tail.
+    pub(super) fn links_by_rank(&self, runs: &Runs, measure: &Measure, line: &[Point]) -> Vec<Link> {
+        let link = |rank: f64| {
+            let height = rank / 100.0 * line.last()?.y.middle;
+            let seconds = line.iter().find(|point| point.y.middle >= height - 1e-12)?.x.middle;
+            let measure =
+                if *measure == Measure::Recovery { Measure::Recovery } else { Measure::Percentile(rank) };
+            let datum = self.datum(runs, &measure, (seconds * 1e9).round() as u64);
+            // The figure states these two with their digits.
+            let is_on_line = ![Measure::P50, Measure::P99].contains(&measure);
+            Some((Point::new(seconds, height), Datum { is_on_line, ..datum }))
+        };
+        (0..100).step_by(5).map(f64::from).chain([98.0, 99.0, 99.9, 100.0]).filter_map(link).collect()
+    }
+}
