@@ -74,7 +74,7 @@ export const ofActions = (exported) => ({
 
     await reopen(page, /duration/);
     await shows(page, "#outcome", "chosen in ballot 2");
-    await page.getByRole("button", { name: "the run lasts 550ms" }).click();
+    await page.getByRole("button", { name: "the run lasts 550 ms" }).click();
     await shows(page, "#outcome", "no value was chosen");
     await page.getByRole("button", { name: "Undo" }).click();
     await shows(page, "#outcome", "chosen in ballot 2");
@@ -88,6 +88,7 @@ export const ofActions = (exported) => ({
     await page.keyboard.press("Enter");
     await shows(page, "#outcome", "no value was chosen");
 
+    assert.equal(await page.locator("#changes [role=note]").count(), 0, "a caveat without a violation");
     await act(page, "proposer-0", "Propose in a new ballot");
     await shows(page, "#outcome", "chosen in ballot 2");
     await act(page, "proposer-0", "Run 500 ms longer");
@@ -116,9 +117,9 @@ export const ofActions = (exported) => ({
   async "the other subjects take requests"(page) {
     const paxos = page.url();
     for (const [scenario, node, requests, outcome] of /** @type {const} */ ([
-      ["queue_message", "producer-0", ["Publish a message", "Publish a message"], /3 of 3|all 3/i],
+      ["queue_message", "producer-0", ["Publish a message", "Publish a message"], /3 of 3/],
       ["two_phase_commit_transaction", "client-0", ["Send a request"], /2 transactions/],
-      ["store_write", "client-1", ["Write key 0", "Read key 0"], /2 reads/],
+      ["store_write", "client-1", ["Write key 0", "Read key 0"], /4 of 4/],
     ])) {
       await page.goto(paxos);
       await openScenario(page, scenario);
@@ -130,18 +131,18 @@ export const ofActions = (exported) => ({
   async "a node that is down offers nothing, and its request is marked"(page) {
     const lines = "seed 1\ncrash n3 at 0.0001s\nrequest n3 (propose in a new ballot) at 0.005s";
     await openScenario(page, "paxos_late", `#${new URLSearchParams({ case: lines })}`);
-    await shows(page, "#changes", "proposer-0 is asked to propose in a new ballot at 5ms (no effect");
+    await shows(page, "#changes", "proposer-0 is asked to propose in a new ballot at 5 ms (no effect");
     await openMenu(page, "proposer-0");
     await shows(page, "#menu", "No requests or timers while it is down");
   },
 
   async "a violation after an early timer has a caveat"(page) {
-    await openScenario(page, "paxos_crash", "#set=mistake%3Dignores_accepted_values");
-    await shows(page, "#changes", "Changed:");
-    assert.equal(await page.locator("#changes [role=note]").count(), 0);
-    for (let step = 0; step < 3; step++) await page.keyboard.press("ArrowRight");
-    await act(page, "proposer-1", "Fire timer Begin");
-    await shows(page, "#changes [role=note]", "this need not be a bug");
+    // The failure detector is correct, but its timeout makes it suspect a member that is up.
+    await openScenario(page, "heartbeat_nemesis");
+    await page.keyboard.press("Home");
+    await act(page, "monitor", "Fire timer member-0");
+    await shows(page, "#verdict", "Violated");
+    await shows(page, "#changes [role=note]", "need not be a bug");
   },
 
   async "a longer run keeps the faults of its nemesis"(page) {

@@ -18,8 +18,8 @@ import { addedLines, isManual, linesOf, rebased, timedFault } from "./case.js";
 const MIN_EXTENSION = 500e6;
 
 const EARLY_TIMER =
-  "A timer ran out early, as if its clock were wrong. Protocols that rely on time, such as leases, guarantee nothing then: " +
-  "this need not be a bug.";
+  "A timer ran out early, as if its clock were wrong. If this protocol relies on time, as leases and failure detectors do, " +
+  "the failure need not be a bug.";
 
 /** Keeps the versions of a run, from the one that was opened to the last change. */
 export class Changes {
@@ -244,23 +244,23 @@ export class Changes {
       return removable(label, () => this.edit(next), `${title}: ${withNames(run, line)}`);
     };
     const isEarly = (/** @type {string} */ line) => line.startsWith("fire ") && !isLost(line);
-    const isTimeBent = Boolean(run.violation || run.prices.all.length || this.error) && added.some(isEarly);
+    const isTimeBent = Boolean(run.violation || this.error) && added.some(isEarly);
     const settingChip = (/** @type {string} */ setting) => {
       const text = setting.replaceAll('"', "");
       return isDuration(setting)
-        ? removable(text.replace("duration=", "the run lasts "), () => this.setDuration(this.ownDuration), `Remove this: ${text}`)
+        ? removable(text.replace(/duration=([\d.]*)/, "the run lasts $1\u00a0"), () => this.setDuration(this.ownDuration), `Remove this: ${text}`)
         : element("code", { title: setting }, text);
     };
     keepingFocus(this.bar, () =>
       fill(
         this.bar,
+        isTimeBent && element("strong", { role: "note" }, EARLY_TIMER),
         element("span", {}, isBusy ? "Running…" : "Changed:"),
         ...settings.map(settingChip),
         ...added.map((line) => chip(line, without(line), "Remove this")),
         ...removed.map((line) => element("s", {}, chip(line, `${text}\n${line}`, "Restore this"))),
         !added.length && !removed.length && !settings.length && `seed ${run.json.seed}`,
         this.error && element("strong", { class: "bad", role: "alert" }, this.error),
-        isTimeBent && element("span", { role: "note" }, EARLY_TIMER),
         element(
           "span",
           { class: "group" },

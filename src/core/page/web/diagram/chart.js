@@ -47,7 +47,7 @@ export function drawFaults(plot) {
 function drawPartitions({ pen, view, x, left, right, lanes }) {
   const { run, shown, colours } = view;
   const { spells } = run;
-  const partitions = spells.filter(({ kind }) => kind === "partition");
+  const partitions = spells.filter(({ kind, isOneLink }) => kind === "partition" && !isOneLink);
   for (const node of shown.lanes) {
     const lane = lanes[node];
     // Partitions are in the order of their beginnings. Where they overlap, the lane is shaded once.

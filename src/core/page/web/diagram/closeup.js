@@ -233,7 +233,7 @@ function drawArrowsDown({ pen, view, arrows, y }) {
 }
 
 /**
- * Draws timers and syncs. A timer that begins an operation has the name of the operation.
+ * Draws timers, manual requests and syncs. One that begins an operation has the name of the operation.
  * @param {Closeup} closeup
  * @param {Labels} labels
  */
@@ -251,12 +251,14 @@ function drawSteps(closeup, labels) {
     if (lane === undefined) continue;
     pen.context.globalAlpha = trace && !trace.steps.has(step) ? 0.15 : 1;
     if (isHit(view, step)) pen.dot(lane, y, 13, "transparent", colours.bad, 2.4);
-    if (kind[row] === ROW.synced || kind[row] === ROW.fired) labels.take(lane - 5, y - 5, 10, 10);
+    const isOwnMove = kind[row] === ROW.fired || recording.faults[row]?.kind === "request";
+    if (kind[row] === ROW.synced || isOwnMove) labels.take(lane - 5, y - 5, 10, 10);
     if (kind[row] === ROW.synced) pen.box(lane - 4.5, y - 4.5, 9, 9, colours.ink);
-    if (kind[row] === ROW.fired) {
+    if (isOwnMove) {
       const operation = upTo(operations.row, first[step + 1] - 1) - 1;
       const invokes = operation >= 0 && operations.row[operation] > row;
-      const whole = invokes ? labelOf(recording, operations, operation).split(":")[0] : captionOf(view) ? "timer" : texts[text[row]];
+      const cause = kind[row] === ROW.fault ? "request" : captionOf(view) ? "timer" : texts[text[row]];
+      const whole = invokes ? labelOf(recording, operations, operation).split(":")[0] : cause;
       const name = pen.shortened(whole, closeup.each * 0.72, 13);
       // The name is on the side to which the step sends nothing, or else above.
       const sent = arrows

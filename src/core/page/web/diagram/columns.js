@@ -53,7 +53,7 @@ export function drawColumns(closeup, labels) {
   const partitions = run.spells.filter(
     ({ kind, from }) => kind === "partition" && (!trace?.isAlone || trace.steps.has(from)),
   );
-  for (const spell of partitions) drawPartition(closeup, spell, labels);
+  for (const spell of partitions) (spell.isOneLink ? drawCutLink : drawPartition)(closeup, spell, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
     // Beside states in words, bars say nothing new, and the colour of a refused message would look like a change of state.
@@ -140,6 +140,30 @@ function drawDown(closeup, { kind, nodes, from, to }, labels) {
   if (width > each - 2 * COLUMN - 12 || !labels.take(side[node] < 0 ? edge - width : edge, middle - 9, width, 18))
     return;
   pen.text(name, edge, middle, { color: colours.ink, size: 14, weight: 600, align, halo: colours.ground });
+}
+
+/**
+ * Joins two lanes where their link is cut, and where it heals. A wall between them would seem to stop other messages, too.
+ * @param {Closeup} closeup
+ * @param {Spell} spell
+ * @param {Labels} labels
+ */
+function drawCutLink({ pen, view, x, y, head }, spell, labels) {
+  const { run, colours } = view;
+  const [one, other] = spell.nodes.map((node) => x[node]);
+  if (one === undefined || other === undefined) return;
+  const middle = (one + other) / 2;
+
+  const mark = (/** @type {number} */ step, /** @type {string} */ name) => {
+    const at = y(run.recording.first[step]);
+    if (at < head || at > pen.height) return;
+    pen.line([one, at, other, at], colours.fault, 2, [6, 4]);
+    const width = pen.measure(name, 13, 600);
+    if (!labels.take(middle - width / 2, at - 18, width, 16)) return;
+    pen.text(name, middle, at - 10, { color: colours.fault, size: 13, weight: 600, align: "center", halo: colours.ground });
+  };
+  mark(spell.from, "link cut");
+  if (spell.to >= 0) mark(spell.to, "link healed");
 }
 
 /**

@@ -30,6 +30,7 @@
  * @property {number[]} nodes the nodes that it concerns: of links, those of the smaller side
  * @property {number[][]} sides the two sides of links, or empty
  * @property {boolean} oneWay whether only links from the first side to the second are concerned
+ * @property {boolean} isOneLink whether it cuts the link between two nodes, which both reach others
  */
 
 /** The kinds of faults, each with the kind of its spell and the label of its bar. */
@@ -63,19 +64,29 @@ export function spellsOf(recording) {
   return begun.map((fault) => {
     const { row, end, sides, oneWay } = fault;
     const [kind, label] = FAULT_KINDS[/** @type {keyof typeof FAULT_KINDS} */ (fault.kind)];
+    const isOneLink = cutsOneLink(recording, fault);
     return {
       kind,
-      label: kind === "partition" && oneWay ? "one-way partition" : label,
+      label: isOneLink ? "cut link" : kind === "partition" && oneWay ? "one-way partition" : label,
       text: texts[text[row]],
       from: step[row],
       to: end < 0 ? -1 : step[end],
       begin: time[row],
       end: end < 0 ? recording.end : time[end],
-      nodes: sides.reduce((a, b) => (b.length < a.length ? b : a)),
+      nodes: isOneLink ? sides.flat() : sides.reduce((a, b) => (b.length < a.length ? b : a)),
       sides: sides.length > 1 ? sides : [],
       oneWay,
+      isOneLink,
     };
   });
+}
+
+/**
+ * @param {Recording} recording
+ * @param {Fault} fault
+ */
+export function cutsOneLink({ nodes }, { kind, sides, oneWay }) {
+  return kind === "partition" && !oneWay && sides.flat().length === 2 && nodes.length > 2;
 }
 
 /**

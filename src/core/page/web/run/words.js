@@ -1,8 +1,8 @@
 // Events of a run in plain English.
 
 import { brief, scalar, taken } from "./debug.js";
-import { faultOfCase } from "./faults.js";
-import { capitalized, counted, duration, exact, listed, nanoseconds, rounded } from "./format.js";
+import { cutsOneLink, faultOfCase } from "./faults.js";
+import { capitalized, counted, duration, listed, nanoseconds, rounded } from "./format.js";
 import { TIMERS, nameOf } from "./kinds.js";
 import { OUTCOME } from "./operations.js";
 import { ROW } from "./recording.js";
@@ -281,7 +281,7 @@ export function faultInWords({ recording }, fault) {
       return `${names(one)} resumes`;
     case "partition":
       if (isOneWay) return `a partition blocks messages ${links}`;
-      if (!isRest && one.length + other.length === 2) return `the link ${links} is cut`;
+      if (cutsOneLink(recording, fault)) return `the link ${links} is cut`;
       return isRest ? `${names(small)} ${are} cut off` : `a partition separates ${names(one)} from ${names(other)}`;
     case "slow":
       return `messages ${links} take ${rounded(amount)} longer`;
@@ -332,7 +332,8 @@ export function lineInWords(run, line) {
   const edit = /^(drop|delay|duplicate) n(\d+)>n(\d+)#\d+ \(([^)]*)\) ?(.*)$/.exec(line);
   const [, what, times] = /^(.*) at (.*)$/.exec(line) ?? [];
   const fault = what && faultOfCase(what);
-  if (fault) return `${faultInWords(run, fault)} at ${times.replace(/\S+s\b/g, (time) => exact(nanoseconds(time)))}`;
+  const inUnit = (/** @type {string} */ time) => `${nanoseconds(time) / run.unit.size}\u00a0${run.unit.name}`;
+  if (fault) return `${faultInWords(run, fault)} at ${times.replace(/\S+s\b/g, inUnit)}`;
   if (!edit) return withNames(run, line);
   const [, word, from, to, kind] = edit;
   const delay = rounded(edit[5]);
