@@ -17,6 +17,7 @@ use netsplit::check::driver::Driver;
 use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 /// `netsplit merge` runs on one machine, and searches for at most as long as so many seeds take.
 const SEARCHED_SEEDS: u64 = 10_000;
@@ -79,12 +80,13 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
             "netsplit: the other search strategies run for as long as {SEARCHED_SEEDS} of the seeds take"
         ));
     }
+    let page = OnceLock::new();
     let work = || {
         running::run(&shared, &Driver { turns: Driver::NO_TURNS, ..report.driver() }, &searched)?;
-        report.prepare(&shared);
+        report.prepare(&shared, &page);
         Ok(())
     };
-    interrupt::supervise(None, work, || report.conclude(&mut shared.lock()))
+    interrupt::supervise(None, work, || report.conclude(&mut shared.lock(), &page))
 }
 
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
@@ -102,7 +104,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
     finished.add_runs(&path, &mut rows)?;
     let mut out = figures::prepare(options.out.as_deref().unwrap_or(directory), &[], plan, &rows)?;
-    figures::add(&mut out, plan, &rows)?;
+    figures::draw(plan, &rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
     say_written(&out.finish()?);
     Ok(Exit::Success)
 }

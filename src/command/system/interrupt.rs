@@ -189,6 +189,14 @@ pub(crate) fn is_hurried() -> bool {
     happened() || TIME_LIMIT.get().is_some_and(TimeLimit::is_up)
 }
 
+/// Returns whether optional runs should end: at a signal, or a second after the time limit was noticed.
+pub(crate) fn is_nearly_cancelled() -> bool {
+    static NOTICED: OnceLock<Instant> = OnceLock::new();
+    happened()
+        || is_cancelled()
+        || is_hurried() && NOTICED.get_or_init(Instant::now).elapsed() > Duration::from_secs(1)
+}
+
 /// Returns whether runs may have been cut off, so that they mean nothing.
 pub(crate) fn is_cancelled() -> bool {
     CANCELLED.get().is_some()

@@ -342,8 +342,13 @@ impl Directory {
 
     /// Adds a page as `index.html`. [`Directory::finish`] then removes the results of earlier commands from the directory.
     pub(crate) fn add_page(&mut self, page: Page) -> Result<()> {
+        self.add_pages(page.to_files("index"))
+    }
+
+    /// Like [`Directory::add_page`], for the names and the texts of its files.
+    pub(crate) fn add_pages(&mut self, files: Vec<(String, String)>) -> Result<()> {
         self.has_page = true;
-        page.to_files("index").into_iter().try_for_each(|(name, page)| self.add(&name, page))
+        files.into_iter().try_for_each(|(name, page)| self.add(&name, page))
     }
 
     /// Adds the page of these runs of a scenario.

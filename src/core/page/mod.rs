@@ -68,21 +68,31 @@
 
 mod account;
 mod captions;
+mod excerpt;
 mod export;
 mod faults;
 mod json;
 mod lesson;
 mod measures;
 mod recording;
+#[cfg(feature = "plot")]
+mod sweep;
 
 use crate::judging::judge::{CUT, Checked, without_reason};
 #[doc(hidden)]
 pub use account::{Entry, EntryKind};
+#[doc(hidden)]
+pub use excerpt::Excerpts;
 pub use export::Format;
+#[cfg(feature = "plot")]
+pub(crate) use export::sequence;
 use json::Json;
 #[doc(hidden)]
 pub use lesson::{Caption, Moment, Point, Price, Task};
 pub use recording::Recording;
+#[cfg(feature = "plot")]
+#[doc(hidden)]
+pub use sweep::sweep_page;
 
 /// A run and what is known about it.
 #[derive(Clone, Debug, Default)]
@@ -267,6 +277,7 @@ const MODULES: &[&str] = &[
     include_str!("web/controls/account.js"),
     include_str!("web/run/states.js"),
     include_str!("web/run/causes.js"),
+    include_str!("web/run/excerpt.js"),
     include_str!("web/run/hues.js"),
     include_str!("web/run/messages.js"),
     include_str!("web/run/queues.js"),
@@ -288,6 +299,7 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/rows.js"),
     include_str!("web/diagram/closeup.js"),
     include_str!("web/diagram/glide.js"),
+    include_str!("web/view/sentence.js"),
     include_str!("web/diagram/heads.js"),
     include_str!("web/diagram/queues.js"),
     include_str!("web/diagram/arrows.js"),
@@ -297,7 +309,6 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/timeline.js"),
     include_str!("web/diagram/pointer.js"),
     include_str!("web/run/contrast.js"),
-    include_str!("web/view/sentence.js"),
     include_str!("web/diagram/verdict.js"),
     include_str!("web/diagram/stage.js"),
     include_str!("web/run/compare.js"),
@@ -327,12 +338,12 @@ const MODULES: &[&str] = &[
 ];
 
 /// Joins the modules to one script, which works in a page opened as a file. Comments and indentation are left out.
-fn script() -> String {
+fn script(modules: &[&str]) -> String {
     let is_comment = |line: &str| {
         let whole = line.starts_with("/*") && (line.ends_with("*/") || !line.contains("*/"));
         whole || line.starts_with("//") || line.starts_with('*')
     };
-    let lines = MODULES.iter().flat_map(|module| module.lines()).map(str::trim_start);
+    let lines = modules.iter().flat_map(|module| module.lines()).map(str::trim_start);
     let code = lines.filter(|line| !line.starts_with("import ") && !is_comment(line));
     code.flat_map(|line| [line.strip_prefix("export ").unwrap_or(line), "\n"]).collect()
 }
@@ -388,7 +399,7 @@ impl Page {
         ]);
         include_str!("web/index.html")
             .replace("/* style */", include_str!("web/style.css"))
-            .replace("/* script */", &script())
+            .replace("/* script */", &script(MODULES))
             .replace("/* data */", &data.0)
     }
 }

@@ -40,9 +40,9 @@ pub struct Recording {
     pub(super) inconclusive: Vec<Option<String>>,
     pub(super) hides_ids: bool,
     /// The texts of [minor](is_minor) messages and timers.
-    minor: BTreeSet<u32>,
+    pub(super) minor: BTreeSet<u32>,
     /// The rows of messages that were sent.
-    sent: BTreeMap<Address, usize>,
+    pub(super) sent: BTreeMap<Address, usize>,
     /// The rows of operations that were invoked.
     invoked: BTreeMap<(NodeId, u64), usize>,
     pub(super) end: Time,
@@ -194,7 +194,7 @@ impl Recording {
     }
 
     /// Like [`text`](Self::text), for a message or a timer.
-    fn text_of_event(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
+    pub(super) fn text_of_event(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
         let text = self.text(value);
         self.minor.extend(is_minor(value).then_some(text));
         self.with_ids.entry(text).or_insert_with(|| shortened(&format!("{value:?}"), LONGEST).into());

@@ -1,4 +1,4 @@
-//! The runs that follow a sweep: they confirm, save, shrink and trace its failures, and fill its page.
+//! The runs that follow a sweep: they confirm, save, shrink, trace and record its failures.
 
 use super::row::Failure;
 use super::state::{Shared, SweepResults};
@@ -7,18 +7,12 @@ use crate::results::failure::{save, save_and_shrink};
 use crate::system::terminal::{report, say_aside, warn};
 use crate::system::{interrupt, progress};
 use anyhow::Result;
-use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::Options as Search;
-use netsplit::check::tally::Status;
 use netsplit::judge::first_violated;
-use netsplit::page;
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::page::whole;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::runner::Runner;
 use std::collections::BTreeMap;
-
-/// The max number of rows without a failure from which the page of a sweep shows a run, for comparison.
-const MAX_COMPARED: usize = 4;
 
 /// A row whose failures are examined.
 struct Examination<'e> {
@@ -134,28 +128,6 @@ pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
     // This runs only programs, which a cancellation ends.
     if let Some(directory) = shared.lock().directory.as_mut().filter(|_| !interrupt::is_cancelled()) {
         report(keep(runner, &trial, directory));
-    }
-    Ok(())
-}
-
-/// Records a run of the first rows that have not failed, for the page.
-pub(super) fn record_passing(shared: &Shared) -> Result<()> {
-    let seed = shared.lock().plan.seeds.start;
-    let has_passed = |row: usize| {
-        let results = shared.lock();
-        results.verdicts(&results.rows[row]).status < Status::Failed
-    };
-
-    let passing =
-        shared.runners().into_iter().enumerate().filter(|(row, _)| has_passed(*row)).take(MAX_COMPARED);
-    for (row, runner) in passing.take_while(|_| !interrupt::happened() && !interrupt::is_cancelled()) {
-        let finished =
-            progress::during("recording a run", || runner.run(&Trial::of(seed), &Observe::OVERVIEW))?;
-        runner.scenario.absent_types(&finished.metrics).iter().for_each(|warning| warn(warning));
-        let run = whole(runner, &finished, seed, command(shared, row, seed), &warn)?;
-        if !interrupt::is_cancelled() {
-            shared.lock().rows[row].shown.push(page::Run { name: String::new(), ..run });
-        }
     }
     Ok(())
 }

@@ -17,13 +17,15 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     Directory::prepare(out, files, &Vec::from_iter(listed.iter().map(String::as_str).chain(presets)))
 }
 
-/// Adds the plots of the first scenario, or all suitable ones if it lists none, and returns them with the names of the other
-/// suitable ones. A figure that cannot be drawn is reported, and costs no other result.
-pub(crate) fn add(
-    directory: &mut Directory,
-    plan: &Plan,
-    rows: &[Row],
-) -> Result<(Vec<Drawing>, Vec<&'static str>)> {
+pub(crate) struct Figures {
+    pub(crate) drawn: Vec<Drawing>,
+    /// The names of the other suitable presets.
+    pub(super) others: Vec<&'static str>,
+}
+
+/// Draws the plots of the first scenario, or all suitable ones if it lists none. A figure that cannot be drawn is reported, and
+/// costs no other result.
+pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
     let has_title =
         plan.others.is_empty() || rows.iter().all(|row| row.runner.scenario.title() == scenario.title());
@@ -40,12 +42,12 @@ pub(crate) fn add(
     for (place, plot) in listed {
         match sweep.draw(&plot).context(place) {
             Ok(figure) if figures.contains(&figure) => {}
-            Ok(figure) => figures.push(directory.add_figure(&figure).map(|()| figure)?),
+            Ok(figure) => figures.push(figure),
             error => report(error),
         }
     }
     suitable.retain(|name| figures.iter().all(|figure| figure.name != *name));
-    Ok((figures, suitable))
+    Figures { drawn: figures, others: suitable }
 }
 
 /// Returns the runs of a row, with what figures need beyond their metrics.

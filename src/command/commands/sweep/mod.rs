@@ -7,6 +7,7 @@ mod cases;
 mod failures;
 pub(crate) mod figures;
 mod measured;
+mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod results;
@@ -31,11 +32,13 @@ use netsplit::check::tally::Extent;
 use netsplit::shrink::Options as Search;
 use netsplit::time::parse_span;
 use netsplit_scenario::models::Models;
+use page::SweepPage;
 use part::Progress;
 use plan::Plan;
 use results::ReportOptions;
 use saved::Saved;
 use state::{Shared, SweepResults};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The arguments of `netsplit sweep`.
@@ -89,29 +92,30 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let shared = Shared::new(plan, rows, directory);
     shared.lock().checkpoint = saved.transpose()?.map(|saved| (saved, progress));
 
+    let page = OnceLock::new();
     let work = || {
         running::run(&shared, &driver, &plan.seeds)?;
         match part {
             // Its failures can be replayed before the other parts are finished.
             Some(_) => self::report(failures::examine(&shared, Search { runs: 0, threads: 1 }, false)),
-            None => report.prepare(&shared),
+            None => report.prepare(&shared, &page),
         }
         Ok(())
     };
     interrupt::supervise(time, work, || match part {
         Some(part) => conclude_part(&mut shared.lock(), *part),
-        None => conclude(&mut shared.lock(), report),
+        None => conclude(&mut shared.lock(), report, &page),
     })
 }
 
 /// Reports a sweep, and keeps its runs if it can be resumed.
-fn conclude(results: &mut SweepResults, options: &ReportOptions) -> Exit {
+fn conclude(results: &mut SweepResults, options: &ReportOptions, page: &OnceLock<SweepPage>) -> Exit {
     let is_over = results.extent() == Extent::Whole;
     if !is_over {
         report(results.save());
     }
 
-    let exit = options.conclude(results);
+    let exit = options.conclude(results, page);
     match &results.checkpoint {
         Some((saved, progress)) if is_over && !has_lost_output() => saved.discard(progress),
         Some((saved, progress)) => saved.say_how_to_resume(progress),

@@ -13,6 +13,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::seeds::Part;
 use netsplit::check::tally::Tally;
 use netsplit::fingerprint::fingerprint;
+use netsplit::plot::sweep::Examples;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -60,6 +61,15 @@ struct Line<'r> {
     tally: &'r Tally,
     #[serde(flatten)]
     measured: &'r Measured,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    examples: Option<&'r Examples>,
+}
+
+/// The examples of a line. Those of finished sweeps and of earlier versions have none.
+#[derive(Deserialize)]
+struct SavedExamples {
+    #[serde(default)]
+    examples: Examples,
 }
 
 /// The keys of a scenario that no run depends on.
@@ -169,6 +179,10 @@ impl Progress {
             let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
             row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             row.merge(&tally, &parse(path, &line)?);
+            // The seeds of another engine may give other runs.
+            if let Some(examples) = row.examples.as_mut().filter(|_| self.sweep.engine == netsplit::ENGINE) {
+                examples.merge(parse::<SavedExamples>(path, &line)?.examples);
+            }
         }
         Ok(())
     }
@@ -178,7 +192,10 @@ impl Progress {
         serde_json::to_writer(&mut *writer, self)?;
         for row in rows {
             writer.write_all(b"\n")?;
-            serde_json::to_writer(&mut *writer, &Line { tally: &row.tally, measured: &row.measured })?;
+            serde_json::to_writer(
+                &mut *writer,
+                &Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() },
+            )?;
         }
         Ok(())
     }

@@ -184,13 +184,12 @@ fn vary(text: &str) -> Result<Key, String> {
         return Err(format!("the key or a value is empty; {EXPECTED}"));
     }
 
-    // The arguments and variables of programs are text.
-    let name = key.trim().to_string();
-    if name.starts_with("nodes.") && !name.ends_with(".count") {
-        return Ok(Key { name, values });
+    let key = Key { name: key.trim().to_string(), values };
+    if key.is_text_of_program() {
+        return Ok(key);
     }
-    let values: Vec<Vec<String>> = values.into_iter().map(expand).collect::<Result<_, _>>()?;
-    Ok(Key { name, values: values.concat() })
+    let values: Vec<Vec<String>> = key.values.into_iter().map(expand).collect::<Result<_, _>>()?;
+    Ok(Key { values: values.concat(), ..key })
 }
 
 /// Returns the whole numbers of a range such as `3..7`, with both ends. Any other value stands for itself.

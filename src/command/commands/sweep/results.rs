@@ -1,5 +1,6 @@
 //! The output of `sweep` and `merge`: its flags, the report, and the files.
 
+use super::page::SweepPage;
 use super::part::{FINISHED, Progress};
 use super::plan::Plan;
 use super::row::Row;
@@ -14,12 +15,9 @@ use crate::system::terminal::{report, say, warn};
 use anyhow::{Result, ensure};
 use netsplit::check::driver::{Driver, FailFast};
 use netsplit::check::seeds::Part;
-use netsplit::check::tally::Status;
-use netsplit::page::{self, Page};
-use netsplit::plot::Drawing;
 use netsplit::plot::sweep::SweepData;
-use netsplit_scenario::page::{page, shown};
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
 /// How `sweep` and `merge` explain and write their results.
 #[derive(clap::Args)]
@@ -65,8 +63,8 @@ impl ReportOptions {
         Driver { search_states: self.search_states, fail_fast: FailFast::None, ..driver }
     }
 
-    /// Makes the further runs that the output needs. An error in them costs no other result.
-    pub(crate) fn prepare(&self, shared: &Shared) {
+    /// Makes the further runs that the output needs, and begins the `page`. An error in them costs no other result.
+    pub(crate) fn prepare(&self, shared: &Shared, page: &OnceLock<SweepPage>) {
         let has_page = self.out.is_some();
         report(failures::examine(shared, self.shrink.search(&self.jobs), has_page));
 
@@ -76,12 +74,15 @@ impl ReportOptions {
         }
         report(failures::inspect(shared, self.logs));
         if has_page {
-            report(failures::record_passing(shared));
+            let results = shared.lock();
+            let page = page.get_or_init(|| SweepPage::new(&results));
+            drop(results);
+            page.record(shared, self.jobs.threads());
         }
     }
 
     /// Prints and writes the results, without any run.
-    pub(crate) fn conclude(&self, results: &mut SweepResults) -> Exit {
+    pub(crate) fn conclude(&self, results: &mut SweepResults, page: &OnceLock<SweepPage>) -> Exit {
         failures::rescue(results);
         let summary = summary::json(results);
         match self.json {
@@ -106,23 +107,27 @@ impl ReportOptions {
         }
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());
-        report(
-            results.directory.take().map(|directory| self.write(directory, results, &summary)).transpose(),
-        );
+        if let Some(directory) = results.directory.take() {
+            let page = page.get_or_init(|| SweepPage::new(results));
+            report(self.write(directory, results, page, &summary));
+        }
         results.status().into()
     }
 
     fn write(
         &self,
         mut directory: Directory,
-        results: &SweepResults,
+        results: &mut SweepResults,
+        page: &SweepPage,
         summary: &serde_json::Value,
     ) -> Result<()> {
-        let (figures, not_drawn) = figures::add(&mut directory, &results.plan, &results.rows)?;
-        directory.add_page(page_of(results, figures))?;
+        page.figures.drawn.iter().try_for_each(|figure| directory.add_figure(figure))?;
+        page.write(&mut directory, results)?;
         directory.add("sweep.csv", summary::csv(&results.rows))?;
         directory.add("summary.json", format!("{summary:#}\n"))?;
 
+        // Drawing figures again needs no examples, which would double the size of the file.
+        results.rows.iter_mut().for_each(|row| row.examples = None);
         let mut progress = Progress::new(&results.plan, &results.rows, Part::WHOLE)?;
         progress.finished = results.runs();
         progress.plots.clone_from(&self.plots.plot);
@@ -135,52 +140,9 @@ impl ReportOptions {
             summary::print_written(
                 results,
                 &written,
-                if self.plots.plot.is_empty() { &not_drawn } else { &[] },
+                if self.plots.plot.is_empty() { &page.figures.others } else { &[] },
             );
         }
         Ok(())
     }
-}
-
-/// Returns the page of a sweep: its figures, its failures, and then runs of the other rows.
-fn page_of(results: &SweepResults, figures: Vec<Drawing>) -> Page {
-    let mut rows = Vec::from_iter(&results.rows);
-    rows.sort_by_key(|row| row.failures.is_empty());
-
-    let mut runs = Vec::new();
-    for row in rows {
-        let values = Vec::from_iter(row.values.iter().map(|(_, value)| value.as_str())).join(", ");
-        for run in &row.shown {
-            let separator = if values.is_empty() || run.name.is_empty() { "" } else { ": " };
-            runs.push(page::Run { name: format!("{values}{separator}{}", run.name), ..run.clone() });
-        }
-    }
-    Page { figures: shown(figures), ..page(&results.rows[0].runner.scenario, about(results), runs) }
-}
-
-/// Returns the result of a sweep in a few sentences.
-fn about(results: &SweepResults) -> String {
-    let (rows, runs) = (&results.rows, results.runs());
-    let unjudged: u64 = rows.iter().map(|row| row.tally.unjudged()).sum();
-    let mut about = match results.status() {
-        Status::Passed if rows.iter().all(|row| row.tally.checks.is_empty()) => {
-            format!("{runs} runs without checks.")
-        }
-        Status::Passed if unjudged > 0 => {
-            format!("No check is violated in {runs} runs. In {unjudged} of them, some are inconclusive.")
-        }
-        Status::Passed => format!("All checks hold in all {runs} runs."),
-        _ => format!("{} of {runs} runs violate a check.", results.failing()),
-    };
-
-    if rows.iter().any(|row| row.searched().is_some()) {
-        about += " The search beside them has found a violation.";
-    }
-    if let Some(gap) = rows.iter().find_map(|row| results.verdicts(row).gaps.first().map(gaps::describe)) {
-        about += &format!(" Evidence is missing: {gap}.");
-    }
-    if !results.missing.is_empty() {
-        about += &format!(" Parts are missing: {}.", results.missing);
-    }
-    about
 }

@@ -13,7 +13,7 @@ use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
 use netsplit::judge::Checked;
 use netsplit::page;
-use netsplit::plot::sweep::{Key, Runs};
+use netsplit::plot::sweep::{Examples, Key, Runs};
 use netsplit::property::When;
 use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
@@ -31,11 +31,15 @@ pub(crate) struct Row {
     pub(crate) runner: &'static Runner,
     pub(crate) tally: Tally,
     pub(crate) measured: Measured,
+    /// The runs that the page leads to. `None` without `--out`.
+    pub(super) examples: Option<Examples>,
+    /// A warning for each type of operation that figures select, and the first run lacks.
+    pub(super) absent_types: Vec<String>,
     /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
     pub(super) failures: Vec<Failure>,
     /// The violations of seeds that do not count yet, and may never end, by seed.
     pub(super) pending: BTreeMap<u64, Vec<Checked>>,
-    /// The runs to show on the page of `--out`.
+    /// The failing runs to show on the page of `--out`.
     pub(super) shown: Vec<page::Run>,
     /// Whether there was no exhaustive search, because a process reads its clock.
     pub(super) is_timed_only: bool,
@@ -92,6 +96,8 @@ impl Plan {
                 values,
                 tally: runner.tally(),
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
+                examples: window.map(|window| Examples::new(content.duration, window)),
+                absent_types: Vec::new(),
                 runner: Box::leak(Box::new(runner)),
                 failures: Vec::new(),
                 pending: BTreeMap::new(),
@@ -111,6 +117,12 @@ impl Row {
                 self.pending.remove(&seed);
                 self.tally.merge(&run.tally);
                 self.measured.add(&run, self.runner.scenario.shown_types());
+                if let Some(examples) = &mut self.examples {
+                    examples.add(seed, &run.metrics, &run.counts);
+                    if examples.runs() == 1 {
+                        self.absent_types = self.runner.scenario.absent_types(&run.metrics);
+                    }
+                }
                 for violated in run.checks.iter().filter(|check| !check.holds()) {
                     self.add_failure(run.case(seed), violated.clone());
                 }

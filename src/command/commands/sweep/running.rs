@@ -3,12 +3,13 @@
 use super::row::Row;
 use super::state::{Shared, SweepResults};
 use crate::system::interrupt;
-use crate::system::terminal::{progress_bar, report, runs_bar, say_aside};
+use crate::system::terminal::{progress_bar, report, runs_bar, say_aside, warn};
 use anyhow::Result;
 use netsplit::check::driver::{Driver, Ending, Event, Job, Phase};
 use netsplit::check::experiment::{Reporting, Trial};
 use netsplit::check::report::ProgressLog;
 use netsplit_scenario::runner::{Finished, Observe};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -77,6 +78,9 @@ fn end(results: &mut SweepResults, ending: Ending) {
         let seeds = results.rows.iter().map(|row| row.tally.seeds).min().unwrap_or(0);
         results.plan.seeds.end = results.plan.seeds.start + seeds;
     }
+
+    let absent_types = BTreeSet::from_iter(results.rows.iter().flat_map(|row| &row.absent_types));
+    absent_types.into_iter().for_each(|warning| warn(warning));
 
     // Shrinking can take long, and may be killed.
     if results.checkpoint.as_ref().is_some_and(|(saved, _)| saved.path().is_some()) {

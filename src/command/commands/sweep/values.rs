@@ -24,50 +24,54 @@ pub(super) struct Stated {
 pub(super) const DETAIL: &str = "(detail)";
 
 impl Stated {
+    fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
+        Stated { label: label.to_string(), text: text_of(&measure), measure, is_of_processing: false, figure }
+    }
+
     /// Returns the measures of these rows, in the order of a table.
     pub(super) fn all(rows: &[Row]) -> Vec<Stated> {
-        let new = |label: &str, measure, text, figure| Stated {
-            label: label.to_string(),
-            measure,
-            is_of_processing: false,
-            text,
-            figure,
-        };
+        let new = Stated::new;
         let mut all = vec![
-            new("ok per second", Measure::Throughput, number, "throughput"),
-            new("invoked per second", Measure::Load, number, DETAIL),
-            new("mean", Measure::Mean, latency, DETAIL),
-            new("p50", Measure::P50, latency, "latency"),
-            new("p90", Measure::P90, latency, DETAIL),
-            new("p99", Measure::P99, latency, "latency"),
-            new(&format!("available{}", within(rows)), Measure::Availability, fraction, "availability"),
-            new("on smaller side", Measure::SmallerSide, fraction, "availability"),
-            new("on larger side", Measure::LargerSide, fraction, "availability"),
-            new("stale reads", Measure::StaleReads, fraction, "availability"),
-            new("longest outage", Measure::LongestOutage, latency, "availability"),
-            new("time served", Measure::TimeServed, fraction, DETAIL),
-            new("operations served", Measure::OperationsServed, fraction, DETAIL),
-            new("refused", Measure::Refused, fraction, "availability"),
-            new("errors", Measure::Errors, fraction, DETAIL),
-            new("late or unanswered", Measure::Unanswered, fraction, DETAIL),
-            new("time to recover", Measure::Recovery, latency, DETAIL),
-            new("messages per operation", Measure::Messages, number, DETAIL),
-            new("syncs per operation", Measure::Syncs, number, DETAIL),
+            new("ok per second", Measure::Throughput, "throughput"),
+            new("invoked per second", Measure::Load, DETAIL),
+            new("mean", Measure::Mean, DETAIL),
+            new("p50", Measure::P50, "latency"),
+            new("p90", Measure::P90, DETAIL),
+            new("p99", Measure::P99, "latency"),
+            new(&format!("available{}", within(rows)), Measure::Availability, "availability"),
+            new("on smaller side", Measure::SmallerSide, "availability"),
+            new("on larger side", Measure::LargerSide, "availability"),
+            new("stale reads", Measure::StaleReads, "availability"),
+            new("longest outage", Measure::LongestOutage, "availability"),
+            new("time served", Measure::TimeServed, DETAIL),
+            new("operations served", Measure::OperationsServed, DETAIL),
+            new("refused", Measure::Refused, "availability"),
+            new("errors", Measure::Errors, DETAIL),
+            new("late or unanswered", Measure::Unanswered, DETAIL),
+            new("time to recover", Measure::Recovery, DETAIL),
+            new("messages per operation", Measure::Messages, DETAIL),
+            new("syncs per operation", Measure::Syncs, DETAIL),
         ];
         if rows.iter().any(|row| row.measured.runs.value_of_processing(&Measure::Load).is_some()) {
             for measure in [Measure::Mean, Measure::P50, Measure::P99] {
                 all.push(Stated {
                     is_of_processing: true,
-                    ..new(&format!("{measure} to processing"), measure, latency, DETAIL)
+                    ..new(&format!("{measure} to processing"), measure, DETAIL)
                 });
             }
         }
         for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
         {
             let label = format!("{} (mean)", gauge_label(name));
-            all.push(new(&label, Measure::Gauge(name.to_string()), mean, "gauge"));
+            all.push(new(&label, Measure::Gauge(name.to_string()), "gauge"));
         }
         all
+    }
+
+    /// Returns what the models of these rows count.
+    pub(super) fn counts(rows: &[Row]) -> impl Iterator<Item = Stated> {
+        let names = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.counts.keys()));
+        names.into_iter().map(|name| Stated::new(name, Measure::Count(name.clone()), "counted"))
     }
 
     pub(super) fn value(&self, runs: &Runs) -> Option<OverSeeds> {
@@ -88,6 +92,21 @@ impl Stated {
             _ if self.is_of_processing => (format!("processing_{name}"), unit),
             _ => (name, unit),
         }
+    }
+}
+
+/// Returns the function that formats the values of a measure.
+pub(super) fn text_of(measure: &Measure) -> fn(u64) -> String {
+    match measure {
+        Measure::Latency
+        | Measure::Mean
+        | Measure::Percentile(_)
+        | Measure::LongestOutage
+        | Measure::Recovery => latency,
+        Measure::Throughput | Measure::Load | Measure::Messages | Measure::Syncs => number,
+        Measure::Gauge(_) => mean,
+        Measure::Count(_) => |billionths| (billionths / 1_000_000_000).to_string(),
+        _ => fraction,
     }
 }
 

@@ -56,6 +56,7 @@ export function createOverview(canvas, seek) {
       const from = x(recording.recorded);
       pen.hatch(from, 5, width - from, height - 10, colours.line);
     }
+    if (run.json.excerpt) pen.hatch(0, 5, x(run.json.excerpt.since), height - 10, colours.line);
     const places = new Set(Array.from(hits, (step) => Math.round(x(recording.time[recording.first[step]]))));
     for (const place of places) pen.box(place - 1, height - 7, 2, 5, colours.bad);
     if (view.isVeiled) pen.box(x(now), 0, width, height, colours.ground);

@@ -228,19 +228,20 @@ function drawPartingOf({ pen, view, x, bottom }, labels) {
 }
 
 /**
- * Covers the end of a run that was too long to record.
+ * Covers the time before an excerpt, or the end of a run that was too long to record.
  * @param {Plot} plot
  */
 function drawUnrecorded({ pen, view, x, left, right, top, bottom }) {
   const { run, colours } = view;
-  const { recorded, end } = run.recording;
-  const from = Math.max(left, x(recorded));
+  const { excerpt } = run.json;
+  const [begin, end] = excerpt ? [0, excerpt.since] : [run.recording.recorded, run.recording.end];
+  const from = Math.max(left, x(begin));
   const width = Math.min(right, x(end)) - from;
-  if (recorded >= end || width <= 0) return;
+  if (begin >= end || width <= 0) return;
   pen.box(from, top, width, bottom - top, colours.ground);
   pen.hatch(from, top, width, bottom - top, colours.rule);
-  const since = moment(recorded, run.unit);
-  const label = pen.fitting([`Not recorded after ${since}: the run continues`, "Not recorded"], width - 12, 14, 600);
+  const text = excerpt ? "Before the excerpt" : `Not recorded after ${moment(begin, run.unit)}: the run continues`;
+  const label = pen.fitting([text, "Not recorded"], width - 12, 14, 600);
   const style = { color: colours.ink, size: 14, weight: 600, align: /** @type {const} */ ("center"), halo: colours.ground };
   pen.text(label, from + width / 2, (top + bottom) / 2, style);
 }

@@ -71,6 +71,7 @@ import { statesOf } from "./states.js";
  * @property {string[]} [outcome]
  * @property {number} [outcomeAt]
  * @property {Point | null} [point]
+ * @property {import("./excerpt.js").ExcerptJson} [excerpt] The page of a sweep adds it.
  * @property {CaptionJson[]} [captions]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
  * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`

@@ -158,7 +158,7 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
     const index = nodes.findIndex((it) => it.name === name);
     if (index >= 0 && kind !== "event") weight[index] += kind === "fault" ? 1e15 : 1e13;
   }
-  if (trace?.isAlone !== false)
+  if (trace?.isAlone !== false || run.json.excerpt)
     for (const step of trace?.steps ?? run.violation?.causes ?? []) weight[node[first[step]]] += 1e9;
   const heaviest = [...lanes].sort(heavier).slice(0, Math.max(2, most));
   return heaviest.sort((a, b) => a - b);

@@ -1,6 +1,7 @@
 // What the reader sees: the run, the place of the cursor, and what is drawn. Functions here return changed views.
 
 import { consequencesOf, orderedWith, pathTo } from "../run/causes.js";
+import { markExample } from "../run/excerpt.js";
 import { shownOf } from "./filter.js";
 import { ROW, stepAt, upTo } from "../run/recording.js";
 import { limited, showing, whole } from "./time.js";
@@ -59,9 +60,9 @@ export function opened(run, page, earlier = null) {
   const causes = isLesson || hasAccount ? null : causesTrace(run);
   const folded = new Set(kinds.all.flatMap(({ isNoise, name }, which) => (isNoise && !point?.messages.includes(name) ? [which] : [])));
   const hidden = new Set([...absentNodes(run), ...besideThePoint(run)]);
-  const filter = { folded, hidden, trace: causes, order: null, earlier };
+  const filter = { folded, hidden, trace: causes ?? markExample(run), order: null, earlier };
   const isShort = steps <= SHORT || (causes !== null && run.json.name.endsWith("Shrunk"));
-  const from = point?.window[0];
+  const from = run.json.excerpt?.from ?? point?.window[0];
   const step = from ? stepAt(recording, from) : isLesson ? 0 : violation ? violation.step : isShort ? steps - 1 : (spells[0]?.from ?? 0);
   return {
     ...page,

@@ -1,0 +1,105 @@
+//! Runs seeds again to record the parts that the points of a page lead to.
+
+use super::points::Point;
+use crate::system::interrupt;
+use netsplit::check::experiment::Trial;
+use netsplit::page::{Excerpts, Run};
+use netsplit::time::Time;
+use netsplit_scenario::runner::Runner;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+/// More would not fit into the page.
+const MAX_EXCERPTS: usize = 1_000;
+/// An excerpt has at most as many rows as the viewer can tell apart.
+const MAX_ROWS: usize = 6_000;
+/// A run of real programs can take minutes.
+const MAX_PROGRAM_RUNS: usize = 4;
+/// Models repeat half as many runs as the sweep has, or this many if that is more.
+const MODEL_RUNS: usize = 40;
+
+/// An interval of a run.
+#[derive(Clone)]
+pub(super) struct Excerpt {
+    pub(super) row: usize,
+    pub(super) seed: u64,
+    pub(super) interval: Range<Time>,
+    /// The indices of the points whose examples it contains.
+    pub(super) points: Vec<usize>,
+    /// The run, once it is recorded.
+    pub(super) packed: Option<String>,
+}
+
+/// Returns the excerpts for these points, the most wanted first: those of totals, of anomalies, and then the rest.
+pub(super) fn plan(points: &[Point]) -> Vec<Excerpt> {
+    let mut order = Vec::from_iter(points.iter().enumerate());
+    order.sort_by_key(|(_, Point { datum, example, .. })| {
+        (datum.as_ref().is_some_and(|datum| datum.is_on_line), !example.is_anomaly(), example.seed)
+    });
+
+    let mut excerpts: Vec<Excerpt> = Vec::new();
+    for (index, Point { row, example, .. }) in order {
+        let Range { start, end } = example.during;
+        let margin = if end == Time::MAX {
+            Duration::ZERO
+        } else {
+            ((end - start) / 8).max(Duration::from_micros(10))
+        };
+        let interval = Time::ZERO + (start - Time::ZERO).saturating_sub(margin)..end + margin;
+
+        // A longer excerpt is no substitute: it may be full before the example begins.
+        let is_same = |it: &&mut Excerpt| (it.row, it.seed, &it.interval) == (*row, example.seed, &interval);
+        if let Some(excerpt) = excerpts.iter_mut().find(is_same) {
+            excerpt.points.push(index);
+        } else if excerpts.len() < MAX_EXCERPTS {
+            excerpts.push(Excerpt {
+                row: *row,
+                seed: example.seed,
+                interval,
+                points: vec![index],
+                packed: None,
+            });
+        }
+    }
+    excerpts
+}
+
+/// Returns the indices of the excerpts of each run that is worth repeating, after a sweep of so many `runs`.
+pub(super) fn by_run(excerpts: &[Excerpt], runs: u64, has_programs: bool) -> Vec<Vec<usize>> {
+    let mut all: BTreeMap<(u64, usize), Vec<usize>> = BTreeMap::new();
+    for (index, excerpt) in excerpts.iter().enumerate() {
+        all.entry((excerpt.seed, excerpt.row)).or_default().push(index);
+    }
+
+    let mut all = Vec::from_iter(all.into_values());
+    all.sort_by_key(|own| (Reverse(own.len()), own[0]));
+    all.truncate(if has_programs { MAX_PROGRAM_RUNS } else { MODEL_RUNS.max(runs as usize / 2) });
+    all
+}
+
+/// Runs a seed up to the end of its excerpts, and returns each one packed. Returns nothing if the command must end first.
+pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt]) -> Vec<Option<String>> {
+    let (seed, intervals) = (excerpts[0].seed, excerpts.iter().map(|excerpt| excerpt.interval.clone()));
+    let limit = intervals.clone().map(|interval| interval.end).max().unwrap_or_default();
+    let trial = Trial { limit, interrupted: Some(&interrupt::is_nearly_cancelled), ..Trial::of(seed) };
+
+    let mut observed = None;
+    let run = runner.experiment.run(&trial, &mut |sim| {
+        sim.detach_all();
+        observed = Some(sim.observe(Excerpts::new(intervals.clone(), MAX_ROWS)));
+    });
+    let Some((run, observed)) = run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled()) else {
+        return Vec::new();
+    };
+
+    let packed = |index| {
+        let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;
+        if runner.model.hides_ids() {
+            recording.hide_ids();
+        }
+        Some(Run { seed, recording, ..Run::default() }.packed())
+    };
+    (0..excerpts.len()).map(packed).collect()
+}

@@ -1,0 +1,194 @@
+//! The page of a sweep: its verdict, failures, figures and table, and excerpts of the runs that their points lead to.
+
+mod excerpts;
+mod points;
+
+use super::figures::{self, Figures};
+use super::row::Row;
+use super::state::{Shared, SweepResults};
+use super::values::method;
+use crate::results::gaps;
+use crate::system::output::Directory;
+use crate::system::{interrupt, progress};
+use anyhow::Result;
+use excerpts::Excerpt;
+use netsplit::check::seeds::in_parallel;
+use netsplit::check::tally::Status;
+use netsplit::page::{Page, sweep_page};
+use netsplit::plot::sweep::Examples;
+use netsplit_scenario::page::page;
+use points::{Point, Points};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Excerpts are left out to keep the page below this size.
+const MAX_BYTES: usize = 4_000_000;
+/// Failing runs get pages of their own if their JSON is longer than this, or after the first few.
+const LONGEST_FAILURE: usize = 200_000;
+const MAX_FAILURES: usize = 16;
+
+/// The parts of the page that take time. They can be written at any moment, with the excerpts so far.
+pub(crate) struct SweepPage {
+    pub(super) figures: Figures,
+    /// The JSON of the figures with their points.
+    linked: Vec<Value>,
+    table: Vec<Value>,
+    points: Vec<Point>,
+    notes: Vec<String>,
+    excerpts: Mutex<Vec<Excerpt>>,
+}
+
+impl SweepPage {
+    pub(super) fn new(results: &SweepResults) -> SweepPage {
+        let figures = figures::draw(&results.plan, &results.rows);
+        let (rows, first_seed) = (&results.rows, results.plan.seeds.start);
+        let mut points = Points { rows, first_seed, all: Vec::new(), notes: Vec::new() };
+        let (table, linked) = (points.table(), points.figures(&figures.drawn));
+        let Points { all: points, mut notes, .. } = points;
+
+        let known: u64 = rows.iter().flat_map(|row| &row.examples).map(Examples::runs).sum();
+        if known < results.runs() {
+            let earlier = results.runs() - known;
+            notes.push(format!("{earlier} runs were saved by another version, and give no examples."));
+        }
+        SweepPage { figures, linked, table, excerpts: Mutex::new(excerpts::plan(&points)), points, notes }
+    }
+
+    fn excerpts(&self) -> MutexGuard<'_, Vec<Excerpt>> {
+        self.excerpts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the excerpts, until a signal or the time limit ends that.
+    pub(super) fn record(&self, shared: &Shared, threads: usize) {
+        let (runners, planned) = (shared.runners(), self.excerpts().clone());
+        let has_programs = runners.iter().any(|runner| runner.model.runs_programs());
+        let runs = excerpts::by_run(&planned, shared.lock().runs(), has_programs);
+
+        let record = |run: u64| {
+            let indices = &runs[run as usize];
+            let own = Vec::from_iter(indices.iter().map(|index| &planned[*index]));
+            for (index, packed) in indices.iter().zip(excerpts::record(runners[own[0].row], &own)) {
+                self.excerpts()[*index].packed = packed;
+            }
+        };
+        progress::during("recording excerpts", || {
+            in_parallel(runs.len() as u64, threads, &|_| !interrupt::is_nearly_cancelled(), &record)
+        });
+    }
+
+    /// Adds `index.html`, and the pages of long failing runs.
+    pub(super) fn write(&self, directory: &mut Directory, results: &SweepResults) -> Result<()> {
+        let (failures, mut files) = failures(results);
+        let (points, runs) = self.described(results);
+        let mut data = json!({
+            "title": results.rows[0].runner.scenario.title(),
+            "about": about(results),
+            "hasPassed": results.status() == Status::Passed,
+            "failures": failures,
+            "figures": self.linked,
+            "table": self.table,
+            "method": method(&results.rows),
+            "notes": self.notes,
+            "points": points,
+            "runs": runs,
+            "wasCutShort": interrupt::is_nearly_cancelled(),
+            "excerpts": [],
+        });
+
+        let mut room = MAX_BYTES.saturating_sub(sweep_page(&data.to_string()).len());
+        let fitting = |Excerpt { interval, points, packed, .. }: &Excerpt| {
+            let packed = packed.as_ref()?;
+            let mut excerpt = json!({"since": interval.start, "points": points, "packed": ""});
+            room = room.checked_sub(excerpt.to_string().len() + packed.len() + ",".len())?;
+            excerpt["packed"] = json!(packed);
+            Some(excerpt)
+        };
+        data["excerpts"] = self.excerpts().iter().filter_map(fitting).collect();
+
+        files.insert(0, ("index.html".to_string(), sweep_page(&data.to_string())));
+        directory.add_pages(files)
+    }
+
+    /// Returns the JSON of the points, and of the runs that they refer to.
+    fn described(&self, results: &SweepResults) -> (Vec<Value>, Vec<Value>) {
+        let (mut points, mut runs, mut indices) = (Vec::new(), Vec::new(), BTreeMap::new());
+        for point @ Point { example, .. } in &self.points {
+            let row = &results.rows[point.row];
+            let run = *indices.entry((point.row, example.seed)).or_insert_with(|| {
+                let replay = results.plan.run_line(example.seed, &row.values);
+                runs.push(json!({"setting": row.settings(), "replay": replay}));
+                runs.len() - 1
+            });
+
+            let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
+            points.push(json!({
+                "run": run,
+                "label": point.label(),
+                "text": row.runner.names.scope(|| format!("{lack}{example}")),
+                "client": example.client.map(|client| client.index()),
+                "from": example.during.start,
+                "to": example.during.end,
+                "isAnomaly": example.is_anomaly(),
+            }));
+        }
+        (points, runs)
+    }
+}
+
+/// Returns the JSON of each row's failures, and the files of the runs that it does not contain.
+fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
+    let (mut failures, mut files, mut embedded) = (Vec::new(), Vec::new(), 0);
+    for row @ Row { runner, shown, .. } in results.rows.iter().filter(|row| !row.failures.is_empty()) {
+        let mut runs = Vec::new();
+        for run in shown {
+            let name = format!("{}, seed {}", run.name, run.seed);
+            if embedded < MAX_FAILURES && run.to_json().len() <= LONGEST_FAILURE {
+                embedded += 1;
+                runs.push(json!({"name": name, "packed": run.packed()}));
+            } else {
+                let file = format!("index-{}.html", files.len() + 2);
+                let links = vec![("The sweep".to_string(), "index.html".to_string())];
+                runs.push(json!({"name": name, "url": file}));
+                files.push((
+                    file,
+                    Page { links, ..page(&runner.scenario, row.settings(), vec![run.clone()]) }.to_html(),
+                ));
+            }
+        }
+
+        let checks = row.tally.checks.iter().filter_map(|check| row.failure_of(&check.name)).map(|failure| {
+            let finding = &failure.found.finding;
+            json!({"name": finding.check(), "how": finding.summary(), "replay": failure.replay(&results.plan, row)})
+        });
+        failures.push(json!({"setting": row.settings(), "checks": Vec::from_iter(checks), "runs": runs}));
+    }
+    (failures, files)
+}
+
+/// Returns the result of a sweep in a few sentences.
+fn about(results: &SweepResults) -> String {
+    let (rows, runs) = (&results.rows, results.runs());
+    let unjudged: u64 = rows.iter().map(|row| row.tally.unjudged()).sum();
+    let mut about = match results.status() {
+        Status::Passed if rows.iter().all(|row| row.tally.checks.is_empty()) => {
+            format!("{runs} runs without checks.")
+        }
+        Status::Passed if unjudged > 0 => {
+            format!("No check is violated in {runs} runs. In {unjudged} of them, some are inconclusive.")
+        }
+        Status::Passed => format!("All checks hold in all {runs} runs."),
+        _ => format!("{} of {runs} runs violate a check.", results.failing()),
+    };
+
+    if rows.iter().any(|row| row.searched().is_some()) {
+        about += " The search beside them has found a violation.";
+    }
+    if let Some(gap) = rows.iter().find_map(|row| results.verdicts(row).gaps.first().map(gaps::describe)) {
+        about += &format!(" Evidence is missing: {gap}.");
+    }
+    if !results.missing.is_empty() {
+        about += &format!(" Parts are missing: {}.", results.missing);
+    }
+    about
+}

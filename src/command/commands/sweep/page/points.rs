@@ -1,0 +1,121 @@
+//! The points of a sweep's figures and the cells of its table, each with its example.
+
+use crate::commands::sweep::row::Row;
+use crate::commands::sweep::values::{DETAIL, Stated, text_of, with_band};
+use netsplit::plot::sweep::{Datum, Example, Examples, OverSeeds};
+use netsplit::plot::{Drawing, Measure};
+use serde_json::{Value, json};
+
+/// These bound the size of the page without its excerpts.
+const MAX_ROWS: usize = 100;
+const MAX_SPOTS: usize = 4_000;
+
+pub(super) struct Point {
+    pub(super) row: usize,
+    /// `None` for the name of a row, which leads to its first run.
+    pub(super) datum: Option<Datum>,
+    pub(super) example: Example,
+    /// Whether the first run stands in for an example.
+    pub(super) lacks_example: bool,
+}
+
+/// Collects points. Figures and the table refer to them by index.
+pub(super) struct Points<'r> {
+    pub(super) rows: &'r [Row],
+    pub(super) first_seed: u64,
+    pub(super) all: Vec<Point>,
+    /// A sentence for each thing that is left out.
+    pub(super) notes: Vec<String>,
+}
+
+impl Point {
+    /// Returns the value in words: `p99 from 3s to 4s: 71ms`.
+    pub(super) fn label(&self) -> String {
+        let Some(datum) = &self.datum else { return "first run".to_string() };
+        let period = datum.period.as_ref().map(|period| format!(" from {} to {}", period.start, period.end));
+        let worst = if datum.is_worst { ", at worst" } else { "" };
+        format!(
+            "{}{}{worst}: {}",
+            datum.label(),
+            period.unwrap_or_default(),
+            text_of(&datum.measure)(datum.value)
+        )
+    }
+}
+
+impl Points<'_> {
+    fn add(&mut self, row: usize, datum: Option<Datum>) -> usize {
+        let examples = self.rows[row].examples.as_ref();
+        let example = examples.zip(datum.as_ref()).and_then(|(examples, datum)| examples.find(datum));
+        let lacks_example = datum.is_some() && example.is_none();
+        let first = Example::run(examples.and_then(Examples::first_seed).unwrap_or(self.first_seed));
+
+        self.all.push(Point { row, datum, example: example.unwrap_or(first), lacks_example });
+        self.all.len() - 1
+    }
+
+    pub(super) fn figures(&mut self, figures: &[Drawing]) -> Vec<Value> {
+        let mut shown = Vec::new();
+        for figure in figures.iter().filter(|figure| figure.why_empty.is_none()) {
+            let stride = (figure.spots().len() * figures.len()).div_ceil(MAX_SPOTS).max(1);
+            if stride > 1 {
+                self.notes
+                    .push(format!("In “{}”, one of every {stride} points leads to a run.", figure.name));
+            }
+
+            let spots = Vec::from_iter(figure.spots().iter().step_by(stride).map(|spot| {
+                let point = self.add(spot.datum.setting, Some(spot.datum.clone()));
+                let edges = spot.edges.map(|edge| (edge * 1e4).round() / 1e4);
+                json!({"point": point, "series": spot.series, "edges": edges})
+            }));
+            shown.push(json!({"name": figure.name, "svg": figure.svg(), "spots": spots}));
+        }
+        shown
+    }
+
+    /// Returns the columns of the table.
+    pub(super) fn table(&mut self) -> Vec<Value> {
+        let rows = &self.rows[..self.rows.len().min(MAX_ROWS)];
+        if rows.len() < self.rows.len() {
+            self.notes.push(format!(
+                "The table has the first {MAX_ROWS} of {} rows; sweep.csv has all.",
+                self.rows.len()
+            ));
+        }
+
+        let names = Vec::from_iter(rows.iter().enumerate().map(|(index, row)| {
+            let text = if row.values.is_empty() { row.runner.scenario.name.clone() } else { row.settings() };
+            json!({"text": text, "point": self.add(index, None)})
+        }));
+        let mut columns = vec![json!({"name": "setting", "cells": names})];
+        let failing = rows
+            .iter()
+            .map(|Row { tally, .. }| json!({"text": format!("{} of {}", tally.failing, tally.seeds)}));
+        columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
+
+        for stated in Stated::all(rows).into_iter().chain(Stated::counts(rows)) {
+            let cells = Vec::from_iter((0..rows.len()).map(|row| self.cell(row, &stated)));
+            if cells.iter().any(Option::is_some) {
+                columns
+                    .push(json!({"name": stated.label, "isDetail": stated.figure == DETAIL, "cells": cells}));
+            }
+        }
+        columns
+    }
+
+    fn cell(&mut self, row: usize, stated: &Stated) -> Option<Value> {
+        let measured = &self.rows[row].measured;
+        let value = match &stated.measure {
+            Measure::Count(name) => {
+                OverSeeds { median: measured.counts.get(name)?.saturating_mul(1_000_000_000), band: None }
+            }
+            _ => stated.value(&measured.runs)?,
+        };
+
+        let datum = Datum::new(row, stated.measure.clone(), value.median);
+        let point = self.add(row, Some(if stated.is_of_processing { datum.of_processing() } else { datum }));
+        Some(
+            json!({"text": (stated.text)(value.median), "withBand": with_band(Some(value), stated.text), "point": point}),
+        )
+    }
+}

@@ -1,0 +1,49 @@
+//! The page of a sweep, which opens its runs in an embedded trace viewer. `web/sweep/data.js` describes its JSON.
+
+use super::json::Json;
+use super::{Page, Run, script};
+use miniz_oxide::deflate::compress_to_vec_zlib;
+
+const MODULES: [&str; 6] = [
+    include_str!("web/view/dom.js"),
+    include_str!("web/sweep/data.js"),
+    include_str!("web/sweep/figure.js"),
+    include_str!("web/sweep/table.js"),
+    include_str!("web/sweep/dialog.js"),
+    include_str!("web/sweep/main.js"),
+];
+
+/// Returns the page with this JSON, as an HTML document that needs no other file.
+pub fn sweep_page(data: &str) -> String {
+    let mut viewer = Json::default();
+    viewer.text(&packed(&Page::default().to_html()));
+    include_str!("web/sweep/index.html")
+        .replace("/* style */", include_str!("web/sweep/style.css"))
+        .replace("/* script */", &script(&MODULES))
+        .replace("/* viewer */", &viewer.0)
+        .replace("/* data */", &data.replace('<', "\\u003c"))
+}
+
+impl Run {
+    /// Returns its JSON as the page of a sweep embeds it.
+    #[doc(hidden)]
+    pub fn packed(&self) -> String {
+        packed(&self.to_json())
+    }
+}
+
+/// Returns a text compressed with zlib, in Base64 without padding.
+fn packed(text: &str) -> String {
+    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    const LEVEL: u8 = 3;
+
+    let mut packed = String::new();
+    for bytes in compress_to_vec_zlib(text.as_bytes(), LEVEL).chunks(3) {
+        let bits =
+            bytes.iter().zip([16, 8, 0]).fold(0, |bits, (byte, shift)| bits | usize::from(*byte) << shift);
+        packed.extend(
+            [18, 12, 6, 0][..=bytes.len()].iter().map(|shift| char::from(DIGITS[bits >> shift & 63])),
+        );
+    }
+    packed
+}

@@ -1,0 +1,267 @@
+// Tests the page of a sweep. The oracle for an example is the trace of its replay line, which a shell runs as it is printed.
+//
+//   node sweep.js NETSPLIT [PATTERN]
+
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { inflateSync } from "node:zlib";
+import { assertAccessible } from "./axe.js";
+import { start } from "./browser.js";
+
+const netsplit = resolve(process.argv[2]);
+const directory = mkdtempSync(join(tmpdir(), "netsplit-sweep-"));
+const browser = await start();
+
+/** Only client-0 is on the smaller side. */
+const SPLIT = `model = "dynamo"
+description = "</script><b>split"
+duration = "4s"
+parameters = { replicas = 3, clients = 3, client = { arrivals = { open = { exponential = "100ms" } }, timeout = "200ms" } }
+network.delay = { uniform = ["5ms", "15ms"] }
+faults = [{ at = "1s", for = "2s", partition = [["replica-0", "client-0"], "rest"] }]
+`;
+writeFileSync(join(directory, "a split.toml"), SPLIT);
+const SMALL = "'a split.toml' --seeds 5..8 --search-states 0";
+
+function shell(line, status = 0) {
+  const ended = spawnSync("sh", ["-c", line], { cwd: directory, encoding: "utf8" });
+  assert.equal(ended.status, status, `${line}\n${ended.stdout}${ended.stderr}`);
+}
+
+const read = (file) => readFileSync(join(directory, file), "utf8");
+const dataOf = (out) => JSON.parse(/id="data">(.*?)<\/script>/s.exec(read(`${out}/index.html`))[1]);
+
+const errors = [];
+
+async function open(out, options = {}) {
+  const page = await browser.newPage({ viewport: { width: 1366, height: 768 }, ...options });
+  page.on("pageerror", (error) => errors.push(error.stack));
+  await page.goto(pathToFileURL(join(directory, out, "index.html")).href);
+  return page;
+}
+
+const traces = new Map();
+
+/** Runs a replay line, and returns its operations. */
+function operationsOf(replay) {
+  if (traces.has(replay)) return traces.get(replay);
+  shell(`${replay} --trace trace.jsonl`);
+  const [names, operations] = [new Map(), new Map()];
+  for (const line of read("trace.jsonl").trim().split("\n")) {
+    const { event, node, name, client, operation, value, outcome, nanoseconds } = JSON.parse(line);
+    const id = `op${String(client).replace("n", "")}.${operation}`;
+    if (event === "added") names.set(node, name);
+    if (event === "invoked") operations.set(id, { id, client: names.get(client), request: value, from: nanoseconds });
+    if (event === "responded")
+      operations.set(id, { to: nanoseconds, isOk: /^ok$/i.test(outcome), response: value, ...operations.get(id) });
+  }
+  traces.set(replay, [...operations.values()]);
+  return traces.get(replay);
+}
+
+/** Returns whether a write began after the one that a read returns had ended, and ended before the read began. */
+function isStale(read, operations) {
+  const key = ({ request }) => /key: (\d+)/.exec(request)[1];
+  const writes = operations.filter((it) => it.request.startsWith("Write") && key(it) === key(read));
+  const seen = writes.find(({ id }) => id === /op\d+\.\d+/.exec(read.response)?.[0]);
+  return writes.some(({ isOk, from, to }) => isOk && to <= read.from && (!seen || (seen.isOk && from >= seen.to)));
+}
+
+function nanoseconds(text) {
+  const [, number, unit] = /^([\d.]+)(\D+)$/.exec(text);
+  return Math.round(number * { s: 1e9, ms: 1e6, us: 1e3, µs: 1e3, ns: 1 }[unit]);
+}
+
+/** Asserts that the replay has the operation which a text describes, and that it fits the label. Returns the operation. */
+function verify({ label, text, replay }, minority = ["client-0"]) {
+  const expect = (holds, what) => assert.ok(holds, `${what}\n${label}\n${text}\n${replay}`);
+  const [, client, type, at, took] = /^(\S+) invoked (\w+) at (\S+)\. It .* after ([\d.]+[a-zµ]+)/.exec(text) ?? [];
+  const operations = operationsOf(replay);
+  const operation = operations.find((it) => it.client === client && it.from === nanoseconds(at));
+  expect(operation?.request.startsWith(type), "no such operation");
+
+  const [, from, to] = / from (\S+) to ([^:,]+)/.exec(label) ?? [];
+  if (from) expect(operation.from < nanoseconds(to) && (operation.to ?? Infinity) >= nanoseconds(from), "another window");
+  if (/ side/.test(label)) expect(minority.includes(client) === /smaller/.test(label), "the other side");
+  if (/(Read|Write), /.test(label)) expect(label.includes(type), "another type");
+  expect(/beyond the end/.test(text) === (operation.to === undefined), "another end");
+  if (operation.to === undefined) return operation;
+
+  const value = label.split(": ").at(-1);
+  const isNear = (duration, error) => Math.abs((operation.to - operation.from) / nanoseconds(duration) - 1) <= error;
+  expect(isNear(took, 0.0005), "another duration");
+  if (/\bp\d/.test(label)) expect(operation.isOk && isNear(value, 0.01), "another latency");
+  if (/availability/.test(label) && !/stalled/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
+  if (/stale reads/.test(label)) expect(isStale(operation, operations) === (value !== "0.00 %"), "another staleness");
+  return operation;
+}
+
+/** Verifies all points of all figures, and that their excerpts have their operations. */
+function verifyFigures({ figures, points, runs, excerpts }) {
+  for (const { name, spots } of figures) {
+    assert.ok(spots.length, name);
+    for (const { point } of spots) {
+      const { client, from, to } = verify({ ...points[point], ...runs[points[point].run] });
+      const { packed } = excerpts.find((excerpt) => excerpt.points.includes(point));
+      const { time, kind, kinds, node, nodes, of } = JSON.parse(inflateSync(Buffer.from(packed, "base64"))).recording;
+      let now = 0;
+      const events = time.map((step, row) => `${nodes[node[row]].name} ${kinds[kind[row]]} ${(now += step)}`);
+      assert.ok(events.includes(`${client} invoked ${from}`) && (!to || events.includes(`${client} responded ${to}`)));
+      assert.ok(kind.every((it, row) => kinds[it] !== "delivered" || kinds[kind[of[row]]] === "sent"));
+    }
+  }
+}
+
+/** Returns what the open dialog says, once its viewer follows the operation, and closes it. */
+async function shown(page) {
+  await page.frameLocator("iframe").getByText("the messages of this operation").waitFor({ state: "attached" });
+  const [label, text, replay] = await page.locator("#heading, #example, dialog .replay code").allTextContents();
+  await page.keyboard.press("Escape");
+  await page.locator("iframe").waitFor({ state: "detached" });
+  return { label, text, replay };
+}
+
+/** Returns the position in a figure of a text in its SVG. */
+async function placeOfText(page, out, name, text) {
+  const svg = read(`${out}/${name}.svg`);
+  const [, x, y] = new RegExp(`<text x="(\\d+)" y="(\\d+)"[^>]*>\\s*${text}\\s*<`).exec(svg);
+  const scale = (await page.locator(`[data-name=${name}] img`).boundingBox()).width / /viewBox="0 0 (\d+)/.exec(svg)[1];
+  return { x: x * scale, y: y * scale };
+}
+
+const tests = {
+  async "the page of the README is small, and opens on its table and figures"() {
+    const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
+    shell(`${netsplit} ${/^cargo run --release -- (sweep .*)$/m.exec(readme)[1]}`);
+    assert.ok(statSync(join(directory, "out/index.html")).size <= 4e6);
+    const page = await open("out");
+    assert.equal(await page.locator("#notes").textContent(), "");
+    assert.ok((await page.locator("figure").first().boundingBox()).y < 384);
+    await assertAccessible(page);
+
+    // The first panel is that of ABD, which is down to 0 % at 30 s.
+    const [{ x }, { y }] = [await placeOfText(page, "out", "cap", "30"), await placeOfText(page, "out", "cap", "0")];
+    await page.locator("[data-name=cap] img").click({ position: { x: x + 3, y } });
+    const dip = await shown(page);
+    assert.equal(dip.label, "model=abd · availability on the smaller side from 30s to 31s: 0.00 %");
+    verify(dip, ["client-0", "client-1"]);
+  },
+
+  async "each point of each kind of figure has a true example"() {
+    const plots = [
+      "name=sides,x=time,y=[smaller-side,larger-side,stale-reads]",
+      "name=tail,x=time,y=p99,lines=operation",
+      "name=curve,x=read_quorum,y=[p50,p99]",
+      "name=bars,x=read_quorum,y=availability,kind=bars,lines=side",
+      "latency-cdf",
+      "availability-against-staleness",
+    ];
+    shell(`${netsplit} sweep ${SMALL} --vary read_quorum=1,2 ${plots.map((it) => `--plot '${it}'`).join(" ")} --out kinds`);
+    const data = dataOf("kinds");
+    assert.equal(data.figures.length, plots.length);
+    assert.ok([/stale value/, /no answer/].every((ending) => data.points.some(({ text }) => ending.test(text))));
+    verifyFigures(data);
+
+    shell(`${netsplit} sweep ${SMALL} --vary read_quorum=1,2 --vary write_quorum=1,2 --plot heat-map-latency --out cells`);
+    verifyFigures(dataOf("cells"));
+  },
+
+  async "an outage of a closed loop leads to the operation that it waits for"() {
+    writeFileSync(join(directory, "closed.toml"), SPLIT.replace("open =", "closed =").replace("200ms", "5s"));
+    shell(`${netsplit} sweep closed.toml --seeds 2 --search-states 0 --set model=abd --plot availability --out closed`);
+    const data = dataOf("closed");
+    assert.match(data.points[data.figures[0].spots[2].point].text, /^client-0 invoked \w+ at [01]\..* stalled/);
+    verifyFigures(data);
+  },
+
+  async "mouse, touch and keyboard lead to runs"() {
+    shell(`${netsplit} sweep ${SMALL} --vary model=abd,dynamo --plot name=bars,y=p99,kind=bars --out bars`);
+    const page = await open("bars");
+    assert.equal(await page.locator("h1").textContent(), "</script><b>split");
+    const column = (await page.locator("thead th").allTextContents()).indexOf("p99");
+    const cell = page.locator("tbody tr > *").nth(column).getByRole("button");
+    await cell.click();
+    await assertAccessible(page);
+    const slow = await shown(page);
+    assert.equal(slow.label, `model=abd · p99: ${await cell.textContent()}`);
+    verify(slow);
+
+    await page.getByRole("checkbox").check();
+    await assertAccessible(page);
+    for (const key of ["Tab", "ArrowRight", "Enter"]) await page.keyboard.press(key);
+    const second = await shown(page);
+    assert.match(second.label, /^model=dynamo · p99/);
+    assert.equal(await page.locator(":focus").getAttribute("aria-label"), second.label);
+
+    await page.getByRole("button", { name: "model=abd", exact: true }).click();
+    await page.frameLocator("iframe").getByRole("button", { name: "Compare" }).click();
+    await page.frameLocator("iframe").locator("#other").waitFor();
+
+    const phone = await open("bars", { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+    assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), 390);
+    await phone.locator("img").tap({ position: await placeOfText(phone, "bars", "bars", "dynamo") });
+    await phone.getByRole("button", { name: "Previous point" }).tap();
+    assert.deepEqual(await shown(phone), slow);
+  },
+
+  async "a failure comes first"() {
+    shell(`${netsplit} sweep ${SMALL} --set 'checks=["no read is stale"]' --shrink-runs 20 --plot availability --out bad`, 1);
+    const page = await open("bad");
+    assert.match(await page.locator("main").innerText(), /^✕ Violated: no read is stale/);
+    await assertAccessible(page);
+    shell(await page.locator("#failures code").textContent(), 1);
+    await page.getByRole("button", { name: /^Shrunk/ }).click();
+    await page.frameLocator("iframe").locator("#verdict.bad").waitFor();
+  },
+
+  async "parts keep their examples, and those without any say so"() {
+    shell(`${netsplit} sweep ${SMALL} --plot availability --out whole`);
+    for (const part of [1, 2]) shell(`${netsplit} sweep ${SMALL} --part ${part}/2 --out parts`);
+    const merge = `${netsplit} merge parts --search-states 0 --plot availability --out merged`;
+    shell(merge);
+    assert.ok(read("merged/index.html") === read("whole/index.html"));
+
+    for (const file of readdirSync(join(directory, "parts")))
+      writeFileSync(join(directory, "parts", file), read(`parts/${file}`).replace(/,"examples":.*/, "}"));
+    shell(merge);
+    const { notes, points } = dataOf("merged");
+    assert.match(notes[0], /^3 runs were saved by another version/);
+    assert.match(points.at(-1).text, /^No example/);
+  },
+
+  async "an interrupted sweep has replay lines without excerpts"() {
+    const flags = "--seeds 100000000 --search-states 0 --jobs 1 --plot availability --out stopped".split(" ");
+    const sweep = spawn(netsplit, ["sweep", "a split.toml", ...flags], { cwd: directory, stdio: "ignore" });
+    const ended = once(sweep, "exit");
+    while (sweep.exitCode === null && !existsSync(join(directory, "stopped/part.jsonl"))) await sleep(100);
+    sweep.kill("SIGINT");
+    await ended;
+
+    const page = await open("stopped");
+    await page.locator("img").click();
+    const [label, text, replay, extent] = await page.locator("#heading, #example, .replay code, #extent").allTextContents();
+    assert.match(extent, /no excerpt of it: the sweep was stopped/);
+    verify({ label, text, replay });
+  },
+};
+
+for (const [name, test] of Object.entries(tests).filter(([name]) => name.match(process.argv[3] ?? ""))) {
+  try {
+    await test();
+    assert.deepEqual(errors.splice(0), []);
+    console.log(`ok      ${name}`);
+  } catch (error) {
+    console.error(`FAILED  ${name}\n${error.stack}`);
+    process.exitCode = 1;
+  }
+  await Promise.all(browser.contexts().map((context) => context.close()));
+}
+await browser.close();
+if (process.exitCode) console.error(`the files are in ${directory}`);
+else rmSync(directory, { recursive: true });
