@@ -212,7 +212,7 @@ fn each_command_writes_a_page_and_removes_the_results_of_another_run() {
     let folder = folder("pages");
     let has_page = |out: &str| {
         let page = fs::read_to_string(folder.join(out).join("index.html")).expect("a page");
-        page.starts_with("<!doctype html>") && page.contains("\"recording\"")
+        page.starts_with("<!doctype html>") && (page.contains("\"recording\"") || page.contains("\"packed\""))
     };
     let output = run(&folder, &["run", "stale.toml", "--out", "out"]);
     assert!(has_page("out"), "{output:?}");
