@@ -1,6 +1,7 @@
 // Uses lessons as a student does. `page.js` runs these tests.
 
 import assert from "node:assert/strict";
+import { assertAccessible } from "./axe.js";
 
 /** @import { Page } from "playwright-core" */
 /** @import { Tests } from "./page.js" */
@@ -85,6 +86,7 @@ async function solveTasks(patience) {
 export const OF_A_LESSON = {
   async "each task is solved after its hints, by changes that have controls"(page) {
     assert.deepEqual(await page.evaluate(solveTasks, 180_000), []);
+    await assertAccessible(page);
   },
 };
 
@@ -101,6 +103,8 @@ export const OF_STEPS = {
       assert.ok(states.length === (await page.locator(".head").count()) && states.every(Boolean), `states: ${states}`);
       const isLast = place === captions.length - 1;
       assert.equal(await page.locator("body.veiled").count(), isLast ? 0 : 1, "what follows is hidden");
+      assert.equal(Boolean(await page.locator("#outcome").textContent()), isLast, "the outcome comes last");
+      if (isLast || choices.length) await assertAccessible(page);
       await steps.getByRole("button", { name: isLast ? "Back" : (choices[0] ?? "Next"), exact: true }).click();
       if (choices.length) await steps.getByText(`Your prediction: ${choices[0]}`).waitFor();
     }
@@ -157,20 +161,19 @@ export const ofAStudent = (fronts) => ({
     await page.locator("#point").waitFor({ state: "hidden" });
   },
 
-  async "captions end where a changed run differs, and come back with the run"(page) {
+  async "the viewer narrates from where a changed run differs, and the captions come back with the run"(page) {
     await openLesson(page, "paxos_crash");
     const steps = page.locator("#steps");
     await page.getByRole("button", { name: "Change", exact: true }).click();
     await page.locator("#parameter-mistake").selectOption('"ignores_accepted_values"');
-    await steps.getByText("Step 1").waitFor();
-    for (const name of ["Next", "Next", "Show the rest"]) await steps.getByRole("button", { name }).click();
-    await steps.getByText("the captions no longer fit").waitFor();
-    assert.equal(await page.locator(".told").count(), 0);
+    await page.locator("#outcome .bad").waitFor();
+    for (const name of ["Next", "Next", "Next"]) await steps.getByRole("button", { name }).click();
+    await steps.getByText("the captions describe your run").waitFor();
+    await steps.getByRole("button", { name: "To the end" }).click();
     await page.getByRole("button", { name: "Undo" }).click();
     await steps.getByText("6 of 6").waitFor();
     await enter(page, "acceptors", "5");
-    await steps.getByText("the captions no longer fit").waitFor();
-    assert.equal(await steps.locator(".caption").count(), 0);
+    await steps.locator(".caption").getByText(/^At \d/).waitFor();
   },
 
   async "a question shows the nodes that the point leaves out"(page) {
@@ -243,9 +246,11 @@ export const ofASite = (solved) => ({
       .evaluateAll((all) => all.map((link) => /** @type {HTMLAnchorElement} */ (link).href));
     const lessons = [...new Set(addresses)].filter((address) => !/\/(zoo|growth|real)\.html$/.test(address));
     assert.ok(lessons.length > 0, "no lessons");
+    await assertAccessible(page);
     await page.route(/\/scenarios\/|\w\/(#.*)?$/, (route) => route.fulfill({ body: "" }));
     for (const lesson of lessons) {
       await page.goto(lesson);
+      await assertAccessible(page);
       const { figures, runs } = await page.evaluate(() => ({
         figures: [...document.images].map(({ naturalWidth }) => naturalWidth),
         runs: [...document.querySelectorAll("iframe")].map(({ src }) => /(\w+)(\.html|\/)(#|$)/.exec(src)?.[1] ?? src),

@@ -1,7 +1,7 @@
 // Uses the page of a run as a reader does: `npm test -- PAGE.html... http://127.0.0.1:PORT/SCENARIO/...`. An address is a
 // page of `netsplit lab` or of the site, on which runs can be changed. Its ending chooses other tests, from `lessons.js`: `#tasks`
-// for a lesson, `#student` for the lesson `election_partition`, and `#lessons` for a front page. The tests that pages
-// export are written to `exported.rs` in the folder of the environment variable `OUT`.
+// for a lesson, `#student` for the lesson `election_partition`, `#lessons` for a front page, and `#subjects` for that of a lab.
+// The tests that pages export are written to `exported.rs` in the folder of the environment variable `OUT`.
 
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -9,8 +9,10 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ofActions } from "./actions.js";
+import { assertAccessible } from "./axe.js";
 import { start } from "./browser.js";
 import { OF_A_LESSON, OF_STEPS, ofASite, ofAStudent, tabTo } from "./lessons.js";
+import { OF_THE_SUBJECTS } from "./subjects.js";
 
 /** @import { Browser, Page } from "playwright-core" */
 
@@ -62,6 +64,15 @@ async function showDetails(page) {
 async function pressButton(page, name) {
   await tabTo(page, name);
   await page.keyboard.press("Enter");
+}
+
+/**
+ * Opens the menu of the first message of the event at the cursor, if it has one.
+ * @param {Page} page
+ */
+async function openMessage(page) {
+  await page.keyboard.press("Enter");
+  if (await page.getByText("Choose a message").isVisible()) await page.keyboard.press("Enter");
 }
 
 /**
@@ -154,7 +165,7 @@ const OF_A_CHANGE = {
     for (let tries = 0; tries < 60 && !(await lose.isVisible()); tries++) {
       await page.keyboard.press("Escape");
       await page.keyboard.press("ArrowRight");
-      await page.keyboard.press("Enter");
+      await openMessage(page);
     }
     await pressButton(page, "Drop it");
     await page.locator("#changes").getByText("is lost").waitFor();
@@ -173,7 +184,7 @@ const OF_A_CHANGE = {
 /** What all pages have in common. @type {Tests} */
 const OF_A_PAGE = {
   async "a failure opens with only its causes, and one click shows the rest"(page) {
-    const trace = page.getByRole("button", { name: "what led to the violation: show everything" });
+    const trace = page.getByRole("button", { name: "Only what led to the violation" });
     if (!(await trace.count())) return;
     await showDetails(page);
     const { all } = await place(page);
@@ -183,20 +194,33 @@ const OF_A_PAGE = {
     assert.equal((await place(page)).all, all);
   },
 
-  async "without a lab, a change is shown as the line to run"(page) {
+  async "without a lab, menus offer no change, and say how to get a page that does"(page) {
     if (await page.locator(".tabs").getByText("Change").count()) return;
     await showEverything(page);
     await page.keyboard.press("Home");
     for (let tries = 0; tries < 40 && !(await page.locator("#menu").isVisible()); tries++) {
       await page.keyboard.press("ArrowRight");
-      await page.keyboard.press("Enter");
-      await drawn(page);
+      await openMessage(page);
     }
-    await page.getByRole("button", { name: /Hold it/ }).click();
-    const text = (await page.locator("#changes").textContent()) ?? "";
-    assert.match(text, /takes .*To see this run, start .* lab /);
-    await page.getByRole("button", { name: "Undo" }).click();
-    assert.equal(await page.locator("#changes").isVisible(), false);
+    const ofMessage = await page.locator("#menu").innerText();
+    await page.keyboard.press("Escape");
+    await page.locator(".head .name").first().click();
+    for (const text of [ofMessage, await page.locator("#menu").innerText()]) {
+      assert.match(text, / lab \S+.* --out DIR/);
+      assert.doesNotMatch(text, /Hold it|Crash it/);
+    }
+  },
+
+  async "each tab and the menu are accessible"(page) {
+    await showDetails(page);
+    await page.locator(".head .name").first().click();
+    await assertAccessible(page);
+    await page.keyboard.press("Escape");
+    for (const tab of (await page.locator(".tabs button").all()).slice(1)) {
+      await tab.click();
+      await drawn(page);
+      await assertAccessible(page);
+    }
   },
 
   async "the events are a table"(page) {
@@ -283,6 +307,7 @@ function hostile(file, folder) {
     run.recording.texts = run.recording.texts.map((/** @type {string} */ text) =>
       text.includes("{") || text.includes("(") ? text + HOSTILE : text,
     );
+    run.outcome = [HOSTILE];
     for (const node of run.recording.nodes) node.name += HOSTILE;
     for (const check of run.checks) check.how = check.name += HOSTILE;
     for (const figure of run.figures)
@@ -368,6 +393,7 @@ const ending = (/** @type {string} */ hash) => targets.filter((target) => target
 const BY_HASH = {
   "#tasks": OF_A_LESSON,
   "#steps": OF_STEPS,
+  "#subjects": OF_THE_SUBJECTS,
   "#actions": ofActions(exported),
   "#student": ofAStudent(ending("#student").map((target) => new URL("/", target).href)),
   "#lessons": ofASite([...ending("#tasks"), ...ending("#steps")].map((target) => /(\w+)(\/|\.html)#/.exec(target)?.[1] ?? "")),

@@ -66,7 +66,7 @@ const lab =
     .map(({ command }) => command)
     .find(Boolean)
     ?.replace(/ run /, " lab ")
-    .replace(/ --seed.*/, "") ?? "netsplit lab";
+    .replace(/ --seed.*/, "") ?? "netsplit lab NAME";
 const changes = new Changes(byId("changes"), source, showChanged);
 const menu = createMenu(byId("menu"), change, changes, lab);
 const stage = new Stage(byId("stage"), change, menu);
@@ -160,7 +160,8 @@ function drawHeader() {
   const count = json.checks.length;
   const held = json.checks.filter(({ holds, judged }) => holds && judged).length;
   byId("title").textContent = byId("title").title = document.title = page.title;
-  byId("verdict").className = violation ? "bad" : held < count ? "unjudged" : "";
+  // All checks can hold although the outcome is that nothing was chosen.
+  byId("verdict").className = violation ? "bad" : held < count || json.outcome?.length ? "neutral" : "";
   const verdict = violation
     ? `✕ Violated at ${moment(violation.check.at, unit)}`
     : count

@@ -2,7 +2,6 @@
 
 import { element, fill } from "../view/dom.js";
 import { duration, moment } from "../run/format.js";
-import { captionOf } from "../view/view.js";
 /** @import { Child } from "../view/dom.js" */
 /** @import { Run } from "../run/run.js" */
 /** @import { View } from "../view/view.js" */
@@ -13,24 +12,13 @@ import { captionOf } from "../view/view.js";
  */
 export function createOutcome(parent) {
   let drawn = /** @type {unknown[]} */ ([]);
-  return (/** @type {View} */ view) => {
-    const { run } = view;
-    const isWithheld = wouldSpoil(view);
-    if (drawn[0] === run && drawn[1] === isWithheld) return;
-    drawn = [run, isWithheld];
+  return (/** @type {View} */ { run, isVeiled }) => {
+    if (drawn[0] === run && drawn[1] === isVeiled) return;
+    drawn = [run, isVeiled];
 
-    if (isWithheld) fill(parent, run.isChanged && element("small", {}, "The outcome follows after the questions."));
+    if (isVeiled) fill(parent, run.isChanged && element("small", {}, "The outcome follows after the questions."));
     else fill(parent, ...outcomeOf(run));
   };
-}
-
-/**
- * Returns whether a lesson has yet to tell or to ask something that the outcome would give away.
- * @param {View} view
- */
-function wouldSpoil(view) {
-  const { run, now, isVeiled } = view;
-  return isVeiled || (!captionOf(view) && (run.json.moments ?? []).some(({ at }) => at > now));
 }
 
 /**
@@ -38,8 +26,8 @@ function wouldSpoil(view) {
  * @returns {Child[]}
  */
 function outcomeOf({ json, violation, unit, isChanged, captions }) {
-  // The point of a lesson is its author's statement of the outcome.
-  const lines = json.point ? [] : (json.outcome ?? []);
+  // A point states the outcome in the author's words, and questions ask for it. A changed run has neither.
+  const lines = json.point || json.moments?.length ? [] : (json.outcome ?? []);
   // The header has the verdict, but captions hide it, and a change needs an answer.
   if (!lines.length && !isChanged && !(violation && captions.length)) return [];
 

@@ -27,6 +27,7 @@ export function drawResults(parent, view, change, page) {
   const { run } = view;
   const { json, recording, unit } = run;
   const show = (/** @type {Check} */ check) => moment(check.at, unit);
+  const outcome = json.outcome?.join("; ");
   const checks = json.checks.map((check) =>
     element(
       "li",
@@ -59,6 +60,7 @@ export function drawResults(parent, view, change, page) {
             "The checks and figures are about the whole run. A shorter duration gives a complete page.",
         ),
       ),
+    outcome && element("section", {}, element("h3", {}, "Outcome"), element("p", {}, outcome)),
     checks.length > 0 &&
       element("section", {}, element("h3", {}, "Checks"), element("ul", { class: "checks" }, ...checks)),
     run.prices.all.length > 0 &&

@@ -2,6 +2,7 @@
 
 import { button, element, fill } from "../view/dom.js";
 import { stateInWords } from "../diagram/heads.js";
+import { unbroken } from "../view/sentence.js";
 import { atStep, captionOf, stepped } from "../view/view.js";
 /** @import { Change } from "./legend.js" */
 /** @import { Caption } from "../run/captions.js" */
@@ -60,7 +61,7 @@ export function createSteps(parent, change) {
         { class: "caption" },
         beginsNarration && element("p", { class: "aside" }, NARRATED),
         predicted && element("p", { class: "aside" }, "Your prediction: ", element("q", {}, predicted)),
-        element("p", {}, caption.text),
+        element("p", {}, ...unbroken(caption.text)),
         caption.question && element("strong", {}, caption.question),
         ...choices.map((choice) => button(choice, choose(choice), { class: "go" })),
       ),

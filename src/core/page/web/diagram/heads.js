@@ -7,6 +7,7 @@ import { OUTCOME, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
 import { spanAt, valueAt } from "../run/states.js";
 import { inShort } from "../run/words.js";
+import { unbroken } from "../view/sentence.js";
 import { captionOf } from "../view/view.js";
 /** @import { Caption } from "../run/captions.js" */
 /** @import { Child } from "../view/dom.js" */
@@ -50,7 +51,7 @@ export function doing({ run, step, now }, node, since = step) {
     return {
       text: span.text,
       hue: hues.byKey.get(String(span.key)) ?? 0,
-      isNew: run.recording.step[span.row] >= since,
+      isNew: since > 0 && recording.step[span.row] >= since,
     };
   }
   const own = operations.ofNode[node];
@@ -106,8 +107,17 @@ export function linesOfValues({ run, shown }, zoom) {
 /** The number of characters that fit into a line beside the timeline. */
 const ONE_LINE = 26;
 
-/** The height of a line of a head. */
+/**
+ * Returns whether a status of a node can need a second line beside the timeline.
+ * @param {View} view
+ * @param {number} node
+ */
+const isWordy = ({ run }, node) => run.states.longest[node].length > ONE_LINE;
+
+/** The height of a line of a head: below the name, and beside it. */
 export const LINE = 20;
+
+const SMALL_LINE = 14.5;
 
 /**
  * Returns what is below the name of a node.
@@ -118,14 +128,14 @@ export const LINE = 20;
 function detailsOf(view, node, room) {
   const caption = captionOf(view);
   const told = caption && stateInWords(view, caption, node);
-  if (told) return [element("div", { class: `told${told.isNew ? " new" : ""}` }, told.text)];
+  if (told) return [element("div", { class: `told${told.isNew ? " new" : ""}` }, ...unbroken(told.text))];
   const what = doing(view, node);
   const lines = [];
   const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);
   if (what) {
     const classes = `doing${what.hue < 0 ? " down" : ""}${what.isNew ? " new" : ""}`;
     const style = what.hue > 0 && `color:var(--hue-${what.hue})`;
-    lines.push(element("div", { class: classes, style, title: what.text }, what.text));
+    lines.push(element("div", { class: classes, style, title: what.text }, ...unbroken(what.text)));
   }
   if (view.layout === "closeup") lines.push(...values.map(valueLine));
   else {
@@ -133,8 +143,7 @@ function detailsOf(view, node, room) {
     // There is room for two short values, or for a longer one.
     const known = said.reduce((sum, { name, now }) => sum + name.length + now.length, 0) > 20 ? said.slice(0, 1) : said;
     if (!what && known.length) lines.push(element("div", { class: "values" }, ...known.map(valueLine)));
-    const needed = view.run.states.longest[node].length > ONE_LINE ? 2 : 1;
-    if (room > needed) lines.push(element("div", { class: "last" }, lastEvent(view, node)));
+    if (room > (isWordy(view, node) ? 2 : 1)) lines.push(element("div", { class: "last" }, lastEvent(view, node)));
   }
   return lines;
 }
@@ -191,11 +200,13 @@ export function createHeads(parent, choose) {
     }
     for (const [node, it] of heads) {
       const { left, top, width, height } = placeOfHead(node);
-      it.head.classList.toggle("flat", height < 43 * view.zoom);
+      // Beside the name, two small lines fit where only one fits below it.
+      const isFlat = height < (view.layout === "timeline" && isWordy(view, node) ? 3 * LINE : 43) * view.zoom;
+      it.head.classList.toggle("flat", isFlat);
       it.head.classList.toggle("low", height < 24 * view.zoom);
-      const room = Math.max(1, Math.floor(height / view.zoom / LINE) - 1);
+      const room = Math.max(1, Math.floor(isFlat ? height / view.zoom / SMALL_LINE : height / view.zoom / LINE - 1));
       it.head.style.cssText = `left:${left}px;top:${top}px;width:${width}px;height:${height}px;--lines:${room}`;
-      const lines = detailsOf(view, node, room);
+      const lines = detailsOf(view, node, isFlat ? 1 : room);
       const text = lines.map((line) => line.outerHTML).join("");
       if (text !== it.text) fill(it.details, ...lines);
       it.text = text;

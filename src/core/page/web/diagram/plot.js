@@ -32,7 +32,7 @@ export const STRIP = 21;
 /** Up to this many faults have bars of their own above the lanes. With more, they are only in the lanes. */
 export const CALM = 8;
 
-/** The width of the names beside the lanes. On narrow pages the names are above the lanes. */
+/** The min width of the names beside the lanes. On narrow pages the names are above the lanes. */
 export const NAMES = 236;
 
 /** The height of the row of a gauge. */
@@ -68,7 +68,7 @@ export function plotOf(pen, view) {
   const [from, to] = window;
   const { width, height } = pen;
   const isNarrow = width < NARROW;
-  const left = isNarrow ? 12 : NAMES + 36;
+  const left = isNarrow ? 12 : namesWidth(pen, view) + 36;
   const right = width - (isNarrow ? 12 : 24);
   const stripRows = bands.length > CALM ? 0 : Math.min(height < 420 ? 1 : 3, rowsOf(view).rows);
   const chart = AXIS + stripRows * STRIP + (stripRows ? 4 : 0);
@@ -105,6 +105,21 @@ export function plotOf(pen, view) {
     x: (time) => left + (time - from) * scale,
     time: (x) => from + (x - left) / scale,
   };
+}
+
+/**
+ * Returns the width of the heads. Routine statuses have no bar to be read in, so they get up to a third of the page.
+ * @param {Pen} pen
+ * @param {View} view
+ */
+function namesWidth(pen, view) {
+  const needed = [view, view.beside ?? view].flatMap(({ run, shown }) => {
+    const { statuses, spans, longest } = run.states;
+    return shown.lanes
+      .filter((node) => statuses[node].length > spans[node].length)
+      .map((node) => pen.measure(run.recording.nodes[node].name, 16, 650) + pen.measure(longest[node], 13) + 30);
+  });
+  return Math.round(Math.max(NAMES, Math.min(pen.width / 3, Math.max(...needed))));
 }
 
 /**

@@ -52,7 +52,7 @@ class QueueRow {
     this.words = element("span");
     this.waiting = element("div", { class: "waiting", "aria-hidden": "true" });
     this.served = element("div", { class: "served", "aria-hidden": "true", hidden: !queue.served.length });
-    const label = element("p", {}, element("b", {}, `Queue of ${name}`), " ", this.words);
+    const label = element("p", {}, element("b", {}, `Queue of ${name}`), ": ", this.words);
     this.box = element("div", { class: "queue" }, label, this.waiting, this.served);
     this.drawn = { words: "", places: 0, waiting: 0, served: 0 };
   }

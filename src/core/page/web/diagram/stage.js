@@ -6,10 +6,10 @@ import { Pen } from "../view/pen.js";
 import { closeupOf, drawCloseup, scrollable } from "./closeup.js";
 import { Glide } from "./glide.js";
 import { LINE, createHeads, linesOfValues } from "./heads.js";
-import { NAMES, NARROW } from "./plot.js";
+import { NARROW } from "./plot.js";
 import { listenToPointer } from "./pointer.js";
 import { Timeline } from "./timeline.js";
-import { createVerdict } from "./verdict.js";
+import { createVerdict, hasVerdict } from "./verdict.js";
 
 /** @import { Change } from "../controls/legend.js" */
 /** @import { Menu } from "../controls/menu.js" */
@@ -96,7 +96,7 @@ export class Stage {
       return scaled(
         isNarrow
           ? { left: 12, top: y - height * 0.66, width: plot.right - 12, height: height * 0.48 }
-          : { left: 24, top: y - height / 2, width: NAMES, height },
+          : { left: 24, top: y - height / 2, width: plot.left - 36, height },
         view.zoom,
       );
     });
@@ -110,6 +110,7 @@ export class Stage {
     const { pen } = this;
     const head = headHeight(pen, view);
     if (view.beside) this.foot = 190;
+    else if (!hasVerdict(view)) this.foot = 40;
     const top = this.scrolled(closeupOf(pen, view, head, this.foot, 0), before);
     const closeup = closeupOf(pen, view, head, this.foot, top);
     const isMoving = this.glide.move(closeup);

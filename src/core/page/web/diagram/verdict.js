@@ -5,8 +5,20 @@ import { moment, rounded } from "../run/format.js";
 import { whatHappened } from "../run/words.js";
 import { element, fill } from "../view/dom.js";
 import { inWords } from "../view/sentence.js";
+import { captionOf } from "../view/view.js";
+/** @import { View } from "../view/view.js" */
 /** @import { Run } from "../run/run.js" */
 /** @import { Closeup } from "./closeup.js" */
+
+/**
+ * Returns whether the close-up ends with a verdict. An outcome replaces "No violation", which is also true of a run
+ * that has achieved nothing.
+ * @param {View} view
+ */
+export function hasVerdict(view) {
+  const { violation, json } = view.run;
+  return !captionOf(view) && (violation !== null || (json.checks.length > 0 && !json.outcome?.length));
+}
 
 /**
  * Returns the function that draws the verdict.
@@ -17,13 +29,11 @@ export function createVerdict(card) {
   return (/** @type {Closeup} */ { view, rows, x, y: heightOf, left, head, pen }) => {
     const { steps } = rows;
     const { run, step, zoom } = view;
-    const { violation, recording, json } = run;
+    const { violation, recording } = run;
     const last = violation ? violation.step : recording.steps - 1;
     const y = heightOf(recording.first[last]);
     const isLast = steps[steps.length - 1] === last;
-    // A run in which nothing was achieved has no violation, either. The outcome tells them apart.
-    const hasVerdict = violation !== null || (json.checks.length > 0 && !json.outcome?.length);
-    card.hidden = !isLast || y > pen.height - 30 || y < head || !hasVerdict;
+    card.hidden = !isLast || y > pen.height - 30 || y < head || !hasVerdict(view);
     if (card.hidden) return;
     const lane = x[recording.node[recording.first[last]]] ?? left + 20;
     card.className = `card${step < last ? " ahead" : ""}${violation ? "" : " holds"}`;

@@ -103,10 +103,11 @@ export function whatHappened(run, step) {
  * @param {Run} run
  * @param {number} message
  */
-export function whyLost({ recording, messages }, message) {
+export function whyLost({ recording, messages, isChanged }, message) {
   const { texts, text, nodes } = recording;
   const { end, to } = messages;
   const reason = texts[text[end[message]]];
+  if (reason === "edit" && isChanged) return "a change drops it";
   return (REASONS[/** @type {keyof typeof REASONS} */ (reason)] ?? reason).replace("%", nodes[to[message]].name);
 }
 

@@ -21,3 +21,12 @@ export function inWords({ recording }, words) {
         : element("b", {}, nodes[word.node].name),
   );
 }
+
+/**
+ * Returns a text in which no line ends inside a name such as `replica-0`.
+ * @param {string} text
+ * @returns {Child[]}
+ */
+export function unbroken(text) {
+  return text.split(/(\w+-\d+)/).map((part, place) => (place % 2 ? element("span", { class: "unbroken" }, part) : part));
+}
