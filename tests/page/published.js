@@ -29,8 +29,10 @@ async function study(page, address) {
   await assertAccessible(page);
   assert.ok(await page.evaluate(() => document.images[0].naturalWidth), "the figure is missing");
 
+  // Playwright cannot scroll to a menu in the frame, because its position is fixed.
+  await page.locator("iframe").evaluate((frame) => frame.scrollIntoView());
   const run = page.frameLocator("iframe");
-  await run.getByText("A proposer asks three acceptors").waitFor();
+  await run.locator("#steps", { hasText: "A proposer asks three acceptors" }).waitFor();
   for (const [node, outcome] of Object.entries({ "acceptor-0": /proposer-0. was chosen/, "acceptor-1": /no value was chosen/i })) {
     await run.locator(".head .name", { hasText: node }).click();
     await run.getByRole("button", { name: /^Crash it/ }).click();

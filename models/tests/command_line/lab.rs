@@ -1,5 +1,7 @@
 //! `netsplit lab`, asked like a browser asks it.
 
+mod publishing;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
@@ -113,7 +115,7 @@ fn a_known_bug_is_an_exercise_that_does_not_tell_its_name() {
     assert!(page.contains("Bug 1: find the broken rule") && page.contains(r#""holds":false"#));
     assert!(!page.contains(r#"{"name":"mistake""#), "the parameter would tell");
     let (status, answer) = lab.ask("GET /bug-1000/", &lab.host(), "");
-    assert!(status == 400 && answer.contains("there is no bug 1000"), "{status} {answer}");
+    assert!(status == 400 && answer.contains("no page /bug-1000/"), "{status} {answer}");
 }
 
 #[test]
@@ -121,9 +123,9 @@ fn a_lab_of_all_scenarios_has_the_lessons_with_their_figures_and_runs() {
     let lab = Lab::with(&[]);
     let get = |path: &str| lab.ask(&format!("GET {path}"), &lab.host(), "");
     let (_, front) = get("/");
-    assert!(front.contains("href=\"cache.html\"") && front.contains("href=\"/cache_stale/\""), "{front}");
+    assert!(front.contains("href=\"cache.html\"") && front.contains("href=\"cache_stale/\""), "{front}");
     let (_, lesson) = get("/cache.html");
-    assert!(lesson.contains("<iframe src=\"/cache_stale/\"") && lesson.contains("href=\"/bug-"), "{lesson}");
+    assert!(lesson.contains("<iframe src=\"cache_stale/\"") && lesson.contains("href=\"bug-"), "{lesson}");
     let figure =
         lesson.split("<img src=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a figure");
     assert!(get(&format!("/{figure}")).1.contains("<svg"));

@@ -322,3 +322,11 @@ fn a_wiped_program_starts_without_its_files() {
         expect(place.netsplit("run s.toml --no-shrink"), status, part);
     }
 }
+
+#[test]
+fn an_exported_run_of_programs_can_only_be_watched() {
+    let Some(place) = Place::new("exported") else { return };
+    place.write("s.toml", &shell("echo hello", ""));
+    expect(place.netsplit("lab s.toml --out site"), 0, "browsers cannot run programs");
+    assert!(fs::read_to_string(place.0.join("site/index.html")).expect("a page").contains("\"lab\":null"));
+}

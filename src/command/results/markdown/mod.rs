@@ -101,7 +101,7 @@ fn add_anchors(events: &mut Events<'_>) -> Option<String> {
     title
 }
 
-/// Resolves all references. A run is embedded if its command is a whole paragraph, or the first one after `**Watch**`.
+/// Resolves all references. A run is embedded if its command is the first after `**Watch**`, or is `lab` and a whole paragraph.
 fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addresses) -> Vec<Event<'t>> {
     let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
     let of_file = |addresses: &mut dyn Addresses, url: &str, reference| match url::is_external(url) {
@@ -137,7 +137,8 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
                 *html = raw_html::with_addresses(html, &mut address).into();
             }
             Event::Code(code) if links.is_empty() => {
-                let is_embedded = is_watched || source == paragraph;
+                let is_embedded =
+                    is_watched || source == paragraph && code.split_whitespace().nth(1) == Some("lab");
                 if let Some(address) = addresses.of_run(code, Reference { line, is_embedded }) {
                     let (address, code) = (attribute(&address), attribute(code));
                     runs.extend(is_embedded.then(|| frame(&address, &code)));

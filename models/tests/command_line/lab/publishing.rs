@@ -1,0 +1,238 @@
+//! A teacher's own lessons, served and exported. `tests/page/published.js` runs the real WebAssembly.
+
+use super::Lab;
+use netsplit_command::Portable;
+use serde_json::Value;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const BALLOT: &str = "model = 'paxos'\ndescription = 'My ballot'\nduration = '50ms'\n";
+
+/// A directory with the lessons in `course`, and a WebAssembly module that has only a version.
+struct Desk(PathBuf);
+
+impl Desk {
+    fn new(name: &str, lesson: &str) -> Desk {
+        let desk = Desk(Path::new(env!("CARGO_TARGET_TMPDIR")).join("publishing").join(name));
+        let _ = fs::remove_dir_all(&desk.0);
+        desk.write("course/my.md", lesson);
+        desk.write("course/ballot.toml", BALLOT);
+        desk.write("empty.wasm", module(env!("CARGO_PKG_VERSION"), netsplit::ENGINE));
+        desk
+    }
+
+    fn write(&self, file: &str, content: impl AsRef<[u8]>) {
+        let path = self.0.join(file);
+        fs::create_dir_all(path.parent().expect(file)).and_then(|()| fs::write(&path, content)).expect(file);
+    }
+
+    fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.0.join(file)).expect(file)
+    }
+
+    /// Runs `netsplit lab`, and returns its stderr.
+    #[track_caller]
+    fn lab(&self, status: i32, arguments: &[&str]) -> String {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+        let output = command.current_dir(&self.0).arg("lab").args(arguments).output().expect("the command");
+        let said = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(status), "{said}");
+        said
+    }
+
+    #[track_caller]
+    fn export(&self, status: i32, arguments: &[&str]) -> String {
+        self.lab(status, &[arguments, &["--out", "site", "--wasm", "empty.wasm"]].concat())
+    }
+
+    fn has(&self, file: &str) -> bool {
+        self.0.join(file).exists()
+    }
+}
+
+fn module(version: &str, engine: u32) -> Vec<u8> {
+    let section = |name: &str, content: &[u8]| {
+        [&[0, (1 + name.len() + content.len()) as u8, name.len() as u8], name.as_bytes(), content].concat()
+    };
+    let head = b"\0asm\x01\0\0\0".to_vec();
+    [head, section("netsplit-version", version.as_bytes()), section("netsplit-engine", &engine.to_le_bytes())]
+        .concat()
+}
+
+/// Returns the first value of a key in the data of a page.
+fn data(page: &str, key: &str) -> Value {
+    let (_, rest) = page.split_once(&format!("\"{key}\":")).expect(key);
+    serde_json::Deserializer::from_str(rest).into_iter().next().expect(key).expect(key)
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "expected {part} in\n{text}");
+    }
+}
+
+#[test]
+fn a_lesson_is_served_with_only_its_files_and_follows_edits() {
+    let desk = Desk::new("served", "# One\n\n`netsplit lab ballot`\n\n![A figure](<mein Bild ä.svg>)\n");
+    desk.write("course/mein Bild ä.svg", "<svg/>");
+    desk.write("course/exam.md", "# Exam");
+    let lab = Lab::of(&desk.0.join("course/my.md").to_string_lossy());
+    let get = |path: &str| lab.ask(&format!("GET /{path}"), &lab.host(), "");
+
+    let figure = "mein%20Bild%20%C3%A4.svg";
+    assert_has(&get("").1, &["<main>", "<iframe src=\"ballot/\"", figure]);
+    assert_eq!(get(figure), (200, "<svg/>".to_string()));
+    assert_eq!(lab.ask("POST /ballot/run", &lab.host(), r#"{"seed": "2"}"#).0, 200);
+    for hidden in ["exam.md", "exam.html", "ballot.toml", "../empty.wasm", "%2e%2e/empty.wasm"] {
+        assert_eq!(get(hidden).0, 400, "{hidden}");
+    }
+
+    desk.write("course/ballot.toml", BALLOT.replace("My ballot", "Edited ballot"));
+    assert!(get("ballot/").1.contains("Edited ballot"));
+    desk.write("course/my.md", "# Two\n\n[Next](exan.md)");
+    assert_has(&get("my.html").1, &["my.md:3: cannot read"]);
+    desk.write("course/my.md", "# Two\n\n[Next](exam.md)");
+    assert_has(&get("my.html").1, &["<title>Two</title>"]);
+    assert_eq!((get("exam.html").0, get(figure).0), (200, 400));
+}
+
+#[test]
+fn ordinary_markdown_is_exported_with_relative_addresses() {
+    let lesson = "\u{feff}---\ntitle: \"A <b> {body}\"\nlang: de\nauthor: Hidden\n---\n\
+                  [Next](week%202/b.md#top), <a@b.example>, [web](https://b.example/x.md)\n\n\
+                  <img alt='src=x'\n src=a.png>\n\n<!--\n<a href=\"exam.md\">Hidden</a>\n-->\n\n\
+                  ```\n**Watch** `netsplit lab nothing`\n```\n";
+    let desk = Desk::new("ordinary", &lesson.replace('\n', "\r\n"));
+    desk.write(
+        "course/week 2/b.md",
+        "[Back](../my.md)\n\n- **Watch:** this\n  `netsplit lab ../ballot.toml`",
+    );
+    desk.write("course/a.png", b"\x89PNG\0\xff");
+    desk.write("course/exam.md", "");
+    assert_eq!(desk.export(0, &["course/my.md"]), "");
+
+    let front = desk.read("site/index.html");
+    assert_has(&front, &["lang=\"de\"", "<title>A &lt;b&gt; {body}</title>", "href=\"week%202/b.html#top\""]);
+    assert_has(&front, &["mailto:a@b.example", "https://b.example/x.md", "<pre tabindex=\"0\">"]);
+    assert!(!front.contains("Hidden") && !desk.has("site/exam.html"));
+    assert_eq!(fs::read(desk.0.join("site/a.png")).expect("a copy"), b"\x89PNG\0\xff");
+    assert_has(
+        &desk.read("site/week 2/b.html"),
+        &["href=\"../my.html\"", "<iframe src=\"../scenarios/ballot.html\""],
+    );
+    assert_eq!(data(&desk.read("site/scenarios/ballot.html"), "lab")["engine"]["url"], "../netsplit.wasm");
+}
+
+#[cfg(unix)]
+#[test]
+fn all_mistakes_are_reported_with_their_lines() {
+    let mistakes = [
+        ("![](gone.png)", "cannot read course/gone.png"),
+        ("[x](../times.csv)", "../times.csv is outside"),
+        ("<img src='link.png'>", "course/link.png is outside"),
+        ("`netsplit lab far.toml`", "course/../times.csv is outside"),
+        ("`netsplit lab outer.toml`", "there is no file course/outer.toml"),
+        ("`netsplit lab paxos_balot`", "unknown scenario \"paxos_balot\"; did you mean"),
+        ("`netsplit lab bad.toml`", "course/bad.toml:4: "),
+        ("`netsplit lab ballot --sett a=1`", "unexpected argument '--sett'"),
+        ("[x](my.html)", "the site has another file at my.html"),
+        ("![](ballot.toml)", "an image cannot be a run"),
+        ("Write `netsplit run yours.toml`.", "the command gets no link"),
+    ];
+    let desk = Desk::new("mistakes", &format!("---\na: b\n---\n{}", mistakes.map(|it| it.0).join("\n\n")));
+    desk.write("times.csv", "0s\n1ms\n");
+    desk.write("outer.toml", BALLOT);
+    desk.write("course/my.html", "");
+    desk.write("course/far.toml", format!("{BALLOT}requests.times = '../times.csv'"));
+    desk.write("course/bad.toml", format!("{BALLOT}sed = 1"));
+    std::os::unix::fs::symlink("../times.csv", desk.0.join("course/link.png")).expect("a link");
+
+    let said = desk.export(2, &["course/my.md"]);
+    for (place, (_, problem)) in mistakes.iter().enumerate() {
+        assert_has(&said, &[&format!("course/my.md:{}: {problem}", 4 + 2 * place)]);
+    }
+    assert!(!desk.has("site"));
+}
+
+#[test]
+fn a_page_gives_the_browser_the_run_of_its_flags_and_tables() {
+    let fault = "crash replica-0 at 5ms";
+    let desk = Desk::new("flags", &format!("`netsplit run --seed 7 \"my store.toml\" --fault='{fault}'`"));
+    let scenario = "model = 'abd'\nduration = '1s'\nrequests.times = 'times.csv'\n\
+                    [topology]\nround_trip_times = 'rtt.csv'\nplace = { replica = ['A'], client = ['B'] }";
+    desk.write("course/my store.toml", scenario);
+    desk.write("course/times.csv", "0s\n100ms\n");
+    desk.write("course/rtt.csv", "region,A,B\nA,1,20\nB,20,1");
+    desk.export(0, &["course/my.md", "--set", "replicas=7"]);
+
+    let file = fs::read_dir(desk.0.join("site/scenarios")).expect("runs").flatten().next().expect("a run");
+    let page = fs::read_to_string(file.path()).expect("a page");
+    let field = |name: &str| data(&page, "lab")["engine"]["fields"][name].as_str().expect(name).to_string();
+    let portable = Portable { name: field("name"), text: field("text"), matrix: Some(field("matrix")) };
+    let again = portable.run(&netsplit_models::all(), r#"{"seed": "7"}"#).expect("a run without files");
+    assert_eq!(data(&again, "digest"), data(&page, "digest"));
+
+    let mut run = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+    run.args(["run", "course/my store.toml", "--json", "--seed=7", "--set=replicas=7", "--fault", fault]);
+    let summary = run.current_dir(&desk.0).output().expect("the command").stdout;
+    assert_eq!(data(&String::from_utf8_lossy(&summary), "digest"), data(&page, "digest"));
+}
+
+#[test]
+fn an_export_replaces_and_removes_only_its_own_files() {
+    let desk = Desk::new("again", "`netsplit lab ballot`\n\n[Solution](old/solution.txt)");
+    desk.write("course/old/solution.txt", "42");
+    desk.write("site/scenarios/mine.txt", "mine");
+    desk.export(0, &["course/my.md"]);
+    assert!(desk.has("site/old/solution.txt"));
+
+    desk.write("course/my.md", "`netsplit lab ballot`");
+    desk.export(0, &["course/my.md"]);
+    assert!(!desk.has("site/old/solution.txt") && desk.has("site/scenarios/mine.txt"));
+
+    desk.write("site/scenarios/ballot.html", "edited");
+    assert_has(&desk.export(2, &["course/my.md"]), &["has changed since netsplit wrote it"]);
+    assert_eq!(desk.read("site/scenarios/ballot.html"), "edited");
+    assert_has(&desk.lab(2, &["course/my.md", "--out", "course"]), &["contains the input"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn an_export_does_not_follow_a_link_to_another_directory() {
+    let desk = Desk::new("linked", "`netsplit lab ballot`");
+    desk.write("site/mine.txt", "");
+    std::os::unix::fs::symlink("../course", desk.0.join("site/scenarios")).expect("a link");
+    assert_has(&desk.export(2, &["course/my.md"]), &["without links"]);
+    assert!(!desk.has("course/ballot.html"));
+}
+
+#[test]
+fn a_built_in_lesson_or_a_scenario_is_exported_alone() {
+    let desk = Desk::new("built-in", "");
+    desk.export(0, &["clocks"]);
+    let page = desk.read("site/index.html");
+    assert_has(&page, &["<iframe", "<img"]);
+    for rest in page.split(" href=\"").skip(1).chain(page.split(" src=\"").skip(1)) {
+        let target = rest.split(['"', '#']).next().unwrap_or_default();
+        assert!(target.contains(':') || desk.has(&format!("site/{target}")), "{target}");
+    }
+
+    desk.export(0, &["paxos_ballot"]);
+    assert_eq!(data(&desk.read("site/index.html"), "lab")["engine"]["url"], "netsplit.wasm");
+}
+
+#[test]
+fn webassembly_that_is_missing_damaged_or_of_another_version_is_refused() {
+    let desk = Desk::new("wasm", "");
+    assert_has(&desk.lab(2, &["paxos_ballot", "--out", "site"]), &["is not installed", "cargo build"]);
+
+    let version = env!("CARGO_PKG_VERSION");
+    let truncated = [module(version, netsplit::ENGINE), vec![10, 0x80, 1, 0]].concat();
+    for wrong in [module("0.0.1", netsplit::ENGINE), module(version, 1), truncated, Vec::new()] {
+        desk.write("empty.wasm", wrong);
+        assert_has(&desk.export(2, &["paxos_ballot"]), &["expected the WebAssembly of", version]);
+    }
+    assert!(!desk.has("site"));
+}
