@@ -134,7 +134,7 @@ function detailsOf(view, node, room) {
   const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);
   if (what) {
     const classes = `doing${what.hue < 0 ? " down" : ""}${what.isNew ? " new" : ""}`;
-    const style = what.hue > 0 && `color:var(--hue-${what.hue})`;
+    const style = what.hue > 0 && !what.isNew && `color:var(--hue-${what.hue})`;
     lines.push(element("div", { class: classes, style, title: what.text }, ...unbroken(what.text)));
   }
   if (view.layout === "closeup") lines.push(...values.map(valueLine));
