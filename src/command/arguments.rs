@@ -3,15 +3,15 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{Settings, flags};
+use crate::settings::{Settings, flags, warn_of_overridden};
 use crate::system::output::protect;
 use crate::system::progress::preparing;
-use crate::system::terminal::{is_new, program, quoted, warn};
+use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, ensure};
 use netsplit::shrink::Options as Search;
 use netsplit_scenario::Models;
 use netsplit_scenario::failure::file::Saved;
-use netsplit_scenario::file::overrides::{ADD_FAULT, Setting};
+use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
 use netsplit_scenario::runner::{Observe, Runner};
 use serde::{Deserialize, Serialize};
@@ -38,12 +38,7 @@ impl ScenarioArguments {
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
         let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
         scenario.inputs.iter().for_each(|input| protect(input));
-
-        const DISABLED: &str = "no_faults=true also disables the faults of --fault";
-        let adds_faults = self.set.0.iter().any(|setting| setting.starts_with(ADD_FAULT));
-        if adds_faults && scenario.content.faults.is_empty() && is_new(DISABLED) {
-            warn(DISABLED);
-        }
+        warn_of_overridden(&scenario);
         Ok(scenario)
     }
 

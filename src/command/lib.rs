@@ -108,11 +108,11 @@ Example: netsplit replay paxos --seed 7")]
     /// Print a scenario to start from: a short one for a model, or a built-in one
     #[command(after_help = "Example: netsplit template paxos > my.toml")]
     Template {
-        /// A model or a scenario of `netsplit list` [default: an annotated example of all keys]
+        /// A model or a scenario of `netsplit list`, or a failure file [default: an annotated example of all keys]
         scenario: Option<PathBuf>,
     },
-    /// Open the lessons and the manual in the browser, or watch a scenario and change its run
-    #[command(after_help = "Example: netsplit lab paxos")]
+    /// Open a lesson or a scenario in the browser and change its runs, or publish it as a site
+    #[command(after_help = "Examples:\n  netsplit lab paxos\n  netsplit lab my.md --out site")]
     #[cfg(not(target_family = "wasm"))]
     Lab(WithImages<lab::Options>),
     /// Print a page of the manual
@@ -205,13 +205,15 @@ pub fn check_failure(models: &Models, text: &str) -> Result<()> {
 }
 
 /// Prints the help or a usage error. A corrected line takes the place of the parser's own tips.
-fn say_usage(models: &Models, error: &clap::Error) {
+fn say_usage(models: &Models, mut error: clap::Error) {
     if error.use_stderr()
-        && let Some(advice) = guesses::of_usage(models, &Arguments::command())
+        && let Some(advice) = guesses::advice(models, Arguments::command())
     {
         terminal::say_aside(error.to_string().split("\n\n").next().unwrap_or_default());
         terminal::say_aside(&advice);
     } else {
+        // Its tip to put an unknown flag after `--` would make that the name of a file.
+        error.remove(clap::error::ContextKind::Suggested);
         _ = error.print();
     }
 }
@@ -224,8 +226,9 @@ pub fn main(models: Models) -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         Err(error) => {
-            say_usage(&models, &error);
-            return ExitCode::from(error.exit_code() as u8);
+            let status = error.exit_code() as u8;
+            say_usage(&models, error);
+            return ExitCode::from(status);
         }
     };
     let Some(command) = arguments.command else {
@@ -235,7 +238,7 @@ pub fn main(models: Models) -> ExitCode {
     interrupt::handle_signals();
     let exit = or_aborted(|| match command {
         #[cfg(not(target_family = "wasm"))]
-        Command::Guide(options) => guide::guide(&options, <Arguments as clap::CommandFactory>::command()),
+        Command::Guide(options) => guide::guide(&models, &options, Arguments::command()),
         Command::List(options) => list::list(&models, &options),
         Command::Template { scenario } => template::template(&models, scenario.as_deref()),
         Command::Run(options) => run::run(&models, &options.apply()),
@@ -259,7 +262,7 @@ pub fn main(models: Models) -> ExitCode {
         Ok(exit) => exit as u8,
         Err(error) => {
             terminal::say_aside(&format!("error: {error:#}"));
-            let advice = guesses::of_error(&models, &Arguments::command(), &error);
+            let advice = guesses::advice(&models, Arguments::command());
             advice.iter().for_each(|advice| terminal::say_aside(advice));
             2
         }

@@ -4,10 +4,10 @@ use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::{Lesson, is_same};
 use crate::system::output::protect;
-use crate::system::terminal::{is_new, say_aside};
+use crate::system::terminal::{is_new, say_aside, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
-use netsplit_scenario::did_you_mean::{Misspelt, closest, unknown_for};
+use netsplit_scenario::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::failure::file::is_failure;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, shipped};
@@ -44,20 +44,23 @@ pub(crate) fn resolve(models: &Models, name: &Path) -> Result<Named> {
     directory.map(Named::Scenario).ok_or_else(|| unknown_name(models, &name))
 }
 
-fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
+/// Returns the names of the models, the subjects and the built-in scenarios.
+pub(crate) fn known_names(models: &Models) -> Vec<String> {
     let scenarios = models.scenarios();
     let mut known = Vec::from_iter(models.iter().map(|model| model.name()));
     known.extend(Lesson::all(models).filter_map(|lesson| lesson.subject()));
     known.extend(scenarios.iter().filter_map(|(file, _)| file.strip_suffix(".toml")));
+    known.into_iter().map(str::to_string).collect()
+}
 
-    let meant = closest(name, &known);
-    let error = match meant {
-        Some(_) => anyhow!(unknown_for("scenario", name, meant, &known)),
+fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
+    let known = known_names(models);
+    match closest(name, &known) {
         None => {
             anyhow!("unknown scenario \"{name}\"; expected a file, or a model or scenario of `netsplit list`")
         }
-    };
-    Misspelt::attach(error, meant.map(|meant| (name, meant)))
+        meant => anyhow!(unknown_for("scenario", name, meant, &known)),
+    }
 }
 
 /// Reads the scenario that a name stands for, and says which one that is unless it has this name.
@@ -81,9 +84,8 @@ pub(crate) fn read(
         }
         Named::Failure(file) => {
             protect(&file);
-            let meaning =
-                format!("its scenario, without plots; `{}` runs the failure itself", replay_line(&typed));
-            (consent.open(models, &file)?.scenario(models, settings)?, Some(meaning))
+            let meaning = format!("its scenario; `{}` runs the failure itself", replay_line(&typed));
+            (consent.open(models, &file)?.scenario(models, settings, &warn_once)?, Some(meaning))
         }
     };
 
@@ -104,10 +106,7 @@ pub(crate) fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
 fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
     let mut warnings = Vec::new();
     let scenario = netsplit_compose::read(path, settings, &mut warnings);
-    warnings
-        .iter()
-        .filter(|warning| is_new(warning))
-        .for_each(|warning| crate::system::terminal::warn(warning));
+    warnings.iter().for_each(|warning| warn_once(warning));
     scenario
 }
 

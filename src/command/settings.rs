@@ -1,7 +1,8 @@
 //! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
 
-use crate::system::terminal::quoted;
+use crate::system::terminal::{quoted, warn_once};
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
+use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::ADD_FAULT;
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +18,7 @@ struct Flags {
     #[arg(long, value_name = "DURATION")]
     delay: Option<String>,
     /// Add a fault as reports print it: 'crash replica-0 at 1s for 2s', 'partition replica-0 client-0 | the rest at 1s'
-    #[arg(long)]
+    #[arg(long, value_delimiter = ';')]
     fault: Vec<String>,
     /// Generate random faults for each seed, such as crashes,partitions or all. Sets nemesis.kinds
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
@@ -43,7 +44,7 @@ impl From<Flags> for Settings {
         let keys = keys.into_iter().filter_map(|(key, value)| Some(format!("{key}={}", value?)));
 
         // `--set` comes last, so that it can refine the others: `--set faults.0.for=1s`.
-        let faults = fault.iter().map(|line| format!("{ADD_FAULT}{line}"));
+        let faults = fault.iter().map(|line| format!("{ADD_FAULT}{}", line.trim()));
         Settings(faults.chain(keys).chain(set).collect())
     }
 }
@@ -55,6 +56,32 @@ pub(crate) fn flags(settings: &[String]) -> String {
         None => format!(" --set {}", quoted(setting)),
     };
     settings.iter().map(flag).collect()
+}
+
+/// Warns of the settings over which other keys of the scenario take precedence.
+pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenario) {
+    let is_set = |path: &[&str]| text.find(path).is_some_and(|value| text.is_set(value.start));
+    let mut faults = (0..).map_while(|index: usize| text.find(&["faults", &index.to_string()]));
+    if content.no_faults && (is_set(&["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start))) {
+        warn_once("no_faults=true also disables the faults of --fault and --nemesis");
+    }
+
+    let (has_delay, has_loss) = (is_set(&["network", "delay"]), is_set(&["network", "loss_probability"]));
+    if has_delay && !setup.placement.is_empty() {
+        warn_once(
+            "network.delay (--delay) does not apply between nodes in regions; --set topology.jitter=10ms adds to their delays",
+        );
+    }
+    for ((from, to), link) in &setup.links {
+        let warn =
+            |key| warn_once(&format!("{key} does not apply from {from} to {to}: [[links]] has its own"));
+        if has_delay {
+            warn("network.delay (--delay)");
+        }
+        if has_loss && link.loss_probability != setup.link.loss_probability {
+            warn("network.loss_probability (--loss)");
+        }
+    }
 }
 
 impl FromArgMatches for Settings {

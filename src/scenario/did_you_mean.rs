@@ -1,37 +1,7 @@
 //! Errors for misspelt names.
 
-use std::fmt;
-
 /// How many known names an error lists.
 const LISTED: usize = 30;
-
-/// An error that other words would avoid, so that the command can print a corrected line.
-#[derive(Debug)]
-pub struct Misspelt {
-    message: String,
-    /// Each word that was typed, and the one that was meant. A number may follow both.
-    pub corrections: Vec<(String, String)>,
-}
-
-impl Misspelt {
-    /// Adds corrections to an error.
-    pub fn attach(
-        error: anyhow::Error,
-        corrections: impl IntoIterator<Item = (impl ToString, impl ToString)>,
-    ) -> anyhow::Error {
-        let corrections =
-            corrections.into_iter().map(|(typed, meant)| (typed.to_string(), meant.to_string()));
-        Misspelt { message: error.to_string(), corrections: corrections.collect() }.into()
-    }
-}
-
-impl fmt::Display for Misspelt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Misspelt {}
 
 /// Returns `unknown KIND "NAME"` with the closest of the `known` names, or with all of them if none is close.
 pub fn unknown(kind: &str, name: &str, known: &[impl AsRef<str>]) -> String {

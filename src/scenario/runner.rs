@@ -93,7 +93,7 @@ pub struct Finished {
     /// The entries of `[[faults]]`, at their times in this run.
     entries: Vec<FileFault>,
     /// The faults of the file without any effect, unless the file allows that.
-    inert: Vec<String>,
+    pub inert: Vec<String>,
     /// The edits without any effect.
     pub stale: Vec<Edit>,
     pub heard: Heard,

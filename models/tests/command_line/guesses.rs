@@ -1,6 +1,11 @@
 //! Names, flags and values as people guess them.
 
 use super::shipped::empty_folder;
+use netsplit::clock::Offset;
+use netsplit::fault::{DiskFault, Fault, LinkFault};
+use netsplit::links::Links;
+use netsplit::node::NodeId;
+use netsplit::time::milliseconds;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -50,7 +55,15 @@ fn flags_give_the_run_of_a_file_with_the_same_keys() {
     fs::write(directory.join("own.toml"), file).expect("a file");
     let flags = "paxos --seed 7 --duration 1m30s --loss 30% --delay 5ms..9ms";
 
-    for time in [" at 1s for 2s", " at 1s until 3s", ", 1s to 3s"] {
+    for time in [
+        " at 1s for 2s",
+        " at 1s until 3s",
+        ", 1s to 3s",
+        " from 1s to 3s",
+        " for 2s after 1s",
+        " between 1s and 3s",
+        " at 1s..3s",
+    ] {
         let line = format!("replay {flags} --fault 'crash acceptor-0{time}'");
         assert_eq!(digest(&directory, &line), digest(&directory, "run own.toml"));
     }
@@ -70,6 +83,7 @@ fn a_fault_is_typed_as_it_is_printed() {
         "isolate replica-0, 1s to 2s",
         "partition replica-0 > replica-1, 1s to 2s",
         "partition replica-0 client-0 | the rest, 1s to 2s",
+        "wipe replica-0, at 1s",
         "loss 30%, 1s to 2s",
         "duplication 30% on replica-0 | replica-1, 1s to 2s",
         "slow replica-0 | replica-1 +50ms, 1s to 2s",
@@ -91,9 +105,83 @@ fn a_fault_is_typed_as_it_is_printed() {
         "crash acceptor at 2s until 1s",
         "partition a | b | c",
         "loss 200%",
+        "partition acceptor-0 and acceptor-1",
+        "crash acceptor-0 at 1s and 2s",
     ] {
         assert!(expect(&directory, &format!("run paxos --fault '{fault}'"), 2).contains("error: --fault"));
     }
+}
+
+#[test]
+fn each_fault_and_its_repair_reach_the_run_as_they_are_displayed() {
+    let directory = empty_folder("fault-round-trip");
+    let (node, by) = (NodeId::new(0), milliseconds(50));
+    let links = |one_way| Links { from: vec![node], to: vec![NodeId::new(1), NodeId::new(2)], one_way };
+
+    for fault in [
+        Fault::Crash(node),
+        Fault::Kill(node),
+        Fault::Pause(node),
+        Fault::Wipe(node),
+        Fault::Partition(links(false)),
+        Fault::Partition(links(true)),
+        Fault::SlowLinks { links: links(false), by },
+        Fault::Link { links: links(true), fault: LinkFault::loss(0.125) },
+        Fault::Link { links: links(false), fault: LinkFault::duplication(0.5) },
+        Fault::JumpClock { node, by: Offset::behind(by) },
+        Fault::DriftClock { node, parts_per_million: 500 },
+        Fault::Disk { node, fault: DiskFault::Slow(by) },
+    ] {
+        let repair = fault.repair().map(|repair| format!("; {repair} at 0.3s")).unwrap_or_default();
+        let plan = format!("{fault} at 0.1s{repair}");
+        let printed =
+            expect(&directory, &format!("run abd --duration 1s --trace t.jsonl --fault '{plan}'"), 0);
+        assert!(repair.is_empty() || printed.contains("0.1s to 0.3s"), "{printed}");
+        assert!(!printed.contains("nothing to repair"), "{printed}");
+
+        let trace = fs::read_to_string(directory.join("t.jsonl")).expect("a trace");
+        for applied in fault.repair().iter().chain([&fault]) {
+            assert!(trace.contains(&format!("\"{applied}\"")), "{applied}");
+        }
+    }
+}
+
+#[test]
+fn sides_can_be_words() {
+    let directory = empty_folder("fault-words");
+    for (typed, meant) in [
+        ("acceptor-0 and acceptor-1 from the rest", "acceptor-0 acceptor-1 | the rest"),
+        ("between acceptor-0 and proposer-0", "acceptor-0 | proposer-0"),
+        ("from acceptor-0 to proposer-0", "acceptor-0 > proposer-0"),
+    ] {
+        let printed = expect(&directory, &format!("run paxos --fault 'partition {typed} from 0s to 1s'"), 0);
+        assert!(printed.contains(&format!("partition {meant}, 0s to 1s")), "{printed}");
+    }
+}
+
+#[test]
+fn flags_without_an_effect_are_reported() {
+    let directory = empty_folder("idle-flags");
+    for (line, expected) in [
+        ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "isolate acceptor-0 at 0s for 2s"),
+        ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
+        ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
+        ("run paxos_aws --delay 1ms", "does not apply between nodes in regions"),
+    ] {
+        let printed = expect(&directory, line, 0);
+        assert!(printed.contains(expected), "{line}: {printed}");
+    }
+}
+
+#[test]
+fn a_soak_ends_at_its_time_and_keeps_the_settings() {
+    let directory = empty_folder("soak-flags");
+    expect(&directory, "soak paxos --time 0s", 0);
+
+    let line = "soak zoo/paxos_small_quorum --no-shrink --set storage.sync_latency=123us";
+    let printed = expect(&directory, line, 1);
+    let file = printed.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
+    assert!(expect(&directory, &format!("template {file}"), 0).contains("123us"));
 }
 
 #[test]
@@ -129,6 +217,28 @@ fn a_failure_file_keeps_the_flags_and_serves_all_commands() {
     expect(&directory, &format!("replay {file} --loss 0.1"), 2);
     expect(&directory, &format!("explain {file}"), 1);
     expect(&directory, &format!("sweep {file} --seeds 1 --search-states 0 --no-shrink"), 1);
+
+    assert!(expect(&directory, &format!("list {file}"), 0).contains("failure of paxos_crash, seed 7"));
+    assert!(expect(&directory, &format!("template {file}"), 0).contains("seed = 7"));
+    let saved = fs::read(directory.join(file)).expect("a file");
+    assert!(!expect(&directory, &format!("run {file} --no-shrink"), 1).contains("cannot overwrite"));
+    assert_eq!(fs::read(directory.join(file)).expect("a file"), saved);
+}
+
+#[test]
+fn a_failure_file_keeps_the_plots_that_read_no_file() {
+    let directory = empty_folder("plots-of-failure");
+    let scenario = "model = 'paxos'\nduration = '1s'\nplots = ['latency-cdf', 'availability,reference=curve.csv']\n\
+                    faults = [{ isolate = 'acceptor-0', at = '0.9s' }]";
+    fs::write(directory.join("s.toml"), scenario).expect("a file");
+    fs::write(directory.join("curve.csv"), "x,y\n0,1\n1,1\n").expect("a file");
+    let printed = expect(&directory, "run s.toml --no-shrink", 1);
+    let file = printed.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
+
+    assert!(expect(&directory, &format!("run {file} --no-shrink --out out"), 1).contains("are left out"));
+    assert!(
+        directory.join("out/latency-cdf.svg").exists() && !directory.join("out/availability.svg").exists()
+    );
 }
 
 #[test]
@@ -139,7 +249,7 @@ fn a_refused_line_prints_one_that_works() {
         ("run paxso", "run paxos"),
         ("help 2pc", "list 2pc"),
         ("run paxos --partition", "run paxos --nemesis partitions"),
-        ("run paxos --crash 2", "run paxos --fault 'crash acceptor:2 at 0s for 2s'"),
+        ("run paxos --crash 2", "run paxos --fault 'crash acceptor-0 acceptor-1'"),
         (
             "run paxos --fault 'pause node0 node1 for 1s'",
             "run paxos --fault 'pause acceptor-0 acceptor-1 for 1s'",
@@ -151,13 +261,42 @@ fn a_refused_line_prints_one_that_works() {
             "run paxos --set network.loss_probability=0.1 --set acceptors=5",
         ),
         ("run paxos --runs 1-2 --search-states 0", "sweep paxos --seeds 1..=2 --search-states 0"),
+        ("run paxos --duplicate 5", "run paxos --set network.duplication_probability=5%"),
+        ("run paxos --delay 10ms --jitter 5ms", "run paxos --delay 5ms..15ms"),
+        ("run paxos --delay 10..50ms", "run paxos --delay 10ms..50ms"),
+        ("run paxos --set acceptors=5,proposers=3", "run paxos --set acceptors=5 --set proposers=3"),
+        ("run paxos --diagram run.mmd", "run paxos --trace run.mmd"),
+        (
+            "run paxos --crash acceptor-4 --at 1 --nodes 5",
+            "run paxos --set acceptors=5 --fault 'crash acceptor-4 at 1s'",
+        ),
+        (
+            "run paxos --fault 'crash node 1 at 1s and restart at 30s'",
+            "run paxos --fault 'crash acceptor-1 at 1s until 30s' --duration 40s",
+        ),
+        ("run --model paxos --nemesis crash,split", "run paxos --nemesis crashes,partitions"),
+        (
+            "sweep paxos --seed 7 --search-states 0 --loss 0:0.2:0.1",
+            "sweep paxos --seeds 7..=7 --search-states 0 --vary network.loss_probability=0,0.1,0.2",
+        ),
+        ("course --lang py", "course new --language python course-python"),
+        ("guide run", "run --help"),
+        ("help partitions", "guide faults"),
     ] {
         let printed = expect(&directory, typed, 2).replace('"', "'");
         assert!(printed.trim_end().ends_with(meant), "{typed}: {printed}");
         expect(&directory, meant, 0);
     }
 
-    for line in ["xyzzy", "run paxos --xyzzy", "run paxos --set xyzzy=1", "run paxos --loss 200"] {
+    let printed = expect(&directory, "run paxos --xyzzy 1 --shrink --nodes 5", 2);
+    assert!(printed.contains("`--xyzzy 1` is left out") && !printed.contains("-- --"), "{printed}");
+    assert!(printed.trim_end().ends_with("run paxos --set acceptors=5"), "{printed}");
+    assert!(expect(&directory, "template paxos -o my.toml", 2).contains("template paxos > my.toml"));
+    fs::write(directory.join("node"), "").expect("a file");
+    assert!(expect(&directory, "maelstrom echo node", 2).contains("test --bin node --workload echo"));
+    assert!(expect(&directory, "guide paxos", 0).starts_with("# "));
+
+    for line in ["xyzzy", "run missing.toml --latency 5", "run paxos --set xyzzy=1", "run paxos --loss 200"] {
         assert!(!expect(&directory, line, 2).contains("Try:"), "{line}");
     }
 }

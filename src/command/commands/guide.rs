@@ -1,10 +1,11 @@
 //! `netsplit guide`: prints a page of the manual, or writes the manual, a man page and shell completions.
 
 use crate::Exit;
-use crate::results::manual::{PAGES, page};
+use crate::results::manual::{self, PAGES};
 use crate::system::terminal::say;
 use anyhow::{Context, Result};
 use clap_complete::Shell;
+use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::unknown;
 use std::cmp::Reverse;
 use std::fs;
@@ -13,14 +14,14 @@ use std::path::{Path, PathBuf};
 /// The arguments of `netsplit guide`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The page [default: the list of all pages]
+    /// The page, or a lesson such as paxos [default: the list of all pages]
     topic: Option<String>,
     /// Write the manual, a man page and shell completions below this directory, such as ~/.local/share
     #[arg(long, value_name = "DIR", conflicts_with = "topic")]
     export: Option<PathBuf>,
 }
 
-pub(crate) fn guide(options: &Options, command: clap::Command) -> Result<Exit> {
+pub(crate) fn guide(models: &Models, options: &Options, command: clap::Command) -> Result<Exit> {
     if let Some(share) = &options.export {
         return export(share, command).map(|()| Exit::Success);
     }
@@ -29,8 +30,7 @@ pub(crate) fn guide(options: &Options, command: clap::Command) -> Result<Exit> {
     // An error lists the pages first that use the word most.
     pages.sort_by_cached_key(|(_, text)| Reverse(text.matches(topic).count() * 100_000 / text.len().max(1)));
     let known: Vec<&str> = pages.iter().map(|(name, _)| *name).filter(|name| *name != "README").collect();
-    let text = page(&topic.trim_end_matches(".md").replace('_', "-"))
-        .with_context(|| unknown("topic", topic, &known))?;
+    let text = manual::topic(models, topic).with_context(|| unknown("topic", topic, &known))?;
     // In a terminal, the name of a page in brackets is its link.
     let plain = |text: String, name: &&str| {
         text.replace(&format!("[{name}]: {name}.md\n"), "").replace(&format!("]({name}.md)"), "]")

@@ -1,11 +1,13 @@
 //! `netsplit list`: the models and scenarios by subject, and the details of each.
 
 use crate::Exit;
+use crate::results::failure::replay_line;
 use crate::results::lessons::{Lesson, is_same};
 use crate::system::terminal::{say, say_wrapped};
 use anyhow::{Result, bail};
 use netsplit::page::Parameter;
 use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::failure::file::{FailureFile, SavedViolation, is_failure};
 use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::runner::{names, optional_promises};
@@ -15,7 +17,7 @@ use std::{fs, io};
 /// The arguments of `netsplit list`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// A model, a scenario or a lesson to show in detail
+    /// A model, a scenario, a lesson or a failure file to show in detail
     name: Option<String>,
     /// Show all models and scenarios in detail
     #[arg(long, conflicts_with = "name")]
@@ -49,7 +51,6 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     let say_scenarios = |is_wanted: &dyn Fn(&Listed) -> bool| {
         all.iter().filter(|listed| is_wanted(listed)).for_each(|listed| say_scenario(models, listed));
     };
-    let is_heading = |name: &str| ["models", "scenarios", "subjects"].contains(&name);
     let Some(name) = options.name.as_ref().filter(|name| !is_heading(name)) else {
         if options.all {
             say("Models");
@@ -71,6 +72,8 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     if let Some(model) = models.iter().find(|model| is_same(model.name(), name)) {
         say_model(model)?;
         say_scenarios(&|listed| listed.model() == model.name());
+    } else if is_failure(Path::new(name)) {
+        say_failure(name)?;
     } else if let Some(file) =
         shipped::resolve(Path::new(name)).ok().filter(|file| file.is_file() || shipped::text(file).is_some())
     {
@@ -86,6 +89,24 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
         );
     }
     Ok(Exit::Success)
+}
+
+/// Returns whether a word names a part of the overview, as in `netsplit list models`.
+pub(crate) fn is_heading(word: &str) -> bool {
+    ["models", "protocols", "scenarios", "subjects", "lessons"].contains(&word)
+}
+
+fn say_failure(name: &str) -> Result<()> {
+    let file = FailureFile::read(Path::new(name))?;
+    say(&format!("\n  {name}  (failure of {}, seed {})", file.scenario, file.seed));
+    if let Some(SavedViolation { when, check, reason, .. }) = file.violation() {
+        say(&format!("      violated {when}: {check} ({reason})"));
+    }
+    say(&format!(
+        "\n`{}` runs it, and `netsplit template` with the file prints its scenario.",
+        replay_line(name)
+    ));
+    Ok(())
 }
 
 /// Prints the names of the models and scenarios of each topic, with the lesson that introduces it.

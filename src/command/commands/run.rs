@@ -6,10 +6,11 @@ use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
+use crate::results::inert;
 use crate::results::operations::{Operations, percent, three_digits};
 use crate::results::outcome;
 use crate::results::received::{Per, Received};
-use crate::results::trace::{Trace, export, format_of};
+use crate::results::trace::TraceOptions;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
     report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
@@ -30,7 +31,7 @@ use netsplit::time::{Time, format_span};
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::page::{warn_if_cut, whole};
+use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -50,10 +51,8 @@ pub(crate) struct Options {
     out: Option<PathBuf>,
     #[command(flatten)]
     plots: PlotOptions,
-    /// Write every event as a line of JSON, or for another tool if the file ends in .mmd (Mermaid), .json (Perfetto),
-    /// .pcapng (Wireshark) or .shiviz
-    #[arg(long, value_name = "FILE")]
-    trace: Option<PathBuf>,
+    #[command(flatten)]
+    trace: TraceOptions,
     /// Print one JSON object instead of the summary
     #[arg(long)]
     json: bool,
@@ -61,7 +60,7 @@ pub(crate) struct Options {
     #[arg(long, conflicts_with = "json")]
     logs: bool,
     /// First draw the whole run: a column for each node, and an arrow for each message
-    #[arg(long, conflicts_with = "json")]
+    #[arg(long, conflicts_with_all = ["json", "between"])]
     diagram: bool,
     /// Also print the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
     #[arg(short, long)]
@@ -78,13 +77,14 @@ impl Options {
         input: ScenarioArguments,
         seed: Option<u64>,
         out: Option<PathBuf>,
+        trace: TraceOptions,
         logs: bool,
         verbose: bool,
     ) -> Result<Options> {
         let command = <Options as clap::Args>::augment_args(clap::Command::new("run"));
         let defaults =
             clap::FromArgMatches::from_arg_matches(&command.try_get_matches_from(["run", "SCENARIO"])?)?;
-        Ok(Options { input, seed, out, logs, verbose, ..defaults })
+        Ok(Options { input, seed, out, trace, logs, verbose, ..defaults })
     }
 }
 
@@ -98,18 +98,11 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
     let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &figures));
     let mut directory = directory.transpose()?;
-    let trace = options
-        .trace
-        .as_deref()
-        .map(|path| Trace::create(path, runner.model.hides_ids().then(|| runner.names.clone())))
-        .transpose()?;
-    let format = options.trace.as_deref().map(format_of).transpose()?.flatten();
-    let trace = trace.filter(|_| format.is_none());
+    let trace = options.trace.open(&runner)?;
     let seed = options.seed.unwrap_or(scenario.content.seed);
-    let observe = match format {
+    let observe = match &trace {
         _ if directory.is_some() => Observe::PAGE,
-        // Other tools do not show states.
-        Some(_) => Observe::OVERVIEW,
+        Some(trace) => trace.observe(),
         None => Observe { drain: true, ..Observe::STORY },
     };
     if options.logs {
@@ -118,9 +111,10 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if options.diagram {
         say_diagram(&runner, &Trial::of(seed))?;
     }
-    let attach = |sim: &mut Engine| trace.iter().for_each(|trace| _ = sim.observe(trace.clone()));
+    let attach = |sim: &mut Engine| trace.iter().for_each(|trace| trace.attach(sim));
     let command = options.input.run_line(seed, &[]);
-    let finished = watch_seed(&runner, seed, &command, &observe, &attach)?.with_inert_faults();
+    let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
+    let finished = inert::check(&options.input, &runner, finished);
     interrupt::listen();
 
     let violated = finished.violated().or(finished.checks.iter().find(|check| !check.holds()));
@@ -145,6 +139,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     }
 
     gaps::warn_of_unused_keys(&[&finished.tally]);
+    inert::advise(models, &options.input, &runner, &finished, seed);
     let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
     runs.add(&finished.metrics, None);
     runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));
@@ -176,12 +171,8 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             written => report(written),
         }
     }
-    if let Some(trace) = &trace {
-        report(trace.finish());
-    }
-    if let (Some(path), Some(format)) = (&options.trace, format) {
-        report(export(path, &finished.recording, format));
-        warn_if_cut(&path.display().to_string(), &finished.recording, &warn);
+    if let Some(trace) = trace {
+        report(trace.finish(&finished.recording, violated));
     }
     if !options.json {
         say(&format!("\ndigest {}", finished.digest));

@@ -15,13 +15,14 @@ use crate::results::gaps;
 use crate::system::interrupt;
 use crate::system::terminal::{progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
-use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase};
+use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase, TimeLimit};
 use netsplit::check::opening::Found;
 use netsplit::check::report::ProgressLog;
 use netsplit::check::tally::{Allowed, Extent, Status, Tally, Verdict};
 use netsplit::fingerprint::fingerprint;
 use netsplit::promise::Promise;
 use netsplit::property::When;
+use netsplit::time::{Duration, parse_span};
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
@@ -42,6 +43,9 @@ pub(crate) struct Options {
     /// A number of seeds, or a range without its end: 100..200 [default: until a check is violated, or Ctrl-C]
     #[arg(long, value_name = "N|A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
+    /// Start no run after this much real time, such as 10m
+    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    time: Option<Duration>,
     #[command(flatten)]
     consent: Consent,
     #[command(flatten)]
@@ -67,7 +71,9 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
     let (bar, log) = (progress_bar(None, "{spinner} {pos} runs, {per_sec}"), ProgressLog::of_command());
     let progress = &|phase| bar.inc((phase == Phase::Seeds).into());
     let tick = || log.tick(|seconds| format!("{} runs in {seconds}s", bar.position()));
+    let time = options.time.map(|limit| TimeLimit::start(limit, false));
     let driver = Driver {
+        time,
         fail_fast: FailFast::All,
         progress,
         ..Driver::new(options.jobs.threads(), &interrupt::happened)
@@ -76,8 +82,11 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
 
     let mut tallies = vec![Tally::default(); files.len()];
     let mut runners = Vec::new();
-    for first in (start..end).step_by(SHARING as usize).take_while(|_| interrupt::goes_on()) {
-        let settings = [&options.set[..], &harsh(first)].concat();
+    // The first batch always begins, so that the scenarios are read and there is a verdict.
+    let goes_on =
+        |first: &u64| interrupt::goes_on() && (*first == start || !time.is_some_and(|time| time.is_up()));
+    for first in (start..end).step_by(SHARING as usize).take_while(goes_on) {
+        let settings = with_harsh(&options.set, first);
         runners = files
             .iter()
             .map(|file| runner(models, file, &settings, &options.consent))
@@ -194,6 +203,12 @@ fn lossy(directory: &Path) -> Result<Vec<PathBuf>> {
         directory.display()
     );
     Ok(files)
+}
+
+/// Returns the user's settings, and random ones for the other keys.
+fn with_harsh(own: &[String], seed: u64) -> Vec<String> {
+    let is_free = |setting: &String| own.iter().all(|it| it.split('=').next() != setting.split('=').next());
+    own.iter().cloned().chain(harsh(seed).into_iter().filter(is_free)).collect()
 }
 
 /// Draws settings as `--set` takes them.

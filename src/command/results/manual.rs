@@ -1,5 +1,8 @@
 //! The pages of `docs/`, which the command contains.
 
+use super::lessons::Lesson;
+use netsplit_scenario::Models;
+
 /// The name and the Markdown of each page. `README` lists the others.
 pub(crate) const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/manual.rs"));
 
@@ -8,7 +11,23 @@ pub(crate) fn page(name: &str) -> Option<&'static str> {
     PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, text)| *text)
 }
 
+/// Returns the Markdown of the page or the lesson that a user has named.
+pub(crate) fn topic(models: &Models, typed: &str) -> Option<&'static str> {
+    let name = typed.trim_end_matches(".md");
+    page(&name.replace('_', "-")).or_else(|| Some(Lesson::find(models, name)?.text))
+}
+
+/// Returns the name of the page that uses a word most often. The lists of all flags and files do not count.
+pub(crate) fn page_about(word: &str) -> Option<&'static str> {
+    let stem = word.strip_suffix('s').unwrap_or(word).to_lowercase();
+    let pages = PAGES.iter().filter(|(name, _)| !["commands", "architecture"].contains(name));
+    let (count, name) =
+        pages.map(|(name, text)| (text.to_lowercase().matches(&stem).count(), *name)).max()?;
+    (count > 0).then_some(name)
+}
+
 /// Returns the SVG of the picture at a path such as `figures/loss.svg`.
+#[cfg(not(target_family = "wasm"))]
 pub(crate) fn picture(path: &str) -> Option<&'static str> {
     const PICTURES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pictures.rs"));
     PICTURES.iter().find(|(name, _)| path == format!("figures/{name}.svg")).map(|(_, svg)| *svg)

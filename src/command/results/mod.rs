@@ -6,10 +6,10 @@ pub(crate) mod diagram;
 pub(crate) mod document;
 pub(crate) mod failure;
 pub(crate) mod gaps;
+pub(crate) mod inert;
 pub(crate) mod junit;
 mod offers;
 pub(crate) mod lessons;
-#[cfg(not(target_family = "wasm"))]
 pub(crate) mod manual;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod markdown;

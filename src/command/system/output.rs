@@ -308,6 +308,12 @@ impl Directory {
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
+        // A failure gets the name of an existing file only if that has the same run, as in `netsplit run FAILURE`.
+        let path = self.path.join(name);
+        if path.canonicalize().is_ok_and(|path| lock(&INPUTS).contains(&path)) {
+            return Ok(path.display().to_string());
+        }
+
         let (path, file) = self.write(name, content.as_bytes())?;
         file.finish()?;
         self.failures.insert(path.clone());

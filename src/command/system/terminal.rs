@@ -26,7 +26,21 @@ pub(crate) fn program() -> String {
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {
     static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
+    !MUTED.load(Ordering::SeqCst) && SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
+}
+
+static MUTED: AtomicBool = AtomicBool::new(false);
+
+/// Makes no further remark count as [new](is_new).
+pub(crate) fn mute_remarks() {
+    MUTED.store(true, Ordering::SeqCst);
+}
+
+/// Prints a warning, unless it was printed before.
+pub(crate) fn warn_once(problem: &str) {
+    if is_new(problem) {
+        warn(problem);
+    }
 }
 
 /// Whether some output could not be written.

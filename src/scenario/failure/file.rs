@@ -38,7 +38,7 @@ pub struct FailureFile {
     version: u64,
     engine: u32,
     /// The name of the scenario.
-    scenario: String,
+    pub scenario: String,
     /// The text of the scenario.
     text: String,
     matrix: Option<Matrix>,
@@ -212,6 +212,22 @@ impl FailureFile {
         FailureFile::parse("", text).is_ok_and(|saved| run(&saved) == run(self))
     }
 
+    /// Reads a file, and nothing that it names. Its secrets remain placeholders.
+    pub fn read(path: &Path) -> Result<FailureFile> {
+        FailureFile::parse(&path.display().to_string(), &read_text(path, "the failure file")?)
+    }
+
+    /// Returns the text of its scenario, with its seed.
+    pub fn scenario_text(&self) -> Result<String> {
+        let seed = Setting::all(&[format!("seed={}", self.seed)]);
+        Ok(Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.text)
+    }
+
+    /// Returns the violation that a replay shows.
+    pub fn violation(&self) -> Option<&SavedViolation> {
+        self.shrunk.as_ref().map(|shrunk| &shrunk.violation).or(self.violations.first())
+    }
+
     /// Parses the text of the file called `name`.
     fn parse(name: &str, text: &str) -> Result<FailureFile> {
         const EXPECTED: &str = "expected a failure file, as saved by `netsplit run` or `netsplit sweep`";
@@ -310,13 +326,17 @@ impl Saved {
     }
 
     /// Returns its scenario after `settings`, with its seed. The nodes can read no more than the user has allowed.
-    pub fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<Scenario> {
+    pub fn scenario(&self, models: &Models, settings: &[Setting], warn: &dyn Fn(&str)) -> Result<Scenario> {
         let (mut scenario, _) = self.file.scenario(models, settings)?;
         scenario.file = format!("{}, in its scenario", self.name);
         scenario.boundary.clone_from(&self.runner.scenario.boundary);
         scenario.secrets.clone_from(&self.runner.scenario.secrets);
         // Figures can name files, which consent does not cover.
-        scenario.plots.listed.clear();
+        if scenario.plots.remove_readers_of_files() {
+            warn(
+                "the plots of a failure file cannot read reference curves, so those that do are left out; --plot can",
+            );
+        }
 
         if !scenario.text.find(&["seed"]).is_some_and(|seed| scenario.text.is_set(seed.start)) {
             scenario.content.seed = self.file.seed;

@@ -89,7 +89,7 @@ section! {
         pub server_calls: bool,
         /// `true` ignores `faults`, `failures` and `nemesis`.
         #[serde(default)]
-        pub(super) no_faults: bool,
+        pub no_faults: bool,
         /// The parameters of the model, as `netsplit list MODEL` shows them.
         #[serde(default)]
         pub parameters: toml::Table,

@@ -77,6 +77,9 @@ section! {
         /// `true` repairs all links.
         #[serde(default)]
         heal: bool,
+        /// `true` ends the fault of links or disks that the other keys describe, and leaves other faults in force.
+        #[serde(default)]
+        pub repair: bool,
         /// `"allowed"` accepts that the fault has no effect, which otherwise fails the run.
         pub inert: Option<Inert>,
     }
@@ -312,7 +315,7 @@ impl FaultEntry {
 
     /// Returns the kind of the fault, or `None` for a repair.
     pub fn kind(&self) -> Option<FaultKind> {
-        match self.actions().first()? {
+        match self.actions().first().filter(|_| !self.repair)? {
             Action::Nodes(_, make) => make(NodeId::new(0)).kind(),
             Action::Isolate(_) | Action::Partition(_) => Some(FaultKind::Partition),
             Action::Clock(_) => Some(FaultKind::Clock),
@@ -355,6 +358,7 @@ impl FaultEntry {
         let kind = match (self.actions().first(), self.kind()) {
             (Some(Action::Edit(key, ..)), _) => key.to_string(),
             (_, Some(kind)) => kind.to_string(),
+            _ if self.repair => "repair".to_string(),
             _ if self.restart.is_some() => "restart".to_string(),
             _ if self.resume.is_some() => "resume".to_string(),
             _ if self.set_clock.is_some() => "set_clock".to_string(),

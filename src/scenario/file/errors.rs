@@ -34,13 +34,6 @@ pub fn in_plain_words(message: &str) -> String {
     meant.map_or(plain.clone(), |number| format!("{plain}, such as {number}"))
 }
 
-/// Returns the unknown key or value of an error, and the one that it stands for.
-pub fn misspelt(message: &str) -> Option<(&str, String)> {
-    let names: Vec<&str> = message.strip_prefix("unknown ")?.split('`').skip(1).step_by(2).collect();
-    let (name, known) = names.split_first()?;
-    Some((name, closest(name, known)?.to_string()))
-}
-
 /// Explains an unknown key that belongs to the `top_level`. A key that is appended to a file lands in its last section.
 pub fn misplaced(message: &str, top_level: &[&str]) -> Option<String> {
     let names: Vec<&str> = message.strip_prefix("unknown field")?.split('`').skip(1).step_by(2).collect();

@@ -1,17 +1,19 @@
 //! Reads a fault as reports print it, for `--fault`: `crash acceptor-0 at 1s for 2s`.
 //!
-//! The result is an entry of `[[faults]]`, so names and values are checked like those of a file.
+//! The result is an entry of `[[faults]]`, so names and values are checked like those of a file. The parser of cases cannot
+//! do this: it reads ids, and here the nodes do not exist yet.
 
 use crate::did_you_mean::unknown;
-use anyhow::{Context, Result, bail, ensure};
-use netsplit::time::{format_span, parse_span};
+use anyhow::{Context, Result, bail};
+use netsplit::time::{Duration, format_span, parse_span};
 use toml::{Table, Value};
 
 /// The first word of each fault, and an example of the others.
-const FORMS: [(&str, &str); 20] = [
+const FORMS: [(&str, &str); 22] = [
     ("crash", "NODE at 1s for 2s"),
     ("kill", "NODE at 1s for 2s"),
     ("pause", "NODE at 1s for 2s"),
+    ("wipe", "NODE at 1s"),
     ("isolate", "NODE at 1s for 2s"),
     ("partition", "NODE NODE | the rest at 1s for 2s"),
     ("loss", "30% on NODE | NODE at 1s for 2s"),
@@ -29,56 +31,114 @@ const FORMS: [(&str, &str); 20] = [
     ("resume", "NODE at 3s"),
     ("set", "clock NODE at 3s"),
     ("heal", "at 3s"),
+    ("repair", "disk NODE slow +50ms at 3s"),
 ];
 
-/// Returns the keys of the entry for a line. A fault without a time begins with the run.
-pub(super) fn entry(line: &str) -> Result<Table> {
-    let spaced = line.replace(['{', '}'], " ").replace('|', " | ").replace('>', " > ").replace(',', " , ");
-    let words: Vec<&str> = spaced.split_whitespace().collect();
-    let kind = words.first().copied().unwrap_or_default();
-    let Some((_, form)) = FORMS.iter().find(|(known, _)| *known == kind) else {
-        bail!(unknown("fault", kind, &FORMS.map(|(kind, _)| kind)));
-    };
-    let expected = || format!("expected a fault such as '{kind} {form}'");
-
-    let begins_time = |index: &usize| match words[*index..] {
-        ["at" | "from" | "when" | "for" | "until", ..] => true,
-        [",", time, ..] => parse_span(time).is_ok(),
-        _ => false,
-    };
-    let (what, time) = words.split_at((0..words.len()).find(begins_time).unwrap_or(words.len()));
-    let what: Vec<&str> = what.iter().copied().filter(|word| *word != ",").collect();
-
-    let mut entry = action(&what).with_context(expected)?;
-    entry.extend(times(time)?.with_context(expected)?);
-    Ok(entry)
+/// A fault with the names of its nodes, which are not resolved yet.
+pub struct FaultLine {
+    /// The words that say what happens, and their keys.
+    what: String,
+    action: Table,
+    start: Start,
+    /// `None` if it lasts to the end.
+    duration: Option<Duration>,
 }
 
-/// Returns the keys `at`, `when` and `for`, or `None` if the words have no known form.
-fn times(words: &[&str]) -> Result<Option<Table>> {
-    if let ["when", event @ ..] = words {
-        let when = |event: &[&str]| ("when", event.join(" ").replace(" ,", ",").into());
-        return Ok(Some(match *event {
-            [ref event @ .., "for", duration] => table([when(event), ("for", duration.into())]),
-            _ => table([when(event)]),
-        }));
+enum Start {
+    At(Duration),
+    When(String),
+}
+
+impl FaultLine {
+    /// Returns the words with which a line can begin.
+    pub fn kinds() -> Vec<&'static str> {
+        FORMS.map(|(kind, _)| kind).to_vec()
+    }
+
+    /// Reads a line. A fault without a time begins with the run.
+    pub fn parse(line: &str) -> Result<FaultLine> {
+        let spaced = line.replace(['{', '}'], " ").replace("<->", "|").replace("->", ">");
+        let spaced = spaced.replace('|', " | ").replace('>', " > ").replace(',', " , ");
+        let words: Vec<&str> = spaced.split_whitespace().collect();
+        let kind = words.first().copied().unwrap_or_default();
+        let Some((_, form)) = FORMS.iter().find(|(known, _)| *known == kind) else {
+            bail!(unknown("fault", kind, &FaultLine::kinds()));
+        };
+        let expected = || format!("expected a fault such as '{kind} {form}'");
+
+        let begins_time = |index: &usize| match words[*index..] {
+            ["at" | "after" | "when" | "for" | "until" | "forever", ..] | [",", "at", ..] => true,
+            ["," | "from" | "between", time, ..] => parse_span(time).is_ok(),
+            _ => false,
+        };
+        let (what, time) = words.split_at((0..words.len()).find(begins_time).unwrap_or(words.len()));
+        let what: Vec<&str> = what.iter().copied().filter(|word| *word != ",").collect();
+        let action = action(&what).with_context(expected)?;
+        let (start, duration) = times(time)?.with_context(expected)?;
+
+        // Reports print `, at 1s` for a fault that is repaired at once.
+        let has_repair = !["reset", "restart", "resume", "set", "heal", "repair"].contains(&kind);
+        let is_instant = kind == "wipe" || has_repair && matches!(time, [",", "at", _]);
+        let duration = duration.or(is_instant.then_some(Duration::ZERO));
+        Ok(FaultLine { what: what.join(" "), action, start, duration })
+    }
+
+    /// Returns the time of its repair, or else of its start. An event counts as the start of the run.
+    pub fn last_time(&self) -> Duration {
+        let start = if let Start::At(at) = self.start { at } else { Duration::ZERO };
+        start + self.duration.unwrap_or_default()
+    }
+
+    /// Returns the line of the same fault at the start of the run, unless it follows an event.
+    pub fn moved_to_start(&self) -> Option<String> {
+        let duration = self.duration.map(|it| format!(" for {}", format_span(it))).unwrap_or_default();
+        matches!(self.start, Start::At(_)).then(|| format!("{} at 0s{duration}", self.what))
+    }
+
+    /// Returns the keys of its entry.
+    pub(super) fn entry(self) -> Table {
+        let text = |duration: Duration| if duration.is_zero() { "0s".into() } else { format_span(duration) };
+        let mut entry = self.action;
+        match self.start {
+            Start::At(at) => entry.insert("at".into(), text(at).into()),
+            Start::When(event) => entry.insert("when".into(), event.into()),
+        };
+        entry.extend(self.duration.map(|duration| ("for".to_string(), text(duration).into())));
+        entry
+    }
+}
+
+/// Returns the start and the duration, or `None` if the words have no known form.
+fn times(words: &[&str]) -> Result<Option<(Start, Option<Duration>)>> {
+    if let ["when", ..] | ["after", _, "sends" | "receives" | "fires" | "writes", ..] = words {
+        let (event, duration) = match &words[1..] {
+            [event @ .., "for", duration] => (event, Some(parse_span(duration)?)),
+            // Reports add the time at which the event has occurred.
+            [event @ .., ",", "at", _] | event => (event, None),
+        };
+        return Ok(Some((Start::When(event.join(" ").replace(" ,", ",")), duration)));
     }
 
     let (at, end) = match words {
-        ["at" | "from" | ",", at, end @ ..] => (*at, end),
+        [",", "at", at, end @ ..] | ["at" | "after" | "from" | "between" | ",", at, end @ ..] => (*at, end),
+        [end @ .., "at" | "after" | "from", at] => (*at, end),
         end => ("0s", end),
     };
+    let (at, end) = match at.split_once("..") {
+        Some((at, until)) if end.is_empty() => (parse_span(at)?, &["until", until][..]),
+        _ => (parse_span(at)?, end),
+    };
+
     let duration = match end {
-        [] | ["to" | "until", "the", "end"] => return Ok(Some(table([("at", at.into())]))),
-        ["for", duration] => duration.to_string(),
-        ["to" | "until", end] => {
-            let (from, to) = (parse_span(at)?, parse_span(end)?);
-            ensure!(from <= to, "the fault ends at {end}, before it begins");
-            format_span(to - from)
+        [] | ["forever"] | ["to" | "until", "the", "end"] => None,
+        ["for", duration] => Some(parse_span(duration)?),
+        [word, end] if ["to", "until"].contains(word) || [words[0], word] == ["between", "and"] => {
+            let duration = parse_span(end)?.checked_sub(at);
+            Some(duration.with_context(|| format!("the fault ends at {end}, before it begins"))?)
         }
         _ => return Ok(None),
     };
-    Ok(Some(table([("at", at.into()), ("for", duration.into())])))
+    Ok(Some((Start::At(at), duration)))
 }
 
 /// Returns the keys that say what happens.
@@ -92,8 +152,12 @@ fn action(words: &[&str]) -> Option<Table> {
     };
     let added = |duration: &str| Value::from(duration.trim_start_matches('+'));
     let probability = |text: &str| text.parse().map_or(text.into(), Value::Float);
+    let repair =
+        |fault: &[&str]| Some(action(fault)?.into_iter().chain(table([("repair", true.into())])).collect());
 
     match (kind, rest) {
+        ("isolate", [names @ .., "from", "the", "rest"]) => Some(table([(kind, nodes(names)?)])),
+        ("wipe", names) => Some(table([("crash", nodes(names)?), (kind, true.into())])),
         ("terminate", [names @ .., "within", grace]) => {
             Some(table([(kind, nodes(names)?), ("grace", (*grace).into())]))
         }
@@ -102,6 +166,10 @@ fn action(words: &[&str]) -> Option<Table> {
         }
         ("set", ["clock", names @ ..]) => Some(table([("set_clock", nodes(names)?)])),
         ("heal" | "drop", []) => Some(table([(kind, true.into())])),
+        ("heal" | "repair", ["partition" | "slow" | "loss" | "duplication" | "throttle" | "disk", ..]) => {
+            repair(rest)
+        }
+        ("heal", links) => repair(&[&["partition"], links].concat()),
         ("delay" | "duplicate", [duration]) => Some(table([(kind, (*duration).into())])),
 
         ("partition", links) => {
@@ -110,7 +178,7 @@ fn action(words: &[&str]) -> Option<Table> {
             Some(table([(kind, sides), ("one_way", one_way.into()), ("partial", true.into())]))
         }
         ("loss" | "duplication", [number]) => Some(table([(kind, probability(number))])),
-        ("loss" | "duplication", [number, "on", links @ ..]) => {
+        ("loss" | "duplication", [number, "on", links @ ..] | [number, links @ ..]) => {
             of_links(links, "probability", probability(number))
         }
         ("slow", [links @ .., "by", by] | [links @ .., by]) => of_links(links, "by", added(by)),
@@ -130,22 +198,25 @@ fn action(words: &[&str]) -> Option<Table> {
     }
 }
 
-/// Reads `a b | c`, `a > b`, or one side against the rest. Returns both sides, and whether only one direction is meant.
+/// Reads `a b | c`, `a > b`, the same in words, or one side against the rest. Returns both sides, and whether only one direction is meant.
 fn sides(words: &[&str]) -> Option<(Value, bool)> {
-    let both = match words.split(|word| ["|", ">"].contains(word)).collect::<Vec<_>>()[..] {
-        [side] => vec![nodes(side)?, "rest".into()],
+    let (words, separators) = match words {
+        ["between", words @ ..] => (words, &["and", "|"][..]),
+        ["from", words @ ..] => (words, &["to"][..]),
+        _ => (words, &["|", ">", "from", "to"][..]),
+    };
+    let both = match words.split(|word| separators.contains(word)).collect::<Vec<_>>()[..] {
+        // `a and b` could be one side or two.
+        [side] if !side.contains(&"and") => vec![nodes(side)?, "rest".into()],
         [from, to] => vec![nodes(from)?, nodes(to)?],
         _ => return None,
     };
-    Some((both.into(), words.contains(&">")))
+    Some((both.into(), words.contains(&">") || separators == ["to"] || words.contains(&"to")))
 }
 
 fn nodes(words: &[&str]) -> Option<Value> {
-    match words {
-        [] => None,
-        ["the", "rest"] => Some("rest".into()),
-        names => Some(names.to_vec().into()),
-    }
+    let names = Vec::from_iter(words.iter().copied().filter(|word| !["and", "the"].contains(word)));
+    (!names.is_empty()).then(|| names.into())
 }
 
 fn table<const N: usize>(keys: [(&str, Value); N]) -> Table {
@@ -160,7 +231,7 @@ mod tests {
     #[test]
     fn each_example_is_an_entry_with_one_action() {
         for (kind, form) in FORMS {
-            let text = entry(&format!("{kind} {form}")).expect(kind).to_string();
+            let text = FaultLine::parse(&format!("{kind} {form}")).expect(kind).entry().to_string();
             assert_eq!(toml::from_str::<FaultEntry>(&text).expect(&text).actions().len(), 1, "{text}");
         }
     }

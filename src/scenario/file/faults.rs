@@ -5,7 +5,7 @@ use super::entries::{
 };
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
-use crate::did_you_mean::{Misspelt, closest, unknown};
+use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::fault::{DiskFault, Fault, FaultKind};
 use netsplit::links::Links;
@@ -103,6 +103,13 @@ impl Scenario {
         }
 
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
+        let make = match fault.actions()[0] {
+            _ if !fault.repair => make,
+            Action::Nodes(..) | Action::Terminate(_) | Action::Clock(_) | Action::Edit(..) | Action::Heal => {
+                return Err(self.error(entry.span(), "`repair` needs a fault of links or disks"));
+            }
+            _ => repairs(make),
+        };
         let mut faults = FileFault {
             label: fault.label(),
             kind,
@@ -312,12 +319,7 @@ impl Scenario {
                     let known: BTreeSet<&str> = roles_of(world).into_iter().chain(nodes).collect();
                     let targets = targets.iter().map(|(name, _)| format!("@{name}"));
                     let known: Vec<String> = known.into_iter().map(str::to_string).chain(targets).collect();
-                    let error = self.error(names.span(), unknown("node", name, &known));
-                    let is_flag = self.text.is_set(names.span().start);
-                    return Err(Misspelt::attach(
-                        error,
-                        correct_node(name, &known, world).filter(|_| is_flag),
-                    ));
+                    return Err(self.error(names.span(), unknown("node", name, &known)));
                 }
             }
         }
@@ -361,17 +363,9 @@ impl Scenario {
     }
 }
 
-/// Returns the wrong part of the name of a node, and its replacement: `node-1` may stand for `replica-1`.
-fn correct_node<'n>(name: &'n str, known: &[String], world: &World) -> Option<(&'n str, String)> {
-    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
-    let (number, near) = (&name[stem.len()..], closest(name, known));
-    if number.is_empty() || stem.is_empty() || known.contains(&format!("{stem}0")) {
-        return Some((name, near?.to_string()));
-    }
-
-    let mut nodes = near.into_iter().chain(world.ids().map(|id| world.name(id)));
-    let meant = nodes.find_map(|node| node.strip_suffix(number).filter(|stem| stem.ends_with('-')))?;
-    Some((stem, meant.to_string()))
+/// Makes the repairs of these faults.
+fn repairs(make: MakeFaults) -> MakeFaults {
+    Arc::new(move |world| make(world).iter().filter_map(Fault::repair).collect())
 }
 
 /// Makes faults of each node.

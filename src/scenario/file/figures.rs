@@ -55,6 +55,17 @@ impl Plots {
         self.listed.iter_mut().try_for_each(|(place, plot)| plot.read_files(read).context(place.clone()))
     }
 
+    /// Removes the descriptions that would read a file. Returns whether there were any.
+    pub(crate) fn remove_readers_of_files(&mut self) -> bool {
+        let reads_file = |plot: &mut Plot| plot.read_files(|_| Err(String::new())).is_err();
+        let removed = self.listed.extract_if(.., |(_, plot)| reads_file(plot)).count();
+        if reads_file(&mut self.style) {
+            self.style = Plot::default();
+            return true;
+        }
+        removed > 0
+    }
+
     /// Checks that the figures can show a sweep over `keys`, and returns their names. Without keys, it is a single run, and the
     /// names are those of all figures, or their places if only a sweep can tell.
     pub fn check(&self, keys: Option<&[Key]>) -> Result<Vec<String>> {

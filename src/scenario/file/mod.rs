@@ -26,16 +26,17 @@ pub(crate) mod unused;
 pub mod volumes;
 
 pub use content::{Content, SECTIONS};
+pub use fault_line::FaultLine;
 pub use figures::Plots;
 pub use input::{LARGEST_SCENARIO, read_text, read_text_up_to};
 
-use crate::did_you_mean::{Misspelt, unknown, unknown_for};
+use crate::did_you_mean::{unknown, unknown_for};
 use crate::model::Setup;
 use crate::parameters::Field;
 use crate::trust::Boundary;
 use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, NetworkEntry, StorageEntry};
-use errors::{in_plain_words, lookalike, misplaced, misspelt};
+use errors::{in_plain_words, lookalike, misplaced};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::Engine;
@@ -284,9 +285,7 @@ impl Scenario {
         }
 
         let keys = settable::keys(&Vec::from_iter(fields.into_iter().map(Field::describe)));
-        let error = self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys));
-        let all = self.content.parameters.keys().filter(|key| !names.contains(&key.as_str()));
-        Misspelt::attach(error, all.filter_map(|key| Some((key, settable::meant(key, &keys)?))))
+        self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys))
     }
 
     /// Returns `options` with those keys of `table` that `parameters.client` sets. See [`ClientTable`](crate::model::ClientTable).
@@ -486,8 +485,7 @@ fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
         let problem = lookalike(text.text.get(at..).unwrap_or_default())
             .or_else(|| misplaced(error.message(), &Content::names()))
             .unwrap_or_else(|| in_plain_words(error.message()));
-        let placed = anyhow!("{}: {problem}", text.place(file, at));
-        Misspelt::attach(placed, misspelt(error.message()).filter(|_| text.is_set(at)))
+        anyhow!("{}: {problem}", text.place(file, at))
     })
 }
 

@@ -2,7 +2,7 @@
 //!
 //! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
 
-use super::fault_line;
+use super::FaultLine;
 use crate::shell;
 use anyhow::{Context, Result, anyhow, bail};
 use std::ops::Range;
@@ -162,7 +162,7 @@ impl Text {
 
     /// Adds an entry after those of `faults`, in the style of the file.
     fn add_fault(&mut self, line: &str, flag: &str) -> Result<()> {
-        let entry = fault_line::entry(line)?;
+        let entry = FaultLine::parse(line)?.entry();
         let Some(list) = self.find(&["faults"]).filter(|list| !self.text[list.start..].starts_with("[["))
         else {
             self.append("[[faults]]", flag);

@@ -6,23 +6,16 @@ use crate::did_you_mean::closest;
 use netsplit::page::Parameter;
 
 /// Words for the same thing. Each stands for the first of its list that is a key.
-const SYNONYMS: [&[&str]; 4] = [
-    &[
-        "nodes",
-        "replicas",
-        "acceptors",
-        "participants",
-        "brokers",
-        "servers",
-        "members",
-        "peers",
-        "processes",
-        "consumers",
-        "n",
-    ],
-    &["clients", "producers", "publishers", "proposers", "workers"],
-    &["network.delay", "delay", "latency"],
-    &["network.loss_probability", "loss", "drop"],
+const SYNONYMS: [&str; 9] = [
+    "nodes replicas acceptors participants brokers servers members peers processes consumers n size cluster_size node_count",
+    "clients producers publishers proposers workers",
+    "network.delay delay latency",
+    "network.loss_probability loss drop loss_rate drop_rate",
+    "network.duplication_probability duplicate duplicates duplication dup",
+    "network.ordered fifo",
+    "timeout client.timeout",
+    "mistake bug buggy broken",
+    "checks check invariant property",
 ];
 
 /// Returns the parameters of a model and the keys of all scenarios, with those inside tables.
@@ -49,8 +42,9 @@ pub fn keys(parameters: &[Parameter]) -> Vec<String> {
 
 /// Returns the one of `keys` that an unknown key stands for.
 pub fn meant<'k>(typed: &str, keys: &'k [String]) -> Option<&'k str> {
-    match SYNONYMS.iter().find(|words| words.contains(&typed)) {
-        Some(words) => words.iter().copied().find(|word| keys.iter().any(|key| key == word)),
+    let typed = typed.strip_prefix("num_").unwrap_or(typed);
+    match SYNONYMS.iter().find(|words| words.split(' ').any(|word| word == typed)) {
+        Some(words) => words.split(' ').find(|word| keys.iter().any(|key| key == word)),
         None => closest(typed, keys),
     }
 }

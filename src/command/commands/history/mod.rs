@@ -61,6 +61,24 @@ pub(crate) struct Options {
     out: Option<PathBuf>,
 }
 
+impl Options {
+    /// Checks the names of the data type, the consistency model and the figure.
+    pub(crate) fn check_names(&self) -> Result<()> {
+        if let Some(spec) = self.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
+            bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
+        }
+        self.consistency.as_deref().map(Model::parse).transpose()?;
+        if let Some(out) = &self.out
+            && let Some(extension) =
+                out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
+        {
+            let extension = extension.display();
+            bail!("--out {}: cannot write {extension}: expected a name that ends with .svg", out.display());
+        }
+        Ok(())
+    }
+}
+
 /// The memory limit of the search, in bytes.
 const MEMORY: usize = 2 << 30;
 
@@ -69,16 +87,8 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
         Ok(seconds) => Duration::from_secs(seconds),
         Err(_) => parse_span(&options.budget).map_err(|error| anyhow!("--budget: {error}"))?,
     };
-    if let Some(spec) = options.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
-        bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
-    }
+    options.check_names()?;
     let asked = options.consistency.as_deref().map(Model::parse).transpose()?;
-    if let Some(out) = &options.out
-        && let Some(extension) = out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
-    {
-        let extension = extension.display();
-        bail!("--out {}: cannot write {extension}: expected a name that ends with .svg", out.display());
-    }
     let path = find(&options.file)?;
     let text = read_text(&path, "the history")?;
     protect(&path);

@@ -3,9 +3,10 @@
 use crate::Exit;
 use crate::resolve::{Named, resolve};
 use crate::results::lessons::{Lesson, is_same};
-use crate::system::terminal::say;
+use crate::system::terminal::{say, say_aside};
 use anyhow::{Context, Result};
 use netsplit::page::Parameter;
+use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
 use std::path::Path;
@@ -24,7 +25,13 @@ pub(crate) fn template(models: &Models, name: Option<&Path>) -> Result<Exit> {
 fn text_of(models: &Models, name: &Path) -> Result<String> {
     let text = match resolve(models, name)? {
         Named::Model(model) => return of_model(&**models.find(model).expect("the name is that of a model")),
-        Named::Scenario(file) | Named::Failure(file) => read_text(&file, "the scenario")?,
+        Named::Failure(file) => {
+            say_aside(
+                "note: unlike a failure file, a scenario reads files and variables without asking; read it before you run it",
+            );
+            FailureFile::read(&file)?.scenario_text()?
+        }
+        Named::Scenario(file) => read_text(&file, "the scenario")?,
     };
     if !text.is_empty() {
         return Ok(text);
