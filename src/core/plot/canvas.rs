@@ -19,6 +19,8 @@ pub(super) enum Shape {
     Disc(Pixel, i32),
     /// A text with its size, at a point of its baseline.
     Text(String, i32, Pixel, Anchor),
+    /// A text with its size, the middle of its baseline, and the direction of that.
+    Slanted(String, i32, Pixel, Pixel),
 }
 
 /// The part of a text that is at its position.
@@ -74,8 +76,18 @@ impl Shape {
                     _ => at + point(x * size, -y * size),
                 })
             }
+            Shape::Slanted(text, size, at, direction) => {
+                let [cos, sin] = unit(*direction).map(|part| part * *size as f32 * scale);
+                outline(text, 0.5, |x, y| scaled(at) + point(x * cos + y * sin, x * sin - y * cos))
+            }
         }
     }
+}
+
+/// Returns the cosine and the sine of a direction.
+pub(super) fn unit((x, y): Pixel) -> [f32; 2] {
+    let length = ((x * x + y * y) as f32).sqrt();
+    [x as f32 / length, y as f32 / length]
 }
 
 /// Returns the outline of a line with round joins.

@@ -29,6 +29,7 @@ mod reference;
 mod released;
 mod run;
 mod spot;
+mod spacetime;
 mod svg;
 pub mod sweep;
 mod text;
@@ -40,5 +41,7 @@ pub use measure::Measure;
 pub use presets::NAMES;
 pub use reference::Reference;
 pub use released::*;
+#[doc(hidden)]
+pub use spacetime::{SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};

@@ -1,6 +1,6 @@
 //! Writes a canvas as SVG, with plotters.
 
-use super::canvas::{Anchor, Canvas, Shape};
+use super::canvas::{Anchor, Canvas, Shape, unit};
 use super::colour::{Colour, WHITE};
 use plotters::prelude::{Color, DrawingBackend, FontTransform, IntoFont, RGBColor, SVGBackend};
 use plotters::style::text_anchor::{HPos, Pos, VPos};
@@ -18,12 +18,14 @@ pub(super) fn svg(canvas: &Canvas, more: &str) -> String {
         draw(&mut backend, shape, *colour, *opacity);
     }
     drop(backend);
+    let slanted: String =
+        canvas.shapes.iter().filter_map(|(shape, colour, _)| slanted(shape, *colour)).collect();
     // The backend knows no size on paper, and no text on a baseline. It escapes quotes, so no text of a user matches.
     let on_paper = format!(r#"width="{across}pt" height="{down}pt" stroke-linejoin="round""#);
     svg.replacen(&format!(r#"width="{width}" height="{height}""#), &on_paper, 1)
         .replace(r#" dy="0.5ex""#, "")
         .replace(r#" opacity="1""#, "")
-        .replace("</svg>", &format!("{more}</svg>"))
+        .replace("</svg>", &format!("{slanted}{more}</svg>"))
         .split_inclusive('\n')
         .map(|line| {
             if line.starts_with('<') && !line.starts_with("<text") {
@@ -35,6 +37,17 @@ pub(super) fn svg(canvas: &Canvas, more: &str) -> String {
         .collect()
 }
 
+/// Returns the element of a slanted text, which goes on top of all other shapes. The backend turns texts only by right angles.
+fn slanted(shape: &Shape, [red, green, blue]: Colour) -> Option<String> {
+    let Shape::Slanted(text, size, (x, y), direction) = shape else { return None };
+    let [cos, sin] = unit(*direction);
+    let place =
+        format!(r#"transform="matrix({cos:.4} {sin:.4} {:.4} {cos:.4} {x} {y})" text-anchor="middle""#, -sin);
+    let font = format!(r#"font-family="sans-serif" font-size="{size}" fill="rgb({red},{green},{blue})""#);
+    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    Some(format!("<text {place} {font}>\n{text}\n</text>\n"))
+}
+
 fn draw(backend: &mut SVGBackend<'_>, shape: &Shape, [red, green, blue]: Colour, opacity: f32) {
     let colour = RGBColor(red, green, blue).mix((f64::from(opacity) * 100.0).round() / 100.0);
     let drawn = match shape {
@@ -43,6 +56,7 @@ fn draw(backend: &mut SVGBackend<'_>, shape: &Shape, [red, green, blue]: Colour,
         }
         Shape::Polygon(corners) => backend.fill_polygon(corners.iter().copied(), &colour.filled()),
         Shape::Disc(centre, radius) => backend.draw_circle(*centre, *radius as u32, &colour.filled(), true),
+        Shape::Slanted(..) => Ok(()),
         Shape::Text(text, size, at, anchor) => {
             let (side, turn) = match anchor {
                 Anchor::Start => (HPos::Left, FontTransform::None),

@@ -3,6 +3,8 @@
 mod mermaid;
 mod pcapng;
 mod perfetto;
+#[cfg(feature = "plot")]
+pub(crate) mod sequence;
 mod shiviz;
 
 use super::recording::{Kind, Recording, Row};

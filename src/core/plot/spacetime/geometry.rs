@@ -1,0 +1,65 @@
+//! Segments and rectangles at any angle.
+
+use crate::plot::canvas::Pixel;
+
+/// A straight line between two distinct points.
+#[derive(Clone, Copy)]
+pub(super) struct Segment(pub Pixel, pub Pixel);
+
+/// The corners of a rectangle, in order around it.
+#[derive(Clone, Copy)]
+pub(super) struct Quad(pub [Pixel; 4]);
+
+impl Segment {
+    pub fn direction(self) -> Pixel {
+        (self.1.0 - self.0.0, self.1.1 - self.0.1)
+    }
+
+    pub fn length(self) -> i32 {
+        let (x, y) = self.direction();
+        (x * x + y * y).isqrt()
+    }
+
+    pub fn reversed(self) -> Segment {
+        Segment(self.1, self.0)
+    }
+
+    /// Returns the point at a distance along the segment and aside of it, which is below if it runs to the right.
+    pub fn at(self, along: i32, aside: i32) -> Pixel {
+        let (x, y) = self.direction();
+        let scaled = |product: i32| (f64::from(product) / f64::from(self.length())).round() as i32;
+        (self.0.0 + scaled(x * along - y * aside), self.0.1 + scaled(y * along + x * aside))
+    }
+
+    /// Returns the point at `x` of a segment that is not vertical.
+    pub fn at_x(self, x: i32) -> Pixel {
+        let (width, height) = self.direction();
+        (x, self.0.1 + (x - self.0.0) * height / width)
+    }
+
+    /// Returns the rectangle between two distances along the segment, and two aside of it.
+    pub fn strip(self, [from, to]: [i32; 2], [above, below]: [i32; 2]) -> Quad {
+        Quad([self.at(from, above), self.at(to, above), self.at(to, below), self.at(from, below)])
+    }
+
+    pub fn widened(self, radius: i32) -> Quad {
+        self.strip([0, self.length()], [-radius, radius])
+    }
+}
+
+impl Quad {
+    /// Returns the upright rectangle that extends so far from its centre.
+    pub fn around((x, y): Pixel, (across, down): Pixel) -> Quad {
+        Segment((x - across, y), (x + across, y)).widened(down)
+    }
+
+    /// Applies the separating axis theorem.
+    pub fn overlaps(&self, other: &Quad) -> bool {
+        let separates = |side: &[Pixel]| {
+            let (x, y) = Segment(side[0], side[1]).direction();
+            let [ours, theirs] = [self, other].map(|quad| quad.0.map(|corner| corner.1 * x - corner.0 * y));
+            ours.iter().max() < theirs.iter().min() || theirs.iter().max() < ours.iter().min()
+        };
+        !self.0.windows(2).chain(other.0.windows(2)).any(separates)
+    }
+}

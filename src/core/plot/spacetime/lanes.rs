@@ -1,0 +1,101 @@
+//! The horizontal layout of a space-time diagram: the order of the lanes, and the distances between them.
+
+use super::words::{self, LARGE, SMALL, Wording};
+use crate::base::node::NodeId;
+use crate::network::links::Links;
+use crate::page::sequence::{Event, Sequence, When};
+use crate::plot::text::{EM, shorten, text_width};
+use std::collections::BTreeSet;
+
+const MAX_LANES: usize = 12;
+/// The least distance between lanes.
+pub(super) const GAP: i32 = 270;
+/// The width of the loop of a message from a node to itself.
+pub(super) const LOOP: i32 = 36;
+
+/// The width for the notes beside an outer lane.
+pub(super) const MARGIN: i32 = 220;
+
+pub(super) struct Lane {
+    pub node: NodeId,
+    pub name: String,
+    pub x: i32,
+    /// The side of its notes: -1 or 1 in a margin, where no arrows are, and 0 on the lane.
+    pub side: i32,
+}
+
+pub(super) struct Lanes {
+    /// From left to right.
+    pub all: Vec<Lane>,
+    /// The labels of the time axis, which end at `left`.
+    pub times: Vec<String>,
+    pub left: i32,
+    pub right: i32,
+}
+
+impl Lanes {
+    /// Leaves room for the `labels` of the messages, and `extra`. Returns `None` if too many nodes take part.
+    pub fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Option<Lanes> {
+        let nodes = ordered(sequence, &shown(sequence)?);
+        let mut instants = Vec::from_iter(sequence.events.iter().map(|(when, _)| *when));
+        instants.dedup();
+        let times = words::times(&instants);
+        let left = EM + times.iter().map(|time| text_width(time, SMALL)).max()?;
+
+        let name = |node: &NodeId| shorten(sequence.names[node.index()], LARGE, 2 * GAP);
+        let gap = nodes.iter().map(|node| text_width(&name(node), LARGE) + EM).fold(GAP, i32::max);
+        let margin = MARGIN.max(gap / 2) + EM / 2;
+        let (mut all, mut x) = (Vec::new(), left + margin);
+        for (place, node) in nodes.iter().enumerate() {
+            let next = nodes.get(place + 1);
+            let has_loops = sequence.messages.iter().any(|it| it.from == *node && it.to == *node);
+            let side = if place == 0 { -1 } else { i32::from(next.is_none() && !has_loops) };
+            all.push(Lane { node: *node, name: name(node), x, side });
+
+            let is_beside = |a: NodeId, b: NodeId| a == *node && (b == *node || Some(&b) == next);
+            let messages = sequence.messages.iter().zip(labels);
+            let beside = messages.filter(|(it, _)| is_beside(it.from, it.to) || is_beside(it.to, it.from));
+            let least = if next.is_some() { gap + extra } else { margin };
+            x +=
+                beside.map(|(_, label)| text_width(&label.long, EM) + 2 * LOOP + extra).fold(least, i32::max);
+        }
+        Some(Lanes { all, times, left, right: x.max(left + 2 * GAP) })
+    }
+
+    pub fn of(&self, node: NodeId) -> Option<&Lane> {
+        self.all.iter().find(|lane| lane.node == node)
+    }
+
+    /// Returns the positions between the neighbours that a partition separates.
+    pub fn walls(&self, links: &Links) -> Vec<i32> {
+        let is_cut = |a: &Lane, b: &Lane| links.from.contains(&a.node) && links.to.contains(&b.node);
+        let cut = self.all.windows(2).filter(|pair| is_cut(&pair[0], &pair[1]) || is_cut(&pair[1], &pair[0]));
+        cut.map(|pair| pair[0].x.midpoint(pair[1].x)).collect()
+    }
+}
+
+/// Returns the nodes that take part in the interval, and the other servers if they are few.
+fn shown(sequence: &Sequence<'_>) -> Option<BTreeSet<NodeId>> {
+    let mut active = BTreeSet::from_iter(sequence.messages.iter().flat_map(|it| [it.from, it.to]));
+    active.extend(sequence.events.iter().filter_map(|event| match event {
+        (When::At(_), Event::Note(note)) => note.node,
+        (_, Event::Synced(node)) => Some(*node),
+        _ => None,
+    }));
+
+    let nodes = (0..sequence.names.len()).map(NodeId::new);
+    let more = BTreeSet::from_iter(nodes.filter(|it| active.contains(it) || !sequence.clients.contains(it)));
+    [more, active].into_iter().find(|nodes| nodes.len() <= MAX_LANES)
+}
+
+/// Puts half of the clients on each side of the servers. The order is the same in all intervals of a run.
+fn ordered(sequence: &Sequence<'_>, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
+    let first_on_right = sequence.clients.iter().nth(sequence.clients.len().div_ceil(2));
+    let mut nodes = Vec::from_iter(nodes.iter().copied());
+    nodes.sort_by_key(|node| match sequence.clients.contains(node) {
+        true if first_on_right.is_none_or(|first| node < first) => -1,
+        true => 1,
+        false => 0,
+    });
+    nodes
+}

@@ -1,0 +1,157 @@
+//! The space-time diagram of a run: a lane for each node, and an arrow for each message.
+//!
+//! Time runs downwards and is not to scale, because timeouts are often a hundred times as long as delays.
+
+mod geometry;
+mod labels;
+mod lanes;
+mod layout;
+mod paint;
+mod words;
+
+use super::canvas::{Canvas, Shape};
+use super::drawing::Drawing;
+use super::text::missing;
+use crate::base::time::Time;
+use crate::page::Recording;
+use crate::page::sequence::{Event, Note, Sequence, Topic, When};
+use labels::Label;
+use lanes::Lanes;
+use layout::{Layout, MAX_HEIGHT};
+use std::iter::successors;
+use std::ops::RangeInclusive;
+
+/// More instants do not fit on a page.
+const MAX_INSTANTS: usize = (MAX_HEIGHT / words::LINE) as usize;
+const MAX_MESSAGES: usize = 80;
+/// How often lanes and arrows are moved apart to make room for their labels.
+const MAX_STRETCHES: i32 = 8;
+/// The cost of a unit of width or height, against the costs of labels.
+const SIZE: i32 = 20;
+
+/// A run to draw as a space-time diagram.
+#[derive(Debug)]
+pub struct SpaceTime<'r> {
+    recording: &'r Recording,
+    violation: Option<(Time, &'r str)>,
+}
+
+/// The reason why an interval has no diagram.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Undrawable {
+    /// Nothing happens in it.
+    Empty,
+    /// Its nodes, events or labels do not fit on a page.
+    Dense,
+    /// The recording is full from this time on.
+    Unrecorded(Time),
+}
+
+impl<'r> SpaceTime<'r> {
+    /// Takes a run, with the time and the name of the check that it violates.
+    pub fn new(recording: &'r Recording, violation: Option<(Time, &'r str)>) -> Self {
+        SpaceTime { recording, violation }
+    }
+
+    /// Draws all of an interval.
+    ///
+    /// # Errors
+    /// If the diagram would be empty, illegible or incomplete.
+    pub fn draw(&self, interval: &RangeInclusive<Time>) -> Result<Drawing, Undrawable> {
+        if let Some(full) = self.recording.full_since().filter(|full| full <= interval.end()) {
+            return Err(Undrawable::Unrecorded(full));
+        }
+        let canvas = match self.recording.times(interval).len() {
+            0 => return Err(Undrawable::Empty),
+            1..=MAX_INSTANTS => self.canvas(interval).ok_or(Undrawable::Dense)?,
+            _ => return Err(Undrawable::Dense),
+        };
+
+        let unknown = canvas.shapes.iter().find_map(|(shape, ..)| match shape {
+            Shape::Text(text, ..) | Shape::Slanted(text, ..) => missing(text),
+            _ => None,
+        });
+        let warning = unknown.map(|it| format!("the font of PNG and PDF has no `{it}`; SVG can show it"));
+        Ok(Drawing {
+            name: "space-time".to_string(),
+            csv: String::new(),
+            why_empty: None,
+            warnings: Vec::from_iter(warning),
+            missing: None,
+            spots: Vec::new(),
+            canvas,
+        })
+    }
+
+    /// Returns a part of an interval that can be drawn: one that ends with the violation, or else an early one.
+    pub fn legible_part(&self, interval: &RangeInclusive<Time>) -> Option<RangeInclusive<Time>> {
+        let violated = self.violation.map(|(time, _)| time).filter(|time| interval.contains(time));
+        let mut times = self.recording.times(interval);
+        times.extend(violated);
+        times.sort();
+        times.dedup();
+
+        let counts = || successors(Some(times.len().min(MAX_INSTANTS)), |count| Some(count * 4 / 5));
+        let counts = || counts().take_while(|count| *count > 0);
+        let last = violated.and_then(|time| times.binary_search(&time).ok());
+        let before_violation = counts().filter_map(|count| Some(((last? + 1).checked_sub(count)?, last?)));
+        // A burst at the start can be too dense, however short the interval.
+        let firsts =
+            successors(Some(0), |first| Some(first * 4 + 8)).take_while(|first| *first < times.len());
+        let early = firsts.flat_map(|first| counts().map(move |count| (first, first + count - 1)));
+
+        let parts = before_violation.chain(early).filter(|(_, last)| *last < times.len());
+        parts.map(|(first, last)| around(&times, first, last, interval)).find(|part| self.draw(part).is_ok())
+    }
+
+    fn canvas(&self, interval: &RangeInclusive<Time>) -> Option<Canvas> {
+        let mut sequence = self.recording.sequence(interval);
+        if sequence.messages.len() > MAX_MESSAGES {
+            return None;
+        }
+        if let Some((time, check)) = self.violation.filter(|(time, _)| interval.contains(time)) {
+            let note =
+                Note { node: None, topic: Topic::Fault, text: format!("violated: {check}"), row: None };
+            let place = sequence.events.partition_point(|(when, _)| *when <= When::At(time));
+            sequence.events.insert(place, (When::At(time), Event::Note(note)));
+        }
+        fit(&sequence)
+    }
+}
+
+/// Gives crowded labels more and more room, and returns the best diagram that has all labels.
+fn fit(sequence: &Sequence<'_>) -> Option<Canvas> {
+    let texts = Vec::from_iter(sequence.messages.iter().map(words::wording));
+    let (mut room, mut complete) = (vec![0; texts.len()], Vec::new());
+    for stretch in 0..=MAX_STRETCHES {
+        let lanes = Lanes::new(sequence, &texts, stretch * words::LINE / 2)?;
+        let Some(layout) = Layout::new(sequence, &lanes, &room) else { break };
+
+        let labels = labels::place(&layout, &texts);
+        let crowded =
+            Vec::from_iter((0..texts.len()).filter(|it| labels[*it].as_ref().is_none_or(Label::is_crowded)));
+        if let Some(labels) = labels.into_iter().collect::<Option<Vec<_>>>() {
+            let cost =
+                labels.iter().map(|label| label.cost).sum::<i32>() + SIZE * (lanes.right + layout.bottom);
+            complete.push((cost, paint::paint(&layout, &labels)));
+        }
+        if crowded.is_empty() {
+            break;
+        }
+        crowded.into_iter().for_each(|message| room[message] += words::LINE / 2);
+    }
+    complete.into_iter().min_by_key(|(cost, _)| *cost).map(|(_, canvas)| canvas)
+}
+
+/// Returns an interval with round ends that has only the times from `first` to `last`.
+fn around(times: &[Time], first: usize, last: usize, within: &RangeInclusive<Time>) -> RangeInclusive<Time> {
+    let units = || (0..=9).rev().map(|digits| 10_u64.pow(digits));
+    let down = |unit| Time::from_nanoseconds(times[first].as_nanoseconds() / unit * unit);
+    let up = |unit| Time::from_nanoseconds(times[last].as_nanoseconds().div_ceil(unit).saturating_mul(unit));
+
+    let start = units().map(down).find(|it| within.contains(it) && times[..first].last() < Some(it));
+    let end =
+        units().map(up).find(|it| within.contains(it) && times.get(last + 1).is_none_or(|next| it < next));
+    start.unwrap_or(times[first])..=end.unwrap_or(times[last])
+}

@@ -1,0 +1,150 @@
+//! Draws a space-time diagram that is laid out. Colour only repeats what shapes say, so it can be printed in black.
+
+use super::geometry::{Quad, Segment};
+use super::labels::Label;
+use super::layout::{Card, Layout, TOP};
+use super::words::{self, LARGE, LINE, SMALL};
+use crate::page::sequence::{Condition, Fate, Topic};
+use crate::plot::canvas::{Anchor, Canvas, Pixel, Shape};
+use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
+use crate::plot::text::EM;
+
+const STATUS: Colour = [253, 243, 205];
+const OPERATION: Colour = [185; 3];
+/// Half of the width of a bar on a lane.
+const BAR: i32 = 5;
+
+pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
+    let lanes = layout.lanes;
+    let legend = words::lines(&legend(layout), lanes.right - lanes.left);
+    let size = (lanes.right + EM / 2, layout.bottom + LINE * (legend.len() as i32 + 1));
+    let points = (f64::from(size.0) / 2.0, f64::from(size.1) / 2.0);
+    let mut canvas = Canvas { size, points, shapes: Vec::new() };
+
+    for (time, y) in lanes.times.iter().zip(&layout.ticks) {
+        canvas.draw(Shape::Line(vec![(lanes.left, *y), (lanes.right, *y)], 1), PALE);
+        canvas.write(time, SMALL, (lanes.left - EM / 2, *y), Anchor::End);
+    }
+    for lane in &lanes.all {
+        canvas.draw(Shape::Line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2), GREY);
+        canvas.write(&lane.name, LARGE, (lane.x, LINE), Anchor::Middle);
+    }
+    for (line, text) in (1..).zip(&legend) {
+        canvas.write(text, SMALL, (lanes.left, layout.bottom + line * LINE), Anchor::Start);
+    }
+    periods(&mut canvas, layout);
+
+    // Arrows stay faintly visible behind texts, so that they can be followed. Lanes do not.
+    let grounds = labels.iter().map(|label| (label.quad, WHITE));
+    let grounds = Vec::from_iter(
+        grounds.chain(
+            layout
+                .cards
+                .iter()
+                .map(|card| (card.quad(), if card.note.topic == Topic::Status { STATUS } else { WHITE })),
+        ),
+    );
+    grounds.iter().for_each(|(quad, colour)| fill(&mut canvas, *quad, *colour));
+    (0..layout.arrows.len()).for_each(|message| shaft(&mut canvas, layout, message));
+    canvas.shapes.extend(grounds.iter().map(|(quad, colour)| (Shape::Polygon(quad.0.into()), *colour, 0.7)));
+
+    layout.cards.iter().for_each(|it| card(&mut canvas, it));
+    layout.syncs.iter().for_each(|sync| fill(&mut canvas, Quad::around(*sync, (6, 6)), BLACK));
+    (0..layout.arrows.len()).for_each(|message| ends(&mut canvas, layout, message));
+    for label in labels {
+        canvas.draw(Shape::Slanted(label.text.to_string(), EM, label.at, label.direction), BLACK);
+    }
+    canvas
+}
+
+/// Explains the symbols that have no text, and says what is left out.
+fn legend(layout: &Layout<'_>) -> String {
+    let sequence = layout.sequence;
+    let has_losses = sequence.messages.iter().any(|it| matches!(it.fate, Fate::Lost | Fate::Blocked));
+    let idle = sequence.names.len() - layout.lanes.all.len();
+
+    let mut parts = vec!["time is not to scale".to_string()];
+    parts.extend(has_losses.then(|| "✕ lost".to_string()));
+    parts.extend((!layout.syncs.is_empty()).then(|| "■ synced to disk".to_string()));
+    parts.extend((idle > 0).then(|| format!("nodes without events, not shown: {idle}")));
+    parts.extend((sequence.folded > 0).then(|| format!("minor messages, not shown: {}", sequence.folded)));
+    parts.join(" · ")
+}
+
+fn periods(canvas: &mut Canvas, layout: &Layout<'_>) {
+    for card in layout.cards.iter().filter(|card| card.note.node.is_none()) {
+        let rule = vec![(layout.lanes.left, card.centre.1), (layout.lanes.right, card.centre.1)];
+        canvas.draw(Shape::Line(rule, 2), VERMILLION);
+    }
+
+    for (condition, top, bottom) in layout.periods() {
+        let lane = |node| Segment((layout.x(node), top), (layout.x(node), bottom));
+        match condition {
+            Condition::Operation(node) => fill(canvas, lane(node).widened(BAR - 1), OPERATION),
+            Condition::Down(node) => fill(canvas, lane(node).widened(BAR + 1), VERMILLION),
+            Condition::Paused(node) => dashes(canvas, lane(node), 2 * BAR + 2, VERMILLION),
+            Condition::Partition(links) => {
+                for x in layout.lanes.walls(links) {
+                    let corners = (top..=bottom).step_by(10).zip([x - BAR, x + BAR].into_iter().cycle());
+                    canvas.draw(Shape::Line(corners.map(|(y, x)| (x, y)).collect(), 2), VERMILLION);
+                }
+            }
+        }
+    }
+}
+
+fn shaft(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {
+    let path = layout.path(message);
+    // The rest of the way shows whom a message was for.
+    dashes(canvas, Segment(path[path.len() - 1], layout.arrows[message].1), 2, GREY);
+    canvas.draw(Shape::Line(path, 2), BLUE);
+}
+
+fn ends(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {
+    let path = layout.path(message);
+    canvas.draw(Shape::Disc(path[0], 4), BLUE);
+
+    let back = Segment(path[path.len() - 1], path[path.len() - 2]);
+    let head = vec![back.at(18, -6), back.0, back.at(18, 6)];
+    match layout.sequence.messages[message].fate {
+        Fate::Delivered => canvas.draw(Shape::Polygon(head), BLUE),
+        Fate::InFlight => canvas.draw(Shape::Line(head, 2), GREY),
+        Fate::Lost | Fate::Blocked => cross(canvas, back.0),
+    }
+}
+
+fn cross(canvas: &mut Canvas, (x, y): Pixel) {
+    for rise in [-8, 8] {
+        canvas.draw(Shape::Line(vec![(x - 8, y - rise), (x + 8, y + rise)], 4), BLACK);
+    }
+}
+
+fn card(canvas: &mut Canvas, card: &Card<'_>) {
+    match card.note.topic {
+        Topic::Timer | Topic::Status => {}
+        Topic::Operation => frame(canvas, card.quad(), BLACK, 1),
+        Topic::Fault => frame(canvas, card.quad(), VERMILLION, 4),
+    }
+
+    let first = card.centre.1 - (card.lines.len() as i32 - 1) * LINE / 2;
+    for (line, text) in (0..).zip(&card.lines) {
+        canvas.write(text, SMALL, (card.centre.0, first + line * LINE), Anchor::Middle);
+    }
+}
+
+fn fill(canvas: &mut Canvas, quad: Quad, colour: Colour) {
+    canvas.draw(Shape::Polygon(quad.0.into()), colour);
+}
+
+fn frame(canvas: &mut Canvas, quad: Quad, colour: Colour, width: i32) {
+    // The line begins in the middle of a side, so that all corners are joined.
+    let [a, b, c, d] = quad.0;
+    let middle = (a.0.midpoint(b.0), a.1.midpoint(b.1));
+    canvas.draw(Shape::Line(vec![middle, b, c, d, a, middle], width), colour);
+}
+
+fn dashes(canvas: &mut Canvas, line: Segment, width: i32, colour: Colour) {
+    for along in (5..line.length()).step_by(12) {
+        canvas.draw(Shape::Line(vec![line.at(along - 5, 0), line.at(along, 0)], width), colour);
+    }
+}

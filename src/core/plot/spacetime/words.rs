@@ -1,0 +1,76 @@
+//! The texts of a space-time diagram, fitted to their space.
+
+use crate::base::time::Time;
+use crate::observe::fields::{fields, tuple};
+use crate::observe::record::kind_of;
+use crate::page::sequence::{Message, When};
+use crate::plot::text::{EM, shorten, text_width};
+
+/// The height of a line of text.
+pub(super) const LINE: i32 = 24;
+/// The type size of notes, times and the legend.
+pub(super) const SMALL: i32 = 18;
+/// The type size of the names of nodes.
+pub(super) const LARGE: i32 = 24;
+
+const MAX_LABEL: i32 = 19 * EM;
+const MAX_LINES: usize = 4;
+
+/// The texts for the arrow of a message.
+pub(super) struct Wording {
+    /// Its kind and as many values as fit, without the names of fields.
+    pub long: String,
+    /// For an arrow without room for that.
+    pub short: String,
+}
+
+pub(super) fn wording(message: &Message<'_>) -> Wording {
+    let copy = if message.is_copy { "copy of " } else { "" };
+    let whole = format!("{copy}{}", message.text);
+    let kind = kind_of(&format_args!("{}", message.text));
+    let values: Vec<String> = match &message.text[kind.len()..] {
+        rest if rest.starts_with(" { ") => fields(message.text).into_iter().map(|(_, value)| value).collect(),
+        rest => tuple(rest).into_iter().flatten().map(str::to_string).collect(),
+    };
+
+    let mut shorter = (1..=values.len()).rev().map(|count| {
+        let more = if count < values.len() { ", …" } else { "" };
+        format!("{copy}{kind}({}{more})", values[..count].join(", "))
+    });
+    let long = shorter.find(|text| text_width(text, EM) <= MAX_LABEL).unwrap_or(whole);
+    let short = match values.is_empty() {
+        true => shorten(&long, EM, MAX_LABEL / 2),
+        false => shorten(&format!("{copy}{kind}(…)"), EM, MAX_LABEL),
+    };
+    Wording { long: shorten(&long, EM, MAX_LABEL), short }
+}
+
+/// Breaks the text of a note into lines.
+pub(super) fn lines(text: &str, width: i32) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    // No-break spaces keep braces with the values that they enclose.
+    for word in text.replace("{ ", "{\u{a0}").replace(" }", "\u{a0}}").split_ascii_whitespace() {
+        let is_last = lines.len() == MAX_LINES;
+        match lines.last_mut() {
+            Some(line) if is_last || text_width(&format!("{line} {word}"), SMALL) <= width => {
+                line.extend([" ", word]);
+            }
+            _ => lines.push(word.to_string()),
+        }
+    }
+    lines.iter().map(|line| shorten(line, SMALL, width)).collect()
+}
+
+/// Returns the labels of the time axis: milliseconds, with as many decimals as tell the instants apart.
+pub(super) fn times(instants: &[When]) -> Vec<String> {
+    let milliseconds = |time: &Time| time.as_nanoseconds() as f64 / 1e6;
+    let with = |decimals: usize| {
+        Vec::from_iter(instants.iter().map(|when| match when {
+            When::Earlier => "earlier".to_string(),
+            When::At(time) => format!("{:.decimals$} ms", milliseconds(time)),
+            When::Later => "in flight".to_string(),
+        }))
+    };
+    let are_distinct = |labels: &Vec<String>| labels.windows(2).all(|pair| pair[0] != pair[1]);
+    (0..6).map(with).find(are_distinct).unwrap_or_else(|| with(6))
+}
