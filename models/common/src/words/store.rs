@@ -26,9 +26,18 @@ where
     }
 }
 
-/// Says whether the store has answered, and whether its answers were current.
+/// Says whether the store has answered, and whether its answers were current. Stale reads come first.
 pub fn answers(metrics: &Metrics) -> Vec<String> {
-    [requests(metrics)].into_iter().chain(reads(metrics)).collect()
+    let staleness = metrics.staleness();
+    let reads = staleness.reads();
+    let stale = reads.iter().filter(|read| read.stale.is_some()).count();
+    let missed = format!("{} missed a completed write", counted(stale, "read"));
+
+    match stale {
+        0 if reads.is_empty() => vec![requests(metrics)],
+        0 => vec![requests(metrics), missed],
+        _ => vec![missed, requests(metrics)],
+    }
 }
 
 fn requests(metrics: &Metrics) -> String {
@@ -45,11 +54,4 @@ fn requests(metrics: &Metrics) -> String {
     line.extend((unanswered > 0).then(|| format!("; {unanswered} got no answer in time")));
     line.extend((open > 0).then(|| format!("; {} still open", counted_are(open, "request"))));
     line
-}
-
-fn reads(metrics: &Metrics) -> Option<String> {
-    let staleness = metrics.staleness();
-    let reads = staleness.reads();
-    let stale = reads.iter().filter(|read| read.stale.is_some()).count();
-    (!reads.is_empty()).then(|| format!("{} missed a completed write", counted(stale, "read")))
 }
