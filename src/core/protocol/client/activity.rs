@@ -38,7 +38,7 @@ impl<P: Protocol> fmt::Display for Activity<'_, P> {
 }
 
 /// The last response that a client has recorded.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) enum Ending {
     None,
     Outcome(Outcome),

@@ -39,7 +39,6 @@ use crate::base::node::{NodeId, Nodes};
 use crate::protocol::process::{Context, Mark, Outcome, Process, Status, Value};
 use activity::Ending;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::time::Duration;
 use workload::{ARRIVAL_SLOT, OPERATION_SLOT};
 
@@ -79,7 +78,7 @@ pub trait Protocol: Value {
 }
 
 /// A process that invokes operations on the servers of a model; see the [module documentation](self).
-#[derive(Clone, Hash)]
+#[derive(Clone, Debug, Hash)]
 pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     protocol: P,
     workload: W,
@@ -101,25 +100,6 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     unknown: BTreeSet<u64>,
     burst: Burst,
     ending: Ending,
-}
-
-/// Shows the fields that are hashed, so that equal states print alike.
-impl<P: Protocol, W: fmt::Debug> fmt::Debug for Client<P, W> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Client")
-            .field("protocol", &self.protocol)
-            .field("workload", &self.workload)
-            .field("servers", &self.servers)
-            .field("options", &self.options)
-            .field("server", &self.server)
-            .field("operation", &self.operation)
-            .field("is_over", &self.is_over)
-            .field("latest", &self.latest)
-            .field("open", &self.open)
-            .field("unknown", &self.unknown)
-            .field("burst", &self.burst)
-            .finish()
-    }
 }
 
 /// An operation without an outcome.
@@ -234,7 +214,8 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         }
         let after = match NextOperation::from(self.scheduled() + 1, ctx) {
             NextOperation::Unrestricted => {
-                let draws = &mut Draws::new(&mut *ctx.core.environment, self.scheduled() + 1, 0, ARRIVAL_SLOT);
+                let draws =
+                    &mut Draws::new(&mut *ctx.core.environment, self.scheduled() + 1, 0, ARRIVAL_SLOT);
                 self.options.arrivals.wait(&mut self.burst, |spans| draws.sample(spans))
             }
             NextOperation::Stop => {
