@@ -8,11 +8,11 @@ pub(crate) mod failure;
 pub(crate) mod gaps;
 pub(crate) mod inert;
 pub(crate) mod junit;
-mod offers;
 pub(crate) mod lessons;
 pub(crate) mod manual;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod markdown;
+mod offers;
 pub(crate) mod operations;
 pub(crate) mod outcome;
 pub(crate) mod received;
