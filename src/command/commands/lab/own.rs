@@ -5,7 +5,7 @@ use super::wasm;
 use crate::resolve::{Named, resolve};
 use crate::results::markdown::{Addresses, Call, Reference, render};
 use crate::results::url;
-use crate::system::terminal::{is_new, warn};
+use crate::system::terminal::warn_once;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::fingerprint::fingerprint;
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to, shipped};
@@ -60,13 +60,6 @@ fn path_of(file: &str) -> String {
     match file.rsplit_once('.') {
         Some((name, _)) if is_markdown(Path::new(file)) => format!("{name}.html"),
         _ => file.to_string(),
-    }
-}
-
-/// The server reads a lesson again for each reload.
-fn warn_once(problem: &str) {
-    if is_new(problem) {
-        warn(problem);
     }
 }
 
