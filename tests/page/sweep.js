@@ -183,6 +183,7 @@ const tests = {
   async "mouse, touch and keyboard lead to runs"() {
     shell(`${netsplit} sweep ${SMALL} --vary model=abd,dynamo --plot name=bars,y=p99,kind=bars --out bars`);
     const page = await open("bars");
+    assert.match(await page.locator("#about").textContent(), /The checks of dynamo allow stale reads/);
     assert.equal(await page.locator("h1").textContent(), "</script><b>split");
     const column = (await page.locator("thead th").allTextContents()).indexOf("p99");
     const cell = page.locator("tbody tr > *").nth(column).getByRole("button");
@@ -215,9 +216,14 @@ const tests = {
     const page = await open("bad");
     assert.match(await page.locator("main").innerText(), /^✕ Violated: no read is stale/);
     await assertAccessible(page);
-    shell(await page.locator("#failures code").textContent(), 1);
-    await page.getByRole("button", { name: /^Shrunk/ }).click();
-    await page.frameLocator("iframe").locator("#verdict.bad").waitFor();
+    shell(await page.locator("#failures code").textContent());
+    await page.getByRole("link", { name: /^The whole run/ }).click();
+    await page.locator("#verdict.bad").waitFor();
+
+    shell(`${netsplit} sweep store_stale_read --seeds 33..34 --set 'checks=["no read is stale"]' --plot availability --out short`, 1);
+    const short = await open("short");
+    await short.getByRole("button", { name: /^Shrunk/ }).first().click();
+    await short.frameLocator("iframe").locator("#verdict.bad").waitFor();
   },
 
   async "parts keep their examples, and those without any say so"() {

@@ -47,6 +47,7 @@ impl Datum {
             Measure::SmallerSide | Measure::LargerSide => {
                 format!("availability on the {}", self.measure.label())
             }
+            Measure::Messages | Measure::Syncs => format!("{} per operation", self.measure),
             _ => self.measure.label(),
         };
         self.group.iter().map(|(_, group)| format!("{group}, ")).chain([measure]).collect()

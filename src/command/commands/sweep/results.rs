@@ -126,7 +126,7 @@ impl ReportOptions {
         directory.add("sweep.csv", summary::csv(&results.rows))?;
         directory.add("summary.json", format!("{summary:#}\n"))?;
 
-        // Drawing figures again needs no examples, which would double the size of the file.
+        // Drawing figures again needs no examples, which take much room.
         results.rows.iter_mut().for_each(|row| row.examples = None);
         let mut progress = Progress::new(&results.plan, &results.rows, Part::WHOLE)?;
         progress.finished = results.runs();

@@ -140,14 +140,18 @@ fn print_common(sweep: &SweepResults, is_verbose: bool) {
     }
 }
 
-/// Says what a pass does not mean.
-fn print_limits(sweep: &SweepResults) {
+/// Returns the models that pass although they have stale reads, if there are any.
+pub(super) fn allowing_stale_reads(sweep: &SweepResults) -> Option<String> {
     let allows_stale_reads = |row: &&Row| {
         let has_stale_reads = row.measured.runs.value(&Measure::StaleReads).is_some_and(|it| it.median > 0);
         has_stale_reads && !row.tally.checks.is_empty() && sweep.verdicts(row).status == Status::Passed
     };
-    let stale = models(sweep.rows.iter().filter(allows_stale_reads)).join(", ");
-    if !stale.is_empty() {
+    Some(models(sweep.rows.iter().filter(allows_stale_reads)).join(", ")).filter(|models| !models.is_empty())
+}
+
+/// Says what a pass does not mean.
+fn print_limits(sweep: &SweepResults) {
+    if let Some(stale) = allowing_stale_reads(sweep) {
         say_fitted(&format!("  the checks of {stale} allow stale reads"));
     }
 

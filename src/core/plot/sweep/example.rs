@@ -150,8 +150,7 @@ fn distance(value: u64, datum: &Datum) -> Option<u64> {
 
 impl fmt::Display for Example {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Range { start, end }, took) =
-            (&self.during, format_span(Duration::from_nanos(rounded(self.value))));
+        let (start, took) = (self.during.start, format_span(Duration::from_nanos(rounded(self.value))));
         match (&self.subject, self.client) {
             (Subject::Operation(facts, groups), Some(client)) => {
                 let kind = match groups[Grouping::Operation as usize].as_str() {
@@ -165,7 +164,11 @@ impl fmt::Display for Example {
             (Subject::Recovery, _) => write!(f, "After the fault at {start}, the next success took {took}."),
             (Subject::Gauge(name), _) => {
                 let mean = significant(self.value as f64 / 1e9, 3);
-                write!(f, "From {start} to {end}, “{}” has a mean of {mean} in this run.", gauge_label(name))
+                write!(
+                    f,
+                    "In the window from {start}, “{}” has a mean of {mean} in this run.",
+                    gauge_label(name)
+                )
             }
             (Subject::Count(name), _) => write!(f, "This run counts {} for “{name}”.", self.value / ONE),
             _ => f.write_str("The first run of this setting, from its start."),

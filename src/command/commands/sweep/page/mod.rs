@@ -7,6 +7,7 @@ use super::figures::{self, Figures};
 use super::row::Row;
 use super::state::{Shared, SweepResults};
 use super::values::method;
+use super::verdicts::allowing_stale_reads;
 use crate::results::gaps;
 use crate::system::output::Directory;
 use crate::system::{interrupt, progress};
@@ -181,14 +182,17 @@ fn about(results: &SweepResults) -> String {
         _ => format!("{} of {runs} runs violate a check.", results.failing()),
     };
 
+    if let Some(models) = allowing_stale_reads(results) {
+        about += &format!(" The checks of {models} allow stale reads.");
+    }
     if rows.iter().any(|row| row.searched().is_some()) {
         about += " The search beside them has found a violation.";
     }
     if let Some(gap) = rows.iter().find_map(|row| results.verdicts(row).gaps.first().map(gaps::describe)) {
         about += &format!(" Evidence is missing: {gap}.");
     }
-    if !results.missing.is_empty() {
-        about += &format!(" Parts are missing: {}.", results.missing);
+    if let Some(shortfall) = results.shortfall() {
+        about += &format!(" The sweep is {shortfall}.");
     }
     about
 }

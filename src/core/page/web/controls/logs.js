@@ -26,6 +26,8 @@ const PAXOS = { first: 0, entry: "slot", entries: "slots", term: "ballot", commi
  * @param {View} view
  */
 export function logsAt(view) {
+  // The earlier votes are missing, so logs would look empty.
+  if (view.run.json.excerpt) return null;
   const ofRaft = view.shown.lanes.flatMap((node) => logOf(view, node));
   const [logs, words] = ofRaft.length ? [ofRaft, RAFT] : [logsOfVotes(view), PAXOS];
   if (logs.length < 2) return null;

@@ -94,7 +94,11 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
   const last = upTo(begin, window[1]);
   /** @type {number[]} How far each lane is drawn. Operations of less than a pixel are drawn only where it is free. */
   const drawn = [];
-  for (let index = first; index < last; index++) {
+  // The example of an excerpt comes last, so that no later operation covers it.
+  const example = run.json.excerpt ? prices.ofOperation.indexOf(1) : -1;
+  for (let place = first; place <= last; place++) {
+    const index = place < last ? place : example;
+    if (index < 0 || (index === example && place < last)) continue;
     const lane = lanes[node[index]];
     const from = Math.max(left, x(begin[index]));
     const to = Math.min(right, x(end[index]));
@@ -117,9 +121,9 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
     const short = name.split(" ").pop() ?? "";
     // The next operation of the client is drawn over this one.
     const { begin: begins } = operations.ofNode[node[index]];
-    const covered = x(begins[upTo(begins, begin[index])] ?? Infinity);
+    const covered = index === example ? Infinity : x(begins[upTo(begins, begin[index])] ?? Infinity);
     const label = pen.fitting([name + ending, name, short], Math.min(width, covered - from) - 10, 12.5);
-    if (!label || !labels.take(from, y, width, 2 * bar)) continue;
+    if (!label || !(labels.take(from, y, width, 2 * bar) || index === example)) continue;
     const color = isSolid ? colours.ground : outcome[index] ? colours.fault : colours.ink;
     pen.text(label, from + 6, lane.y + 0.5, { color, size: 12.5, weight: isBad ? 650 : 400 });
   }

@@ -73,7 +73,7 @@ export function plotOf(pen, view) {
   const stripRows = bands.length > CALM ? 0 : Math.min(height < 420 ? 1 : 3, rowsOf(view).rows);
   const chart = AXIS + stripRows * STRIP + (stripRows ? 4 : 0);
   const isLow = height <= LOW;
-  const chartHeight = !operations.count ? 0 : isLow ? SHARE + 4 : Math.max(52, Math.min(96, height * 0.13));
+  const chartHeight = !operations.count || run.json.excerpt ? 0 : isLow ? SHARE + 4 : Math.max(52, Math.min(96, height * 0.13));
   const above = chart + chartHeight + (chartHeight ? (isLow ? 6 : 14) : 4);
   const gauges = run.gauges.slice(0, isLow || isNarrow ? 0 : height > 560 ? 2 : 1);
   const top = above + gauges.length * GAUGE;
