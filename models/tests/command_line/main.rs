@@ -34,6 +34,7 @@ mod released;
 mod shipped;
 #[path = "../../../src/host/tests/skip/mod.rs"]
 mod skip;
+mod space_time;
 mod sweep;
 mod tallies;
 mod verdicts;

@@ -6,10 +6,12 @@ use crate::arguments::ScenarioArguments;
 use crate::inspection::{gdb, keep, say_logs};
 use crate::results::failure::tell;
 use crate::results::outcome;
+use crate::results::trace::{Trace, TraceOptions};
 use crate::system::output::{Directory, say_written};
 use crate::system::progress;
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
+use netsplit::check::experiment::{Reporting, Stop, Trial};
 use netsplit::check::finding::Finding;
 use netsplit::shrink::Failure;
 use netsplit_scenario::failure::file::Saved;
@@ -30,6 +32,8 @@ pub(crate) struct Options {
     /// Write the trace viewer, and the logs and files of programs, into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    trace: TraceOptions,
     /// First print the output of all nodes, in simulated order and with the faults
     #[arg(long)]
     logs: bool,
@@ -41,7 +45,7 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
-    let Options { input, seed, out, logs, verbose, .. } = options;
+    let Options { input, seed, out, trace, logs, verbose, .. } = options;
     let mut saved = match input.failure(models, *seed)? {
         Some(saved) => saved,
         None if options.debugger.gdb.is_some() => input.failure_of_seed(models, *seed)?,
@@ -49,7 +53,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
             let verbose = *verbose || options.whole;
             return run::run(
                 models,
-                &run::Options::of_replay(input.clone(), *seed, out.clone(), *logs, verbose)?,
+                &run::Options::of_replay(input.clone(), *seed, out.clone(), trace.clone(), *logs, verbose)?,
             );
         }
     };
@@ -65,6 +69,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         return gdb::debug(&saved, node, &options.debugger, options.logs);
     }
     let directory = options.out.as_deref().map(Directory::for_page).transpose()?;
+    let trace = trace.open(&saved.runner)?;
     let edits = saved.case().edits;
     let finished = progress::during("running the saved failure", || saved.run(&warn))?;
     let Saved { file, runner, .. } = &saved;
@@ -111,5 +116,16 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         });
         report(written.map(|files| say_written(&files)));
     }
+    if let Some(trace) = trace {
+        report(write_trace(&saved, trace));
+    }
     Ok(if reproduced { Exit::Success } else { Exit::Violated })
+}
+
+/// Runs the failure again for its trace. A shrunk case ends with its violation, as in the trace viewer.
+fn write_trace(saved: &Saved, trace: Trace<'_>) -> Result<()> {
+    let trial = Trial { stop: saved.check().map_or(Stop::Never, Stop::At), ..saved.trial() };
+    let finished =
+        saved.runner.run_with(&trial, &trace.observe(), Reporting::AT_END, &|sim| trace.attach(sim))?;
+    trace.finish(&finished.recording, saved.violated(&finished))
 }

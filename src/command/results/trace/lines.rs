@@ -1,44 +1,17 @@
-//! `--trace`: writes every event, as lines of JSON or for another tool.
+//! Traces with a line of JSON for each event, which are written during the run.
 
 use crate::system::output::PartialFile;
-use anyhow::{Result, bail};
+use anyhow::Result;
 use netsplit::node::Names;
-use netsplit::page::{Format, Recording};
 use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
 use serde_json::json;
 use std::cell::RefCell;
 use std::io::{self, Write};
-use std::path::Path;
 use std::rc::Rc;
-
-/// Returns the tool that a file is for, by its extension. Other files get lines of JSON, unless the extension belongs to another
-/// format.
-pub(crate) fn format_of(path: &Path) -> Result<Option<Format>> {
-    if path.as_os_str() == "-" {
-        bail!("--trace -: expected a file; use /dev/stdout for stdout");
-    }
-    const EXPECTED: &str =
-        ".jsonl (lines of JSON), .mmd (Mermaid), .json (Perfetto), .pcapng (Wireshark) or .shiviz";
-    const OTHERS: [&str; 6] = ["csv", "html", "pcap", "pdf", "png", "svg"];
-    let extension = path.extension().unwrap_or_default();
-    if OTHERS.iter().any(|other| extension.eq_ignore_ascii_case(other)) {
-        bail!("--trace {}: cannot write this format; expected {EXPECTED}", path.display());
-    }
-    let is_known = |(known, _): &&(&str, Format)| extension.eq_ignore_ascii_case(known);
-    Ok(Format::ENDINGS.iter().find(is_known).map(|(_, format)| *format))
-}
-
-/// Writes a recorded run for another tool.
-pub(crate) fn export(path: &Path, recording: &Recording, format: Format) -> Result<()> {
-    let mut file = PartialFile::create(path)?;
-    let written = file.writer.write_all(&recording.export(format));
-    file.check(written)?;
-    file.finish()
-}
 
 /// An unfinished trace file, shared between the observer and the command.
 #[derive(Clone)]
-pub(crate) struct Trace(Rc<RefCell<Inner>>);
+pub(super) struct Lines(Rc<RefCell<Inner>>);
 
 struct Inner {
     file: PartialFile,
@@ -47,13 +20,13 @@ struct Inner {
     failed: Option<io::Error>,
 }
 
-impl Trace {
-    pub(crate) fn create(path: &Path, names: Option<Names>) -> Result<Trace> {
-        Ok(Trace(Rc::new(RefCell::new(Inner { file: PartialFile::create(path)?, names, failed: None }))))
+impl Lines {
+    pub(super) fn new(file: PartialFile, names: Option<Names>) -> Lines {
+        Lines(Rc::new(RefCell::new(Inner { file, names, failed: None })))
     }
 
     /// Moves the finished file to its path.
-    pub(crate) fn finish(&self) -> Result<()> {
+    pub(super) fn finish(&self) -> Result<()> {
         let mut inner = self.0.borrow_mut();
         let written = inner.failed.take().map_or(Ok(()), Err);
         inner.file.check(written)?;
@@ -61,7 +34,7 @@ impl Trace {
     }
 }
 
-impl Observer for Trace {
+impl Observer for Lines {
     fn wants_logs(&self) -> bool {
         true
     }

@@ -1,0 +1,49 @@
+//! Traces as space-time diagrams: parses `--between`, and suggests an interval if there is no diagram.
+
+use anyhow::{Context, Result, bail, ensure};
+use netsplit::judge::Checked;
+use netsplit::page::Recording;
+use netsplit::plot::{Drawing, SpaceTime, Undrawable};
+use netsplit::time::{Time, format_span, parse_span};
+use std::ops::RangeInclusive;
+
+pub(super) type Interval = RangeInclusive<Time>;
+
+const WHOLE: Interval = Time::ZERO..=Time::from_nanoseconds(u64::MAX);
+
+/// Parses `FROM..TO`, where either end may be missing.
+pub(super) fn interval(text: &str) -> Result<Interval> {
+    let (from, to) = text.split_once("..").context("expected FROM..TO, such as 1s..1.2s, ..50ms or 2s..")?;
+    let time = |text: &str, open: &Time| match text.trim() {
+        "" => Ok(*open),
+        "0" => Ok(Time::ZERO),
+        text => parse_span(text).map(|span| Time::ZERO + span),
+    };
+    let interval = time(from, WHOLE.start())?..=time(to, WHOLE.end())?;
+    ensure!(!interval.is_empty(), "the interval ends before it begins");
+    Ok(interval)
+}
+
+pub(super) fn draw(
+    recording: &Recording,
+    violated: Option<&Checked>,
+    interval: Option<Interval>,
+) -> Result<Drawing> {
+    let violation = violated.and_then(|check| Some((check.breach.as_ref()?.at, check.name.as_str())));
+    let diagram = SpaceTime::new(recording, violation);
+    let subject = if interval.is_some() { "the interval" } else { "the run" };
+    let interval = interval.unwrap_or(WHOLE);
+
+    let problem = match diagram.draw(&interval) {
+        Ok(drawing) => return Ok(drawing),
+        Err(Undrawable::Empty) if interval == WHOLE => bail!("nothing happens in the run"),
+        Err(Undrawable::Empty) => format!("nothing happens in {subject}"),
+        Err(Undrawable::Unrecorded(full)) => format!("the run is too long to record beyond {full}"),
+        Err(_) => format!("{subject} has too many events or nodes for a legible diagram"),
+    };
+    let Some(part) = diagram.legible_part(&interval).or_else(|| diagram.legible_part(&WHOLE)) else {
+        bail!("{problem}; use fewer nodes or clients, or write the trace viewer with --out DIR");
+    };
+    let [from, to] = [part.start(), part.end()].map(|time| format_span(*time - Time::ZERO));
+    bail!("{problem}; this interval works: --between {from}..{to}")
+}

@@ -1,0 +1,124 @@
+//! `--trace`: writes a run as lines of JSON, as a space-time diagram, or for another tool.
+
+mod figure;
+mod lines;
+
+use crate::system::output::PartialFile;
+use crate::system::terminal::warn;
+use anyhow::{Context, Result, bail, ensure};
+use figure::Interval;
+use lines::Lines;
+use netsplit::judge::Checked;
+use netsplit::page::{Format, Recording};
+use netsplit::simulation::Engine;
+use netsplit_scenario::page::warn_if_cut;
+use netsplit_scenario::runner::{Observe, Runner};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+const EXTENSIONS: &str = ".jsonl (lines of JSON), .svg, .pdf or .png (space-time diagram), .mmd (Mermaid), \
+                          .json (Perfetto), .pcapng (Wireshark) or .shiviz";
+
+/// The flags that ask for a trace.
+#[derive(Clone, clap::Args)]
+pub(crate) struct TraceOptions {
+    #[arg(long, value_name = "FILE", help = format!("Write the run in the format of the extension: {EXTENSIONS}"))]
+    trace: Option<PathBuf>,
+    /// Draw only this interval in the space-time diagram of --trace, such as 1s..1.2s, ..50ms or 2s..
+    #[arg(long, value_name = "FROM..TO", value_parser = figure::interval)]
+    between: Option<Interval>,
+}
+
+/// An unfinished trace file.
+pub(crate) struct Trace<'o> {
+    path: &'o Path,
+    output: Output,
+}
+
+enum Output {
+    Lines(Lines),
+    Tool(PartialFile, Format),
+    Figure { file: PartialFile, extension: String, interval: Option<Interval> },
+}
+
+impl TraceOptions {
+    fn extension(&self) -> String {
+        let extension = self.trace.as_deref().and_then(Path::extension).unwrap_or_default();
+        extension.to_string_lossy().to_ascii_lowercase()
+    }
+
+    fn is_figure(&self) -> bool {
+        matches!(&*self.extension(), "svg" | "pdf" | "png")
+    }
+
+    /// Checks the flags without creating a file.
+    pub(crate) fn check(&self) -> Result<()> {
+        ensure!(
+            self.is_figure() || self.between.is_none(),
+            "--between needs --trace with a .svg, .pdf or .png file; the other formats have the whole run"
+        );
+        let Some(path) = self.trace.as_deref() else { return Ok(()) };
+        ensure!(path.as_os_str() != "-", "--trace -: expected a file; use /dev/stdout for stdout");
+        // Files with unknown extensions get lines of JSON, but nobody expects them in these.
+        if matches!(&*self.extension(), "csv" | "eps" | "html" | "jpeg" | "jpg" | "pcap") {
+            bail!("--trace {}: cannot write this format; expected {EXTENSIONS}", path.display());
+        }
+        Ok(())
+    }
+
+    /// Creates the file before the run, so that a mistake costs no time.
+    pub(crate) fn open(&self, runner: &Runner) -> Result<Option<Trace<'_>>> {
+        self.check()?;
+        let Some(path) = self.trace.as_deref() else { return Ok(None) };
+
+        let (file, extension) = (PartialFile::create(path)?, self.extension());
+        let output = match Format::ENDINGS.iter().find(|(known, _)| *known == extension) {
+            Some((_, format)) => Output::Tool(file, *format),
+            None if self.is_figure() => Output::Figure { file, extension, interval: self.between.clone() },
+            None => Output::Lines(Lines::new(file, runner.model.hides_ids().then(|| runner.names.clone()))),
+        };
+        Ok(Some(Trace { path, output }))
+    }
+}
+
+impl Trace<'_> {
+    /// Returns what the run must observe for this trace.
+    pub(crate) fn observe(&self) -> Observe {
+        match self.output {
+            Output::Lines(_) => Observe { drain: true, ..Observe::STORY },
+            // Other tools do not show states.
+            Output::Tool(..) => Observe::OVERVIEW,
+            Output::Figure { .. } => Observe::PAGE,
+        }
+    }
+
+    pub(crate) fn attach(&self, sim: &mut Engine) {
+        if let Output::Lines(lines) = &self.output {
+            sim.observe(lines.clone());
+        }
+    }
+
+    /// Completes the file, and moves it to its path.
+    pub(crate) fn finish(self, recording: &Recording, violated: Option<&Checked>) -> Result<()> {
+        let path = self.path.display().to_string();
+        let (mut file, bytes) = match self.output {
+            Output::Lines(lines) => return lines.finish(),
+            Output::Tool(file, format) => {
+                warn_if_cut(&path, recording, &warn);
+                (file, recording.export(format))
+            }
+            Output::Figure { file, extension, interval } => {
+                let drawing = figure::draw(recording, violated, interval);
+                let drawing = drawing.with_context(|| format!("{path} is not written"))?;
+                if extension != "svg" {
+                    drawing.warnings.iter().for_each(|warning| warn(&format!("{path}: {warning}")));
+                }
+                (file, drawing.file(&extension).expect("a format of figures"))
+            }
+        };
+
+        let written = file.writer.write_all(&bytes);
+        file.check(written)?;
+        file.finish()
+    }
+}
