@@ -12,6 +12,7 @@ mod arguments;
 mod commands;
 mod consent;
 mod guesses;
+mod inert;
 mod inspection;
 mod programs;
 mod released;

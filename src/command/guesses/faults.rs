@@ -1,9 +1,8 @@
 //! Guesses the fault that a flag or a loose description stands for.
 
-use super::flags::similar;
 use super::line::{Argument, Guess, Line};
-use super::values::{UNITS, quantity, with_units};
-use super::{is_among, rehearsal, synonyms};
+use super::units::{UNITS, quantity, with_units};
+use super::{is_among, rehearsal, similar, synonyms};
 use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::did_you_mean::closest;
 use netsplit_scenario::file::FaultLine;

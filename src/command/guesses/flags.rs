@@ -1,8 +1,7 @@
 //! Guesses which flag an argument stands for.
 
 use super::line::{Argument, Guess, Line};
-use super::{faults, is_among, rehearsal, synonyms};
-use netsplit_scenario::did_you_mean::closest;
+use super::{faults, is_among, rehearsal, similar, synonyms};
 use netsplit_scenario::file::settable;
 use std::path::Path;
 
@@ -140,16 +139,6 @@ fn similar_flag<'a>(line: &Line<'a>, name: &str) -> Option<&'a str> {
         flags.iter().copied().find(|it| it.trim_start_matches("max-") == name.trim_start_matches("max-"));
     // Only the user can give consent.
     line.flag(bound.or_else(|| similar(name, &flags)).filter(|meant| *meant != "trust")?)?.get_long()
-}
-
-/// Returns the known word that a typed one equals, abbreviates or misspells.
-pub(super) fn similar<'k>(typed: &str, known: &'k [impl AsRef<str>]) -> Option<&'k str> {
-    let typed = typed.to_lowercase();
-    let longer = Vec::from_iter(known.iter().map(AsRef::as_ref).filter(|it| it.starts_with(&typed)));
-    match longer[..] {
-        [only] if typed.len() > 1 => Some(only),
-        _ => longer.into_iter().find(|it| *it == typed).or_else(|| closest(&typed, known)),
-    }
 }
 
 /// Returns the meanings of a value whose flag is missing.

@@ -1,8 +1,6 @@
 //! A command line as data, which need not be valid.
 
-use super::{faults, is_among, rehearsal};
 use crate::system::terminal::{program, quoted};
-use anyhow::Result;
 use netsplit_scenario::Models;
 use std::fmt;
 
@@ -125,53 +123,6 @@ impl<'a> Line<'a> {
         self.arguments.iter().find(|argument| argument.name() == flag)?.value()
     }
 
-    /// Groups the words after the command.
-    pub(super) fn group(&self, words: &[String]) -> Vec<Argument> {
-        let (words, passed) = words.split_at(words.iter().position(|it| it == "--").unwrap_or(words.len()));
-        let mut arguments: Vec<Argument> = Vec::new();
-        for word in words {
-            let is_flag =
-                word.starts_with('-') && word.trim_start_matches('-').starts_with(char::is_alphabetic);
-            let name = arguments.last().map_or("", Argument::name);
-            let (is_fault, is_setting) = (faults::is_fault(name), is_among("set vary", name));
-            let is_value = !is_flag && self.continues(&arguments, word);
-
-            match arguments.last_mut() {
-                Some(Argument::Flag(_, Some(fault))) if is_fault && is_among("--at --for --until", word) => {
-                    *fault += &word.replace("--", " ");
-                }
-                Some(Argument::Flag(_, value @ None)) if is_value => *value = Some(word.clone()),
-                // The quotes are missing.
-                Some(Argument::Flag(_, Some(fault))) if is_value && is_fault => *fault += &format!(" {word}"),
-                Some(Argument::Flag(_, Some(key))) if is_value && is_setting && !key.contains('=') => {
-                    *key += &format!("={word}");
-                }
-                _ if !is_flag => arguments.push(Argument::Word(word.clone())),
-                _ => arguments.push(match word.split_once('=') {
-                    Some((flag, value)) => Argument::Flag(flag.to_string(), Some(value.to_string())),
-                    None => Argument::Flag(word.clone(), None),
-                }),
-            }
-        }
-
-        arguments.extend((!passed.is_empty()).then(|| Argument::Passed(passed.to_vec())));
-        arguments
-    }
-
-    /// Returns whether a word can belong to the flag before it, rather than name the input of the command.
-    fn continues(&self, earlier: &[Argument], word: &str) -> bool {
-        let Some(last) = earlier.last() else { return false };
-        let takes_value = self.flag(last.name()).map(|flag| flag.get_action().takes_values());
-        let has_input = earlier.iter().any(|argument| argument.word().is_some());
-
-        match (takes_value, last.value()) {
-            (Some(true), None) => true,
-            (Some(false), _) => has_input && !rehearsal::is_scenario(self.models, word),
-            (None, None) if has_input || super::required::names_input(last) => true,
-            _ => !rehearsal::is_scenario(self.models, word),
-        }
-    }
-
     pub(super) fn with(&self, Guess { argument, companions, notes }: Guess) -> Line<'a> {
         let mut line = self.clone();
         for argument in std::iter::once(argument).chain(companions) {
@@ -187,14 +138,6 @@ impl<'a> Line<'a> {
     pub(super) fn words(&self) -> Vec<String> {
         let command = self.command.split(' ').map(str::to_string);
         command.chain(self.arguments.iter().flat_map(Argument::words)).collect()
-    }
-
-    pub(super) fn check(&self) -> Result<()> {
-        rehearsal::check(self.models, self.parser, &self.words())
-    }
-
-    pub(super) fn accepts(&self, argument: &Argument) -> bool {
-        self.with(Guess::of(argument.clone())).check().is_ok()
     }
 
     pub(super) fn advice(&self) -> String {

@@ -6,14 +6,17 @@
 mod commands;
 mod faults;
 mod flags;
+mod grouping;
 mod line;
 mod rehearsal;
 mod required;
+mod units;
 mod values;
 
 use crate::system::terminal::mute_remarks;
 use line::{Argument, Guess, Line};
 use netsplit_scenario::Models;
+use netsplit_scenario::did_you_mean::closest;
 
 /// Returns the advice to print after an error, unless the line of this process is not its cause or there is no guess.
 pub(crate) fn advice(models: &Models, mut parser: clap::Command) -> Option<String> {
@@ -89,4 +92,14 @@ fn synonyms(table: &[(&'static str, &str)], word: &str) -> Vec<&'static str> {
 /// Returns whether a list with spaces as separators has this word.
 fn is_among(list: &str, word: &str) -> bool {
     list.split(' ').any(|other| other == word)
+}
+
+/// Returns the known word that a typed one equals, abbreviates or misspells.
+fn similar<'k>(typed: &str, known: &'k [impl AsRef<str>]) -> Option<&'k str> {
+    let typed = typed.to_lowercase();
+    let longer = Vec::from_iter(known.iter().map(AsRef::as_ref).filter(|it| it.starts_with(&typed)));
+    match longer[..] {
+        [only] if typed.len() > 1 => Some(only),
+        _ => longer.into_iter().find(|it| *it == typed).or_else(|| closest(&typed, known)),
+    }
 }

@@ -1,7 +1,7 @@
 //! Checks a line as its command would before the first run. It asks nothing, writes nothing, and starts no program.
 
 use super::is_among;
-use super::line::{Argument, Line};
+use super::line::{Argument, Guess, Line};
 use crate::arguments::{PlotOptions, ScenarioArguments};
 use crate::commands::sweep::plan::Plan;
 use crate::commands::{history, list, zoo};
@@ -19,6 +19,16 @@ use netsplit_scenario::file::overrides::{ADD_FAULT, Setting};
 use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::runner::{Runner, names, optional_promises, or_aborted};
 use std::path::Path;
+
+impl Line<'_> {
+    pub(super) fn check(&self) -> Result<()> {
+        check(self.models, self.parser, &self.words())
+    }
+
+    pub(super) fn accepts(&self, argument: &Argument) -> bool {
+        self.with(Guess::of(argument.clone())).check().is_ok()
+    }
+}
 
 /// Fails if the command would refuse these words.
 pub(super) fn check(models: &Models, parser: &clap::Command, words: &[String]) -> Result<()> {

@@ -6,7 +6,6 @@ pub(crate) mod diagram;
 pub(crate) mod document;
 pub(crate) mod failure;
 pub(crate) mod gaps;
-pub(crate) mod inert;
 pub(crate) mod junit;
 pub(crate) mod lessons;
 pub(crate) mod manual;
