@@ -247,7 +247,7 @@ fn a_refused_line_prints_one_that_works() {
     for (typed, meant) in [
         ("paxos --nodes=5", "run paxos --set acceptors=5"),
         ("run paxso", "run paxos"),
-        ("help 2pc", "list 2pc"),
+        ("help dynamo", "list dynamo"),
         ("run paxos --partition", "run paxos --nemesis partitions"),
         ("run paxos --crash 2", "run paxos --fault 'crash acceptor-0 acceptor-1'"),
         (
