@@ -35,6 +35,7 @@ mod search;
 mod services;
 mod slow_links;
 mod specifications;
+mod statuses;
 mod strategies;
 mod timing;
 mod transactions;

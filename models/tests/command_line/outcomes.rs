@@ -25,19 +25,21 @@ fn paxos_chooses_a_value_only_with_a_majority() {
     let (learned, unknown) =
         ("2 of 2 proposers learned \"proposer-0\"", "no proposer knows of a chosen value");
     let none = "no value was chosen: no ballot was accepted by 2 of 3 acceptors";
+    let stuck = "proposer-0 and proposer-1 are stuck: no majority of the acceptors is reachable";
+    let trying = "proposer-0 and proposer-1 are not done yet, and can reach a majority";
 
     // The second proposer overwrites all votes of the first ballot.
     assert_eq!(paxos(&[]), [chosen, learned]);
     assert_eq!(paxos(&[("1ms", "crash = 'acceptor-0'")]), [chosen, learned, "acceptor-0 is down"]);
     assert_eq!(
         paxos(&[("1ms", "crash = ['acceptor-0', 'acceptor-1']")]),
-        [none, unknown, "acceptor-0 and acceptor-1 are down"]
+        [none, unknown, stuck, "acceptor-0 and acceptor-1 are down"]
     );
     assert_eq!(
         paxos(&[("35ms", "crash = ['acceptor', 'proposer']")]),
         [chosen, unknown, "acceptor-0 and 4 other nodes are down"]
     );
-    assert_eq!(outcome("paxos", "duration=1ms", &[]), [none, unknown]);
+    assert_eq!(outcome("paxos", "duration=1ms", &[]), [none, unknown, trying]);
 
     let broken = outcome("paxos", "stagger=100ms mistake=ignores_accepted_values", &[]);
     assert_eq!(broken[..2], [chosen, "value \"proposer-1\" was also chosen in ballot 1 of proposer-1"]);
@@ -47,7 +49,7 @@ fn paxos_chooses_a_value_only_with_a_majority() {
 fn a_commit_is_blocked_only_if_nobody_can_answer() {
     let one = "participants=2 clients=1 operations=1 think_time=50ms start_at=coordinator refusal_percent=0";
     let commit = |more: &str, faults: &[_]| outcome("two-phase-commit", &format!("{one} {more}"), faults);
-    let (committed, undecided) = ("1 transaction committed", "1 transaction remained undecided");
+    let (committed, undecided) = ("1 transaction committed", "1 transaction is still undecided");
     let blocked =
         "participant-0 and participant-1 are blocked: in doubt, and no reachable node knows the decision";
     let waiting = "participant-0 and participant-1 are in doubt, waiting for a decision";
@@ -82,13 +84,13 @@ fn a_queue_tells_slow_messages_from_lost_ones() {
         [
             &processed(0),
             "1 message found the queue full",
-            "1 message remained in the queue",
-            "1 message awaited a consumer's acknowledgement"
+            "1 message is still waiting in the queue",
+            "1 message is handed out, and not processed yet"
         ]
     );
     assert_eq!(
         queue("service=500ms durability=volatile", &[("300ms", "crash = 'broker'\nfor = '10ms'")]),
-        [&processed(1), "2 messages got lost after confirmation"]
+        [&processed(1), "2 messages got lost: confirmed, but held by no node"]
     );
 }
 
@@ -97,7 +99,7 @@ fn a_partitioned_store_gives_stale_answers_or_none() {
     let cut = [("100ms", "partition = [['replica-0', 'client-0'], 'rest']")];
     let [available, consistent] = ["dynamo", "abd"].map(|model| outcome(model, "", &cut));
 
-    assert!(!available[0].contains("no answer") && available[1].contains("reads missed"), "{available:?}");
+    assert!(!available[1].contains("no answer") && available[0].contains("reads missed"), "{available:?}");
     assert!(
         consistent[0].contains("no answer") && consistent[1].starts_with("no read missed"),
         "{consistent:?}"
@@ -107,4 +109,36 @@ fn a_partitioned_store_gives_stale_answers_or_none() {
         outcome("abd", "duration=1ms", &[]),
         ["no client sent a request", "the 3 running replicas hold no values"]
     );
+}
+
+#[test]
+fn a_summary_says_that_the_run_goes_on_after_its_outcome() {
+    let (_, printed) = netsplit(&empty_folder("outcome-early"), "run paxos_ballot --duration 15ms");
+    for phrase in ["no value was chosen", "goes on to settle 1 open operation and", "1 ok"] {
+        assert!(printed.contains(phrase), "{phrase}: {printed}");
+    }
+}
+
+#[test]
+fn a_shrunk_failure_has_an_outcome_and_names_total_loss() {
+    let (_, printed) = netsplit(&empty_folder("outcome-shrunk"), "run paxos_ballot --loss 1 --duration 1s");
+    for phrase in ["shrunk to", "the network loses 100 % of messages", "proposer-0 is stuck"] {
+        assert!(printed.contains(phrase), "{phrase}: {printed}");
+    }
+}
+
+#[test]
+fn a_verdict_names_the_nodes_that_progress_lacks() {
+    let directory = empty_folder("outcome-quorum");
+    for (model, fault, reason) in [
+        ("paxos", "crash = 'proposer'", "no healthy proposer is left"),
+        ("paxos", "crash = ['acceptor-0', 'acceptor-1']", "no quorum is left"),
+        ("paxos", "partition = [['proposer'], 'rest']", "have faulty links"),
+        ("queue", "crash = 'broker'", "progress needs broker"),
+    ] {
+        let text = format!("model = '{model}'\nduration = '1s'\n[[faults]]\nat = '1ms'\n{fault}");
+        fs::write(directory.join("s.toml"), text).expect("a file");
+        let (_, printed) = netsplit(&directory, "run s.toml");
+        assert!(printed.contains(reason), "{reason}: {printed}");
+    }
 }

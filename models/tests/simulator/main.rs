@@ -13,3 +13,4 @@ mod late_findings;
 mod opening;
 mod parts;
 mod published_state_counts;
+mod words;

@@ -1,0 +1,56 @@
+//! Users' nodes describe themselves to people who watch a run.
+
+use netsplit::metrics::Metrics;
+use netsplit::record::{Observer, Record, What};
+use netsplit::{prelude::*, service::*};
+
+#[derive(Default)]
+struct Statuses(Vec<String>);
+
+impl Observer for Statuses {
+    fn wants_states(&self) -> bool {
+        true
+    }
+
+    fn observe(&mut self, record: Record<'_>) {
+        if let What::State { status: Some(status), .. } = record.what {
+            self.0.push(status.text.clone());
+        }
+    }
+}
+
+#[test]
+fn an_async_node_names_nodes_in_its_status_also_after_a_restart() {
+    async fn voter(node: Node<Option<NodeId>>) {
+        node.sleep(seconds(1)).await;
+        node.state(|vote| *vote = Some(NodeId::new(0)));
+    }
+
+    let mut sim = Simulation::new(1);
+    let statuses = sim.observe(Statuses::default());
+    let voter = Async::with_state(None, voter)
+        .with_status(|vote| vote.map(|node| Status::routine(format_args!("votes for {node}"))));
+    let voter = sim.add("alice", voter);
+    sim.run_for(seconds(2));
+    sim.crash(voter);
+    sim.restart(voter);
+    sim.run_for(seconds(2));
+
+    let statuses = &sim.observer(statuses).0;
+    let has_voted = Vec::from_iter(statuses.iter().map(|status| status == "votes for alice"));
+    assert_eq!(has_voted, [false, true, false, true], "{statuses:?}");
+}
+
+#[test]
+fn the_capacity_of_a_queue_is_not_measured() {
+    async fn server(node: Node) {
+        node.gauge("queue capacity", 5);
+        node.gauge("line", 2);
+    }
+
+    let mut sim = Simulation::new(1);
+    let metrics = sim.observe(Metrics::default());
+    sim.add("server", Async::new(server));
+    sim.run_for(seconds(1));
+    assert_eq!(Vec::from_iter(sim.observer(metrics).totals().into_keys()), ["line"]);
+}
