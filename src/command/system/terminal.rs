@@ -26,7 +26,8 @@ pub(crate) fn program() -> String {
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {
     static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    !MUTED.load(Ordering::SeqCst) && SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
+    !MUTED.load(Ordering::SeqCst)
+        && SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
 }
 
 static MUTED: AtomicBool = AtomicBool::new(false);

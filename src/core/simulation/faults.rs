@@ -221,7 +221,7 @@ impl Engine {
         {
             self.kill_terminated(node);
         }
-        let (mut lost_writes, mut lost_state, was_throttled) = (0, false, self.world.has_throttles());
+        let (mut lost_writes, mut lost_state) = (0, false);
         let clock = |node| self.world.clock(node);
         let event = match fault.normalized() {
             Fault::Partition(links) => Event::Partition(links),
@@ -291,6 +291,12 @@ impl Engine {
             self.last_fault_change = self.now;
         }
         self.record(What::Fault { fault, lost_writes, lost_state });
+        self.transition_by_fault(event);
+    }
+
+    /// Applies the event of a fault to the world, and adapts what is scheduled to it.
+    fn transition_by_fault(&mut self, event: Event) {
+        let was_throttled = self.world.has_throttles();
         match event {
             Event::Crash { node, .. } | Event::Kill(node) => {
                 self.cancel_events(node);
