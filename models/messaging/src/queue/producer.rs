@@ -8,6 +8,7 @@ use netsplit::client::{Arrivals, Burst};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 /// The options of a producer.
@@ -43,6 +44,14 @@ struct Open {
     publications: u32,
 }
 
+#[derive(Clone, Debug)]
+struct Restarted(bool);
+
+/// Otherwise, a second crash would seem to lose state, and so to have an effect.
+impl Hash for Restarted {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
 /// A producer.
 #[derive(Clone, Debug, Hash)]
 pub struct Producer {
@@ -53,7 +62,7 @@ pub struct Producer {
     sequence: u64,
     /// How many of the messages were manual requests.
     manual: u64,
-    has_restarted: bool,
+    restarted: Restarted,
     /// The number of the last publication.
     number: u64,
     /// A recorded run has no further message; see [`Written`].
@@ -74,7 +83,7 @@ impl Producer {
             burst: Burst::default(),
             sequence: 0,
             manual: 0,
-            has_restarted: false,
+            restarted: Restarted(false),
             number: 0,
             is_over: false,
             incarnation: 0,
@@ -212,11 +221,11 @@ impl Process for Producer {
 
     /// Publishes no more: it has lost its numbers, and must not use them for other messages.
     fn on_restart(&mut self, _: &mut Context<Self>) {
-        self.has_restarted = true;
+        self.restarted = Restarted(true);
     }
 
     fn manual_requests(&self) -> &'static [&'static str] {
-        if self.has_restarted { &[] } else { &["publish a message"] }
+        if self.restarted.0 { &[] } else { &["publish a message"] }
     }
 
     fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {

@@ -43,6 +43,8 @@ pub(super) enum Ending {
     None,
     Outcome(Outcome),
     Late,
+    /// It has forgotten its operations, and invokes no more.
+    Restarted,
 }
 
 /// No handler reads it, so it must not multiply the states of a search.
@@ -57,7 +59,7 @@ impl<P: Protocol, W> Client<P, W> {
         }
 
         match self.ending {
-            Ending::None => Activity::Idle,
+            Ending::None | Ending::Restarted => Activity::Idle,
             Ending::Outcome(Outcome::Ok) => {
                 let (_, operation, response) = self.latest.as_ref().expect("an operation has succeeded");
                 Activity::Done(operation, response)

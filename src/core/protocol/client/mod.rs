@@ -90,7 +90,6 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     operation: u64,
     /// How many of the operations were manual requests.
     manual: u64,
-    has_restarted: bool,
     /// Whether [`NextOperation`] allows no more operations.
     is_over: bool,
     /// The latest operation that took effect, with its number and its response.
@@ -161,7 +160,6 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             server: 0,
             operation: 0,
             manual: 0,
-            has_restarted: false,
             is_over: false,
             latest: None,
             open: BTreeMap::new(),
@@ -359,11 +357,11 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
 
     /// Invokes no more: the client has lost count of its operations.
     fn on_restart(&mut self, _: &mut Context<Self>) {
-        self.has_restarted = true;
+        self.ending = Ending::Restarted;
     }
 
     fn manual_requests(&self) -> &'static [&'static str] {
-        if self.has_restarted { &[] } else { self.workload.manual_requests() }
+        if matches!(self.ending, Ending::Restarted) { &[] } else { self.workload.manual_requests() }
     }
 
     fn on_manual_request(&mut self, request: &str, ctx: &mut Context<Self>) {
