@@ -280,6 +280,7 @@ fn a_refused_line_prints_one_that_works() {
             "sweep paxos --seeds 7..=7 --search-states 0 --vary network.loss_probability=0,0.1,0.2",
         ),
         ("course --lang py", "course new --language python course-python"),
+        ("run dynamo --r 2 --w 3", "run dynamo --set read_quorum=2 --set write_quorum=3"),
         ("guide run", "run --help"),
         ("help partitions", "guide faults"),
     ] {
@@ -292,6 +293,8 @@ fn a_refused_line_prints_one_that_works() {
     assert!(printed.contains("`--xyzzy 1` is left out") && !printed.contains("-- --"), "{printed}");
     assert!(printed.trim_end().ends_with("run paxos --set acceptors=5"), "{printed}");
     assert!(expect(&directory, "template paxos -o my.toml", 2).contains("template paxos > my.toml"));
+    assert!(expect(&directory, "fuzz 2pc", 2).contains("sweep 2pc --nemesis all"));
+    assert!(expect(&directory, "run queue --arrival-rate 80", 2).contains("12500us"));
     fs::write(directory.join("node"), "").expect("a file");
     assert!(expect(&directory, "maelstrom echo node", 2).contains("test --bin node --workload echo"));
     assert!(expect(&directory, "guide paxos", 0).starts_with("# "));

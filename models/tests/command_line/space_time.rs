@@ -171,11 +171,21 @@ fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
 }
 
 #[test]
+fn a_long_run_is_drawn_in_part_with_a_warning() {
+    let (directory, run) = (empty_folder("space-time-long"), "run queue --set duration=5s");
+    let (status, printed) = netsplit(&directory, &format!("{run} --trace part.svg"));
+    assert_eq!(status, Some(0), "{printed}");
+
+    let (_, rest) = printed.split_once("shows only --between ").expect("a warning");
+    let expected = checked(&directory, run, rest.split_whitespace().next().expect("an interval"));
+    assert_eq!(fs::read_to_string(directory.join("part.svg")).expect("a file"), expected);
+}
+
+#[test]
 fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
     let directory = empty_folder("space-time-refused");
     fs::write(directory.join("old.svg"), "old").expect("a file");
     for (run, flags, problem) in [
-        ("run queue --set duration=5s", "", "the run has too many events"),
         ("run raft --set duration=3s", "--between 1s..", "the interval has too many events"),
         ("run paxos_ballot", "--between 1h..", "nothing happens in the interval"),
     ] {

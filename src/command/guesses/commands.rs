@@ -63,6 +63,8 @@ pub(super) fn read<'a>(
         words.push("--figures".to_string());
     } else if is_among("trace diagram", &first) {
         words.push("--diagram".to_string());
+    } else if first == "fuzz" && !words.iter().any(|word| word.starts_with("--nemesis")) {
+        words.extend(["--nemesis", "all"].map(str::to_string));
     }
 
     // `course` and `maelstrom` have a single command inside.

@@ -4,6 +4,7 @@ use super::line::{Argument, Guess, Line};
 use super::{faults, is_among, rehearsal, similar, synonyms};
 use netsplit_scenario::file::settable;
 use std::path::Path;
+use std::time::Duration;
 
 /// Flags, and other words for them. A word stands for the first flag that the command has.
 const FLAGS: [(&str, &str); 31] = [
@@ -88,6 +89,7 @@ pub(super) fn meanings(line: &Line<'_>, typed: &Argument) -> Vec<Guess> {
     let mut guesses = Vec::from_iter(renamed(line, name, value).map(|guess| Guess::of(guess.argument)));
     let other_names = synonyms(&FLAGS, name).into_iter().filter(|_| !is_known || value.is_none());
     guesses.extend(other_names.filter_map(|meant| renamed(line, meant, value)));
+    guesses.extend(value.and_then(|value| as_rate(line, name, value)));
     guesses.extend(as_output(line, name, value));
     guesses.extend(faults::of_flag(line, name, value));
 
@@ -197,6 +199,18 @@ fn as_key(line: &Line<'_>, typed: &str, value: &str, is_varied: bool) -> Vec<Gue
         .collect()
 }
 
+/// Turns a rate of queueing theory into the time between two events.
+fn as_rate(line: &Line<'_>, name: &str, value: &str) -> Option<Guess> {
+    const RATES: [(&str, &str); 2] = [("arrivals", "arrival-rate lambda"), ("service", "service-rate mu")];
+    let key = synonyms(&RATES, name).pop()?;
+    let parameter = rehearsal::parameters(line).into_iter().find(|parameter| parameter.name == key)?;
+
+    let rate: f64 = value.trim_end_matches("/s").parse().ok()?;
+    let mean = Duration::try_from_secs_f64(1.0 / rate).ok()?.as_micros();
+    let note = format!("{key}: {}; the rate is {rate} per second for each node", parameter.help);
+    Some(Guess::flag("set", format!("{key}={{exponential=\"{mean}us\"}}")).noting(note))
+}
+
 /// Returns the flags that write the format or the file that a flag asks for.
 fn as_output(line: &Line<'_>, name: &str, value: Option<&str>) -> Vec<Guess> {
     let redirect = |file: &str| Argument::Redirect(file.to_string());
@@ -273,7 +287,10 @@ pub(super) fn why_refused(line: &Line<'_>, typed: &Argument) -> String {
     match &owners(line, name)[..] {
         _ if command == "template" => "a template has the defaults; edit the file that it prints".to_string(),
         [] if line.flag("set").is_some() => {
-            format!("it is no flag of `netsplit {command} --help`, and no parameter of `netsplit list MODEL`")
+            let input = line.arguments.iter().find_map(Argument::word).unwrap_or("MODEL");
+            format!(
+                "it is no flag of `netsplit {command} --help`, and no parameter of `netsplit list {input}`"
+            )
         }
         [] => format!("it is no flag of `netsplit {command} --help`"),
         owners => format!("it is a flag of {}, but not of `{command}`", owners.join(", ")),

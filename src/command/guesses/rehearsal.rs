@@ -57,7 +57,8 @@ pub(super) fn check(models: &Models, parser: &clap::Command, words: &[String]) -
     if is_among("run replay", command) {
         TraceOptions::from_arg_matches(matches)?.check()?;
     }
-    ensure!(raw(matches, "plot").is_empty() || !raw(matches, "out").is_empty(), "--plot needs --out DIR");
+    let has_directory = command == "merge" || !raw(matches, "out").is_empty();
+    ensure!(has_directory || raw(matches, "plot").is_empty(), "--plot needs --out DIR");
     match command {
         "history" => history::Options::from_arg_matches(matches)?.check_names(),
         _ if Line::new(models, parser, command).flag("set").is_none() => Ok(()),

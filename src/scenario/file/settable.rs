@@ -6,13 +6,15 @@ use crate::did_you_mean::closest;
 use netsplit::page::Parameter;
 
 /// Words for the same thing. Each stands for the first of its list that is a key.
-const SYNONYMS: [&str; 9] = [
+const SYNONYMS: [&str; 11] = [
     "nodes replicas acceptors participants brokers servers members peers processes consumers n size cluster_size node_count",
     "clients producers publishers proposers workers",
     "network.delay delay latency",
     "network.loss_probability loss drop loss_rate drop_rate",
     "network.duplication_probability duplicate duplicates duplication dup",
     "network.ordered fifo",
+    "read_quorum r",
+    "write_quorum w",
     "timeout client.timeout",
     "mistake bug buggy broken",
     "checks check invariant property",

@@ -81,8 +81,11 @@ struct Reader<'a> {
 impl Reader<'_> {
     /// Adds an item, and returns whether it is new.
     fn add(&mut self, path: &str, item: Item) -> Result<bool> {
-        let known = self.site.items.get(path);
-        let is_free = known.is_none_or(|known| *known == item) && ![wasm::FILE, wasm::SCRIPT].contains(&path);
+        // On macOS and Windows, names that differ only in case are one file.
+        let collides = |other: &str| other.eq_ignore_ascii_case(path);
+        let known = self.site.items.iter().find(|(other, _)| collides(other));
+        let is_free = known.is_none_or(|(other, known)| other == path && *known == item)
+            && ![wasm::FILE, wasm::SCRIPT].into_iter().any(collides);
         ensure!(is_free, "the site has another file at {path}; rename this one");
         Ok(self.site.items.insert(path.to_string(), item).is_none())
     }

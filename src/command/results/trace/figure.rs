@@ -1,5 +1,6 @@
 //! Traces as space-time diagrams: parses `--between`, and suggests an interval if there is no diagram.
 
+use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::judge::Checked;
 use netsplit::page::Recording;
@@ -45,5 +46,11 @@ pub(super) fn draw(
         bail!("{problem}; use fewer nodes or clients, or write the trace viewer with --out DIR");
     };
     let [from, to] = [part.start(), part.end()].map(|time| format_span(*time - Time::ZERO));
+    if interval == WHOLE
+        && let Ok(drawing) = diagram.draw(&part)
+    {
+        warn(&format!("{problem}, so the figure shows only --between {from}..{to}"));
+        return Ok(drawing);
+    }
     bail!("{problem}; this interval works: --between {from}..{to}")
 }
