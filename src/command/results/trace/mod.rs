@@ -68,10 +68,12 @@ impl TraceOptions {
 
     /// Creates the file before the run, so that a mistake costs no time.
     pub(crate) fn open(&self, runner: &Runner) -> Result<Option<Trace<'_>>> {
+        // A path that names an input is the worse mistake, and is reported first.
+        let file = self.trace.as_deref().map(PartialFile::create).transpose()?;
         self.check()?;
-        let Some(path) = self.trace.as_deref() else { return Ok(None) };
+        let Some((path, file)) = self.trace.as_deref().zip(file) else { return Ok(None) };
 
-        let (file, extension) = (PartialFile::create(path)?, self.extension());
+        let extension = self.extension();
         let output = match Format::ENDINGS.iter().find(|(known, _)| *known == extension) {
             Some((_, format)) => Output::Tool(file, *format),
             None if self.is_figure() => Output::Figure { file, extension, interval: self.between.clone() },
