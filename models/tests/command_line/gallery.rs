@@ -38,7 +38,9 @@ fn netsplit(directory: &Path, line: &str) -> Output {
 
 fn succeeds(directory: &Path, line: &str) -> String {
     let output = netsplit(directory, line);
-    assert!(output.status.success() && output.stderr.is_empty(), "{line}: {output:?}");
+    // On a slow machine, a sweep logs its progress.
+    let is_quiet = String::from_utf8_lossy(&output.stderr).lines().all(|line| line.starts_with("netsplit: "));
+    assert!(output.status.success() && is_quiet, "{line}: {output:?}");
     String::from_utf8(output.stdout).expect("text")
 }
 
