@@ -40,6 +40,7 @@ pages! {
     liveness "liveness",
     images "images",
     install "install",
+    lessons "lessons",
     limits "limits",
     maelstrom "maelstrom",
     measures "measures",
