@@ -63,7 +63,7 @@ Examples:
   netsplit sweep paxos --seeds 10 --vary acceptors=3..5 --nemesis crashes,partitions --out out
   netsplit replay 2pc --seed 7 --set participants=5 --duration 30s
 
-Exit status: 0 if all checks hold, 1 if one is violated, 2 for bad input or another error, 3 if undecided, 130 after Ctrl-C.
+Exit status: 0 if no check is violated, 1 if one is, 2 for bad input or another error, 3 if a search is undecided, 130 after Ctrl-C.
 `netsplit COMMAND --help` describes the flags of a command and shows an example. `netsplit guide` is the manual.";
 
 /// The text that `netsplit` prints without arguments.

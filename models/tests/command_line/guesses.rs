@@ -281,6 +281,19 @@ fn a_refused_line_prints_one_that_works() {
         ),
         ("course --lang py", "course new --language python course-python"),
         ("run dynamo --r 2 --w 3", "run dynamo --set read_quorum=2 --set write_quorum=3"),
+        ("run cap --duration 1m --mode CP", "run cap --duration 1m --set model=abd"),
+        ("run raft --requests 10", "run raft --set client.operations=10"),
+        ("run mm1", "run queue"),
+        ("run xyzzy --byzantine 1", " list"),
+        (
+            "run 2pc --fault 'crash coordinator after prepare for 1s'",
+            "run 2pc --fault 'crash coordinator when coordinator sends Prepare for 1s'",
+        ),
+        (
+            "run paxos --fault 'drop prepare to acceptor-1'",
+            "run paxos --fault 'drop when proposer-0 sends Prepare to acceptor-1'",
+        ),
+        ("zoo --list", "list zoo"),
         ("guide run", "run --help"),
         ("help partitions", "guide faults"),
     ] {
@@ -293,6 +306,8 @@ fn a_refused_line_prints_one_that_works() {
     assert!(printed.contains("`--xyzzy 1` is left out") && !printed.contains("-- --"), "{printed}");
     assert!(printed.trim_end().ends_with("run paxos --set acceptors=5"), "{printed}");
     assert!(expect(&directory, "template paxos -o my.toml", 2).contains("template paxos > my.toml"));
+    assert!(expect(&directory, "list zoo", 0).contains("zoo/paxos_small_quorum"));
+    assert!(expect(&directory, "lab publish paxos", 2).contains("lab paxos --out out"));
     assert!(expect(&directory, "fuzz 2pc", 2).contains("sweep 2pc --nemesis all"));
     assert!(expect(&directory, "run queue --arrival-rate 80", 2).contains("12500us"));
     fs::write(directory.join("node"), "").expect("a file");

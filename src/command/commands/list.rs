@@ -17,7 +17,7 @@ use std::{fs, io};
 /// The arguments of `netsplit list`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// A model, a scenario, a lesson or a failure file to show in detail
+    /// A model, a scenario, a lesson or a failure file to show in detail, or `zoo` for the known bugs
     name: Option<String>,
     /// Show all models and scenarios in detail
     #[arg(long, conflicts_with = "name")]
@@ -79,7 +79,10 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     {
         say_scenario(models, &Listed { name: name.clone(), ..read(&file) });
         say(&format!("\n`netsplit template {name}` prints it, and `netsplit run {name}` runs it."));
+    } else if name == "zoo" {
+        say_bugs(models);
     } else if let Some(lesson) = Lesson::find(models, name) {
+        say(&format!("{}\n`netsplit lab {}` opens this lesson.", lesson.title(), lesson.name()));
         say_scenarios(&|listed| lesson.uses(&listed.name));
     } else {
         let known = models.iter().map(|model| model.name()).chain(all.iter().map(|listed| &*listed.name));
@@ -94,6 +97,15 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
 /// Returns whether a word names a part of the overview, as in `netsplit list models`.
 pub(crate) fn is_heading(word: &str) -> bool {
     ["models", "protocols", "scenarios", "subjects", "lessons"].contains(&word)
+}
+
+fn say_bugs(models: &Models) {
+    for bug in models.zoo() {
+        say(&format!("  zoo/{}\n      {}", bug.name, bug.source));
+    }
+    say(
+        "\n`netsplit sweep zoo/NAME` finds a bug and shows its cause. `netsplit guide zoo` explains the zoo.",
+    );
 }
 
 fn say_failure(name: &str) -> Result<()> {

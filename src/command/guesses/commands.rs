@@ -21,7 +21,7 @@ const COMMANDS: [(&str, &str); 15] = [
     ("soak", "stress chaos"),
     ("list", "ls models scenarios protocols examples show describe info --list"),
     ("template", "new init create generate"),
-    ("lab", "serve view watch open ui web visualize lessons learn"),
+    ("lab", "serve view watch open ui web visualize lessons learn publish"),
     ("guide", "help docs doc manual man"),
     ("guide start", "tutorial quickstart"),
     ("guide install", "completion completions"),
@@ -31,6 +31,16 @@ const COMMANDS: [(&str, &str); 15] = [
 
 /// Commands, and those whose flags are often typed after another one of the list.
 const SIBLINGS: [(&str, &str); 2] = [("run", "replay sweep"), ("sweep", "run replay soak shrink")];
+
+/// Pages of the manual, and other words for their topics.
+const TOPICS: [(&str, &str); 6] = [
+    ("start", "tutorial quickstart getting-started intro"),
+    ("faults", "nemesis nemeses"),
+    ("lessons", "teach teaching publish"),
+    ("compose", "docker docker-compose"),
+    ("platforms", "ci"),
+    ("output", "junit json"),
+];
 
 /// Returns a line with only the command that the words ask for, and their arguments.
 pub(super) fn read<'a>(
@@ -63,6 +73,9 @@ pub(super) fn read<'a>(
         words.push("--figures".to_string());
     } else if is_among("trace diagram", &first) {
         words.push("--diagram".to_string());
+    } else if command == "lab" && (first == "publish" || words.iter().any(|word| word == "publish")) {
+        words.retain(|word| word != "publish");
+        words.push("--publish".to_string());
     } else if first == "fuzz" && !words.iter().any(|word| word.starts_with("--nemesis")) {
         words.extend(["--nemesis", "all"].map(str::to_string));
     }
@@ -102,6 +115,7 @@ pub(super) fn siblings<'a>(line: &Line<'a>, typed: &[Argument]) -> Vec<Line<'a>>
 pub(super) fn detour<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>> {
     let other = |command: &str| Line::new(line.models, line.parser, command);
     let word = typed.iter().find_map(Argument::word);
+    let input = typed.iter().filter_map(Argument::word).find(|word| is_scenario(line.models, word));
 
     if is_among("run sweep", &line.command)
         && (word.is_some_and(is_program) || typed.iter().any(starts_program))
@@ -111,10 +125,18 @@ pub(super) fn detour<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>
     }
     let asks_for = |list| typed.iter().any(|it| is_among(list, it.word().unwrap_or(it.name())));
     if line.command == "zoo" && asks_for("list ls") || line.command == "list" && asks_for("bugs") {
-        return Some(other("guide zoo")).filter(|line| line.check().is_ok());
+        return Some(other("list zoo"));
+    }
+    if is_among("run template lab", &line.command) && asks_for("list") && input.is_none() {
+        return Some(other("list"));
+    }
+    if is_among("run replay", &line.command) && asks_for("step interactive watch animate gui") {
+        let note = "the lab shows a run step by step";
+        return Some(other("lab").with(Guess::of(Argument::Word(input?.into())).noting(note)));
     }
 
-    let word = word.filter(|word| !line.accepts(&Argument::Word(word.to_string())))?;
+    let searched = typed.iter().find(|argument| argument.name() == "search").and_then(Argument::value);
+    let word = word.filter(|word| !line.accepts(&Argument::Word(word.to_string()))).or(searched)?;
     if !is_among("guide list", &line.command) {
         return None;
     }
@@ -126,8 +148,8 @@ pub(super) fn detour<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>
     let similar = required::similar_name(line.models, word);
     let answers = [
         ("guide", Some(word)),
-        ("list", Some(word)),
-        ("guide", Some("start").filter(|_| is_among("tutorial quickstart getting-started intro", word))),
+        ("list", input.or(Some(word))),
+        ("guide", synonyms(&TOPICS, word).pop()),
         ("guide", Some("faults").filter(|_| faults::is_fault(word))),
         ("guide", closest(word, &pages)),
         ("list", similar.as_deref()),
@@ -137,6 +159,18 @@ pub(super) fn detour<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>
         Some(other(command).with(Guess::of(Argument::Word(name?.into()))))
     };
     answers.into_iter().filter_map(answer).find(|line| line.check().is_ok())
+}
+
+/// Returns the line that tells what exists, if the typed one names an input that does not.
+pub(super) fn lookup<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>> {
+    let takes_model = line.flag("set").is_some() || line.command == "template";
+    let is_unknown = |word: &&str| !word.contains(['.', '/']) && !is_scenario(line.models, word);
+    let word = typed.iter().find_map(Argument::word).filter(|word| takes_model && is_unknown(word))?;
+
+    let page = synonyms(&TOPICS, word).pop().or(manual::page(word).map(|_| word));
+    let command = page.map_or("list".to_string(), |page| format!("guide {page}"));
+    let notes = vec![format!("no model or scenario has the name `{word}`")];
+    Some(Line { notes, ..Line::new(line.models, line.parser, &command) })
 }
 
 fn starts_program(argument: &Argument) -> bool {

@@ -2,7 +2,7 @@
 
 use super::line::{Argument, Guess, Line};
 use super::units::{UNITS, quantity, with_units};
-use super::{is_among, rehearsal, similar, synonyms};
+use super::{events, is_among, rehearsal, similar, synonyms};
 use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::did_you_mean::closest;
 use netsplit_scenario::file::FaultLine;
@@ -138,6 +138,7 @@ fn verb(word: &str) -> Option<&'static str> {
 pub(super) fn spellings(line: &Line<'_>, text: &str) -> Vec<Guess> {
     let Some(runner) = rehearsal::runner(line) else { return Vec::new() };
     let mut guesses = vec![Guess::flag("fault", text)];
+    guesses.extend(events::spelling(line, &runner, text));
     guesses.extend(rewritten(&runner, text));
 
     let longer = |guess: &Guess| {

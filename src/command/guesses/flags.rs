@@ -1,10 +1,9 @@
 //! Guesses which flag an argument stands for.
 
+use super::keys::as_key;
 use super::line::{Argument, Guess, Line};
 use super::{faults, is_among, rehearsal, similar, synonyms};
-use netsplit_scenario::file::settable;
 use std::path::Path;
-use std::time::Duration;
 
 /// Flags, and other words for them. A word stands for the first flag that the command has.
 const FLAGS: [(&str, &str); 31] = [
@@ -23,7 +22,7 @@ const FLAGS: [(&str, &str); 31] = [
     ("seed", "s"),
     ("fail-fast", "stop-on-failure stop-on-fail until-failure first-failure first bail"),
     ("nemesis", "chaos random-faults"),
-    ("out", "o output out-dir output-dir outdir dir save export"),
+    ("out", "o output out-dir output-dir outdir dir save export publish site"),
     ("jobs", "j parallel workers cores"),
     ("set", "param params parameter p"),
     ("vary", "sweep compare"),
@@ -42,7 +41,13 @@ const FLAGS: [(&str, &str); 31] = [
 ];
 
 /// The reasons why a command needs no such flag, by command.
-const NEEDLESS: [(&str, &str, &str); 6] = [
+const NEEDLESS: [(&str, &str, &str); 8] = [
+    ("run sweep", "steps", "a run ends at a simulated time, which --duration sets"),
+    (
+        "run sweep",
+        "topology regions",
+        "regions and links need a file; see `netsplit guide writing-scenarios`",
+    ),
     (
         "run sweep",
         "rate load rps",
@@ -89,7 +94,6 @@ pub(super) fn meanings(line: &Line<'_>, typed: &Argument) -> Vec<Guess> {
     let mut guesses = Vec::from_iter(renamed(line, name, value).map(|guess| Guess::of(guess.argument)));
     let other_names = synonyms(&FLAGS, name).into_iter().filter(|_| !is_known || value.is_none());
     guesses.extend(other_names.filter_map(|meant| renamed(line, meant, value)));
-    guesses.extend(value.and_then(|value| as_rate(line, name, value)));
     guesses.extend(as_output(line, name, value));
     guesses.extend(faults::of_flag(line, name, value));
 
@@ -99,7 +103,7 @@ pub(super) fn meanings(line: &Line<'_>, typed: &Argument) -> Vec<Guess> {
     }
 
     // These resemble keys with another meaning. The lab has no --seed, but the key does the same there.
-    let is_foreign = is_among("seed seeds", name) && (name, &*line.command) != ("seed", "lab")
+    let is_foreign = is_among("seed seeds steps", name) && (name, &*line.command) != ("seed", "lab")
         || !is_known && is_figure(name);
     // A flag of another command is no typing error.
     if !is_known && !is_foreign && owners(line, name).is_empty() {
@@ -168,49 +172,6 @@ pub(super) fn as_choice(line: &Line<'_>, word: &str) -> Option<Guess> {
     Some(Guess::flag(flag.get_long()?, word))
 }
 
-/// Returns the settings of the key or the parameter that resembles `typed`.
-fn as_key(line: &Line<'_>, typed: &str, value: &str, is_varied: bool) -> Vec<Guess> {
-    let parameters = rehearsal::parameters(line);
-    let keys = settable::keys(&parameters);
-    let typed = typed.replace('-', "_");
-    let key = keys.iter().map(String::as_str).find(|key| *key == typed);
-    let Some(key) = key.or_else(|| settable::meant(&typed, &keys)) else { return Vec::new() };
-
-    let parameter = parameters.iter().find(|parameter| parameter.name == key);
-    let choices = Vec::from_iter(parameter.iter().flat_map(|it| &it.choices).map(|it| it.trim_matches('"')));
-    let mut notes = Vec::from_iter(parameter.map(|it| format!("{key}: {}", it.help)));
-    let value = match (key, value) {
-        ("checks", _) => match rehearsal::check_named(line, value) {
-            Some(check) => toml::Value::from(vec![check]).to_string(),
-            None => return Vec::new(),
-        },
-        ("mistake", "true") if choices.len() > 1 => {
-            notes.push(format!("{key} is one of {}", choices.join(", ")));
-            choices[1].to_string()
-        }
-        _ if value.contains(',') => value.to_string(),
-        _ => similar(value, &choices).unwrap_or(value).to_string(),
-    };
-
-    let is_list = value.contains([',', ':']) || value.contains("..");
-    let flags = [("set", !is_varied), ("vary", is_varied || is_list)].into_iter().filter(|(_, fits)| *fits);
-    flags
-        .map(|(flag, _)| Guess { notes: notes.clone(), ..Guess::flag(flag, format!("{key}={value}")) })
-        .collect()
-}
-
-/// Turns a rate of queueing theory into the time between two events.
-fn as_rate(line: &Line<'_>, name: &str, value: &str) -> Option<Guess> {
-    const RATES: [(&str, &str); 2] = [("arrivals", "arrival-rate lambda"), ("service", "service-rate mu")];
-    let key = synonyms(&RATES, name).pop()?;
-    let parameter = rehearsal::parameters(line).into_iter().find(|parameter| parameter.name == key)?;
-
-    let rate: f64 = value.trim_end_matches("/s").parse().ok()?;
-    let mean = Duration::try_from_secs_f64(1.0 / rate).ok()?.as_micros();
-    let note = format!("{key}: {}; the rate is {rate} per second for each node", parameter.help);
-    Some(Guess::flag("set", format!("{key}={{exponential=\"{mean}us\"}}")).noting(note))
-}
-
 /// Returns the flags that write the format or the file that a flag asks for.
 fn as_output(line: &Line<'_>, name: &str, value: Option<&str>) -> Vec<Guess> {
     let redirect = |file: &str| Argument::Redirect(file.to_string());
@@ -220,6 +181,10 @@ fn as_output(line: &Line<'_>, name: &str, value: Option<&str>) -> Vec<Guess> {
     match (name, value) {
         ("format", Some("json")) => vec![Guess::of(Argument::switch("json"))],
         ("format", Some(format)) => as_output(line, format, None),
+        ("log-level", _) => vec![Guess::of(Argument::switch("logs"))],
+        (_, None) if is_output(name) && line.command == "lab" => {
+            vec![out(format!("{directory} gets the site"))]
+        }
         ("json" | "logs", Some(file)) => vec![Guess::of(Argument::switch(name)).and(redirect(file))],
         (_, Some(file)) if is_output(name) && line.flag("out").is_none() => vec![Guess::of(redirect(file))],
         ("diagram" | "svg" | "pdf" | "mermaid", _) if line.flag("trace").is_some() => {
@@ -287,9 +252,9 @@ pub(super) fn why_refused(line: &Line<'_>, typed: &Argument) -> String {
     match &owners(line, name)[..] {
         _ if command == "template" => "a template has the defaults; edit the file that it prints".to_string(),
         [] if line.flag("set").is_some() => {
-            let input = line.arguments.iter().find_map(Argument::word).unwrap_or("MODEL");
+            let model = rehearsal::model_name(line).unwrap_or("MODEL");
             format!(
-                "it is no flag of `netsplit {command} --help`, and no parameter of `netsplit list {input}`"
+                "it is no flag of `netsplit {command} --help`, and no parameter of `netsplit list {model}`"
             )
         }
         [] => format!("it is no flag of `netsplit {command} --help`"),

@@ -4,9 +4,11 @@
 //! one with which the line passes its [`rehearsal`] is added. Notes say what was assumed or left out. The result is only printed.
 
 mod commands;
+mod events;
 mod faults;
 mod flags;
 mod grouping;
+mod keys;
 mod line;
 mod rehearsal;
 mod required;
@@ -42,8 +44,9 @@ pub(crate) fn advice(models: &Models, mut parser: clap::Command) -> Option<Strin
         }
     }
 
+    let Some(best) = best else { return Some(commands::lookup(&line, &typed)?.advice()) };
+
     // The error about a bad value says what is expected, and a line that only lacks the value adds nothing.
-    let best = best?;
     let is_corrected = best.command != line.command || best.arguments.iter().any(|it| !typed.contains(it));
     let has_bad_value = parser.clone().try_get_matches_from(&words).map_or_else(is_about_value, |_| true);
     (is_corrected || best.omitted == 0 || !has_bad_value).then(|| best.advice())

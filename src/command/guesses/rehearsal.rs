@@ -154,6 +154,10 @@ pub(super) fn runner(line: &Line<'_>) -> Option<Runner> {
     Runner::new(line.models, scenario(line)?).ok()
 }
 
+pub(super) fn model_name(line: &Line<'_>) -> Option<&'static str> {
+    Some(line.models.of(&scenario(line)?).ok()?.name())
+}
+
 pub(super) fn parameters(line: &Line<'_>) -> Vec<Parameter> {
     scenario(line).and_then(|it| line.models.of(&it).ok()?.parameters(None).ok()).unwrap_or_default()
 }

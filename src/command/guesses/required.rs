@@ -1,10 +1,23 @@
 //! Finds the input of a command and its required flags among the typed arguments.
 
 use super::line::{Argument, Guess, Line};
-use super::{flags, is_among};
+use super::{flags, is_among, synonyms};
 use crate::resolve::known_names;
 use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::closest;
+
+/// Models and scenarios, and related terms that neither their names nor their descriptions have.
+const RELATED: [(&str, &str); 9] = [
+    ("queue", "mm1 m/m/1"),
+    ("raft", "consensus etcd zab"),
+    ("hotstuff", "bft pbft byzantine"),
+    ("dynamo", "kv kv-store key-value quorum eventual-consistency"),
+    ("crdt_partition", "crdt"),
+    ("bully", "leader-election"),
+    ("election_partition", "split-brain"),
+    ("lock", "distributed-lock mutex"),
+    ("chubby", "zookeeper"),
+];
 
 /// Returns whether a flag stands for the positional argument, as in `--model paxos`.
 pub(super) fn names_input(argument: &Argument) -> bool {
@@ -95,7 +108,11 @@ pub(super) fn similar_name(models: &Models, typed: &str) -> Option<String> {
         |text: &str| format!(" {} ", text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), " "));
     let is_in = |text: &str| typed.len() > 2 && words(text).contains(&words(typed));
     let described = models.iter().find(|model| is_in(model.name()) || is_in(model.about()));
-    closest(typed, &known).and_then(find).or(described.map(|model| model.name().to_string()))
+    (synonyms(&RELATED, typed).pop())
+        .or(closest(typed, &known))
+        .or(described.map(|model| model.name()))
+        .or(known.iter().map(String::as_str).find(|name| is_in(name)))
+        .and_then(find)
 }
 
 fn example(line: &Line<'_>) -> Option<Guess> {

@@ -6,7 +6,7 @@ use crate::did_you_mean::closest;
 use netsplit::page::Parameter;
 
 /// Words for the same thing. Each stands for the first of its list that is a key.
-const SYNONYMS: [&str; 11] = [
+const SYNONYMS: [&str; 12] = [
     "nodes replicas acceptors participants brokers servers members peers processes consumers n size cluster_size node_count",
     "clients producers publishers proposers workers",
     "network.delay delay latency",
@@ -16,6 +16,7 @@ const SYNONYMS: [&str; 11] = [
     "read_quorum r",
     "write_quorum w",
     "timeout client.timeout",
+    "operations client.operations messages transactions ops requests",
     "mistake bug buggy broken",
     "checks check invariant property",
 ];
