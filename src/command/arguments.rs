@@ -80,19 +80,24 @@ impl ScenarioArguments {
 
     /// Returns the command that runs `seed` again.
     pub(crate) fn run_line(&self, seed: u64, varied: &[(String, String)]) -> String {
+        self.run_line_with(&program(), seed, varied)
+    }
+
+    /// Like [`Input::run_line`], with another first word.
+    pub(crate) fn run_line_with(&self, program: &str, seed: u64, varied: &[(String, String)]) -> String {
         let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
-        run_line(&self.scenario, seed, &self.set.0.iter().cloned().chain(varied).collect::<Vec<_>>())
+        run_line(program, &self.scenario, seed, &self.set.0.iter().cloned().chain(varied).collect::<Vec<_>>())
     }
 }
 
 /// Returns the command that runs a seed of a scenario with these settings.
-pub(crate) fn run_line(scenario: &Path, seed: u64, settings: &[String]) -> String {
+pub(crate) fn run_line(program: &str, scenario: &Path, seed: u64, settings: &[String]) -> String {
     let settings = flags(settings);
     #[cfg(not(target_family = "wasm"))]
     let settings = netsplit_compose::image::places()
         .iter()
         .fold(settings, |line, place| format!("{line} --images {}", quoted(&place.display().to_string())));
-    format!("{} run {} --seed {seed}{settings}", program(), quoted(&scenario.display().to_string()))
+    format!("{program} run {} --seed {seed}{settings}", quoted(&scenario.display().to_string()))
 }
 
 /// The arguments of a command that may run container images.

@@ -11,7 +11,7 @@ use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
 use crate::system::interrupt;
 use crate::system::output::Directory;
-use crate::system::terminal::{progress_bar, report, say, say_fitted, say_under, warn};
+use crate::system::terminal::{program_name, progress_bar, report, say, say_fitted, say_under, warn};
 use anyhow::{Result, bail};
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
@@ -174,7 +174,8 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         if !matches!(searched.explored.verdict, Verdict::Violated(_)) {
             let seed = scenario.content.seed;
             let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-            shown = Ok(vec![whole(&runner, &finished, seed, options.input.run_line(seed, &[]), &warn)?]);
+            let command = options.input.run_line_with(&program_name(), seed, &[]);
+            shown = Ok(vec![whole(&runner, &finished, seed, command, &warn)?]);
         }
         let about = searched.about();
         let shown = Some(shown?).filter(|runs| !runs.is_empty());

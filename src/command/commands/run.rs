@@ -13,7 +13,7 @@ use crate::results::received::{Per, Received};
 use crate::results::trace::TraceOptions;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
-    report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
+    program_name, report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, ensure};
@@ -129,7 +129,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
         if let Some(Counterexample { finding, .. }) = &mut found {
             print_failure(&runner, finding, &finished, options.verbose);
-            say_replay(&saved.as_deref().map_or(command.clone(), replay_line));
+            say_replay(&saved.as_deref().map_or(command, replay_line));
         } else {
             print_summary(&runner, &finished, options.verbose);
             say("");
@@ -161,6 +161,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
                 &mut directory,
             )?;
             let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
+            let command = options.input.run_line_with(&program_name(), seed, &[]);
             runs.push(whole(&runner, &finished, seed, command, &warn)?);
             ensure!(!interrupt::is_cancelled(), "interrupted before the page and the figures were written");
             directory.add_runs(&runner, runs)?;

@@ -13,7 +13,7 @@ use crate::resolve;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
 use crate::system::interrupt;
-use crate::system::terminal::{progress_bar, say_fitted};
+use crate::system::terminal::{program, progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase, TimeLimit};
 use netsplit::check::opening::Found;
@@ -116,7 +116,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
                     runs(&tallies)
                 ));
                 return fail(&runners[index], found, options, &|seed| {
-                    run_line(&files[index], seed, &settings)
+                    run_line(&program(), &files[index], seed, &settings)
                 });
             }
         }

@@ -23,6 +23,12 @@ pub(crate) fn program() -> String {
     quoted(&std::env::args().next().unwrap_or_else(|| "netsplit".to_string()))
 }
 
+/// Returns the name of this program without its directory, for pages, which get published.
+pub(crate) fn program_name() -> String {
+    let path = std::env::args().next().unwrap_or_else(|| "netsplit".to_string());
+    quoted(path.rsplit(std::path::is_separator).next().unwrap_or(&path))
+}
+
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {
     static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());

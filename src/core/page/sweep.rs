@@ -7,9 +7,9 @@ use miniz_oxide::deflate::compress_to_vec_zlib;
 const MODULES: [&str; 6] = [
     include_str!("web/view/dom.js"),
     include_str!("web/sweep/data.js"),
+    include_str!("web/sweep/dialog.js"),
     include_str!("web/sweep/figure.js"),
     include_str!("web/sweep/table.js"),
-    include_str!("web/sweep/dialog.js"),
     include_str!("web/sweep/main.js"),
 ];
 

@@ -5,6 +5,7 @@ use super::state::SweepResults;
 use super::verdicts::detail;
 use crate::results::gaps;
 use crate::results::junit::{Outcome, Suite};
+use crate::system::terminal::program;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Verdict};
 
 /// Returns a suite for each row.
@@ -47,8 +48,10 @@ fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>
         format!("{} {}", verdict.word(), detail(row, tally).unwrap_or_else(|| "so far".to_string()));
     if let Some(failure) = row.failure_of(&tally.name) {
         let finding = &failure.found.finding;
-        let replay =
-            failure.replay(&sweep.plan, row).map(|line| format!("\nreplay  {line}")).unwrap_or_default();
+        let replay = failure
+            .replay(&program(), &sweep.plan, row)
+            .map(|line| format!("\nreplay  {line}"))
+            .unwrap_or_default();
         let told = finding.document(false).render(None);
         return Outcome::Failure(format!("{summary} ({}){replay}\n\n{told}", finding.summary()));
     }

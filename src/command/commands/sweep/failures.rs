@@ -4,7 +4,7 @@ use super::row::Failure;
 use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
-use crate::system::terminal::{report, say_aside, warn};
+use crate::system::terminal::{program_name, report, say_aside, warn};
 use crate::system::{interrupt, progress};
 use anyhow::Result;
 use netsplit::check::shrink::Options as Search;
@@ -95,7 +95,7 @@ pub(super) fn rescue(results: &mut SweepResults) {
 
 fn command(shared: &Shared, row: usize, seed: u64) -> String {
     let results = shared.lock();
-    results.plan.run_line(seed, &results.rows[row].values)
+    results.plan.run_line(&program_name(), seed, &results.rows[row].values)
 }
 
 /// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.

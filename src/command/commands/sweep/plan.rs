@@ -145,9 +145,9 @@ impl Plan {
     }
 
     /// Returns the command that runs a seed of a row again.
-    pub(crate) fn run_line(&self, seed: u64, values: &[(String, String)]) -> String {
+    pub(crate) fn run_line(&self, program: &str, seed: u64, values: &[(String, String)]) -> String {
         let (input, varied) = self.input_of(values);
-        input.run_line(seed, varied)
+        input.run_line_with(program, seed, varied)
     }
 }
 

@@ -3,8 +3,7 @@
 use super::measured::Measured;
 use super::plan::Plan;
 use crate::arguments::PlotOptions;
-use crate::results::failure::replay_line;
-use crate::system::terminal::say_aside;
+use crate::system::terminal::{quoted, say_aside};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::Way;
 use netsplit::check::driver::{Event, Remark};
@@ -236,10 +235,12 @@ impl Row {
 
 impl Failure {
     /// Returns the command that shows it again: from its file, or else from its seed.
-    pub(super) fn replay(&self, plan: &Plan, row: &Row) -> Option<String> {
-        let of_seed =
-            || Some(plan.run_line(self.found.finding.seed().filter(|_| !row.has_other_engine)?, &row.values));
-        self.file.as_deref().map(replay_line).or_else(of_seed)
+    pub(super) fn replay(&self, program: &str, plan: &Plan, row: &Row) -> Option<String> {
+        let seed = self.found.finding.seed().filter(|_| !row.has_other_engine);
+        match &self.file {
+            Some(file) => Some(format!("{program} replay {}", quoted(file))),
+            None => Some(plan.run_line(program, seed?, &row.values)),
+        }
     }
 }
 

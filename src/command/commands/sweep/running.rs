@@ -3,7 +3,7 @@
 use super::row::Row;
 use super::state::{Shared, SweepResults};
 use crate::system::interrupt;
-use crate::system::terminal::{progress_bar, report, runs_bar, say_aside, warn};
+use crate::system::terminal::{program, progress_bar, report, runs_bar, say_aside, warn};
 use anyhow::Result;
 use netsplit::check::driver::{Driver, Ending, Event, Job, Phase};
 use netsplit::check::experiment::{Reporting, Trial};
@@ -125,7 +125,10 @@ impl Watcher {
 /// Describes a failure of a row in one line, even if its run has not ended.
 fn first_failure(results: &SweepResults, row: &Row) -> Option<String> {
     let of_seed = |check: &str, seed| {
-        format!("`{check}`, found under seed {seed}: {}", results.plan.run_line(seed, &row.values))
+        format!(
+            "`{check}`, found under seed {seed}: {}",
+            results.plan.run_line(&program(), seed, &row.values)
+        )
     };
     let Some(finding) = row.failures.first().map(|failure| &failure.found.finding) else {
         let (seed, violations) = row.pending.first_key_value()?;

@@ -10,7 +10,7 @@ use crate::results::failure::say_finding;
 use crate::results::gaps;
 use crate::results::received::Per;
 use crate::system::output::say_written;
-use crate::system::terminal::{say, say_caveats, say_heading, say_under};
+use crate::system::terminal::{program, say, say_caveats, say_heading, say_under};
 use netsplit::check::finding::Finding;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
 use netsplit::metrics::gauge_label;
@@ -153,10 +153,10 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
     let failures = row.failures.iter().filter(|failure| failure.found.finding.check() == check.name);
     if let Some(failure) = failures.max_by_key(|failure| failure.found.finding.seed()) {
         let finding = &failure.found.finding;
-        let of_seed = finding.seed().map(|seed| sweep.plan.run_line(seed, &row.values));
+        let of_seed = finding.seed().map(|seed| sweep.plan.run_line(&program(), seed, &row.values));
         json["lowest_failing_seed"] = json!(finding.seed());
         json["reason"] = json!(reason(finding));
-        json["replay"] = json!(of_seed.or_else(|| failure.replay(&sweep.plan, row)));
+        json["replay"] = json!(of_seed.or_else(|| failure.replay(&program(), &sweep.plan, row)));
         json["failure_file"] = json!(failure.file);
         json["nondeterministic"] = json!(finding.nondeterminism.is_some());
         let case = finding.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());

@@ -3,7 +3,7 @@
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use crate::results::{assertions, gaps};
-use crate::system::terminal::{say, say_document, say_fitted};
+use crate::system::terminal::{program, say, say_document, say_fitted};
 use netsplit::check::report::Document;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Unjudged, Verdict};
 use netsplit::plot::Measure;
@@ -52,7 +52,7 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
                 document.prose(format!("{DETAIL}{}", failure.found.finding.summary()));
             }
             failure
-                .replay(&sweep.plan, row)
+                .replay(&program(), &sweep.plan, row)
                 .iter()
                 .for_each(|line| document.command(format!("{DETAIL}replay  "), line));
         }

@@ -76,6 +76,18 @@ impl Metrics {
         self.operations.iter().cloned().zip(self.details.iter().copied())
     }
 
+    /// Returns the first write that a stale read has missed.
+    #[cfg(feature = "plot")]
+    pub(crate) fn missed_by(&self, read: &Operation) -> Option<&Operation> {
+        let (reads, (responded, _)) = (self.staleness.reads(), read.responded?);
+        let later = &reads[reads.partition_point(|it| it.responded < responded)..];
+        let stale = later.iter().find(|it| (it.client, it.invoked) == (read.client, read.invoked))?.stale?;
+
+        // A client that has restarted may have used the number again.
+        let write = &self.operations[*self.indices.get(&stale.first)?];
+        (write.responded?.0 + stale.age == read.invoked).then_some(write)
+    }
+
     pub(super) fn observe_operation(&mut self, record: Record<'_>) {
         match record.what {
             What::Invoked { client, operation, value } => {

@@ -1,7 +1,7 @@
 //! Chooses the example for a value of a figure, and describes it.
 
 use super::counts::{coarse, rounded};
-use super::examples::{Ending, Examples, Facts, Sample, Subject, magnitude};
+use super::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
 use super::groups::{SIDES, STAGES};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
@@ -28,12 +28,33 @@ pub struct Example {
     pub during: Range<Time>,
     subject: Subject,
     value: u64,
+    missed: Option<Event>,
 }
 
 impl Example {
     /// Returns a run from its start.
     pub fn run(seed: u64) -> Example {
-        Example { seed, client: None, during: Time::ZERO..Time::MAX, subject: Subject::Run, value: 0 }
+        Example {
+            seed,
+            client: None,
+            during: Time::ZERO..Time::MAX,
+            subject: Subject::Run,
+            value: 0,
+            missed: None,
+        }
+    }
+
+    /// Returns the first write that it has missed, if it is a stale read.
+    pub fn missed(&self) -> Option<Example> {
+        let (from, client, took) = self.missed?;
+        let (client, during) = (Some(NodeId::new(client)), from..from.after(took));
+        Some(Example {
+            client,
+            during,
+            subject: Subject::MissedWrite,
+            value: took,
+            ..Example::run(self.seed)
+        })
     }
 
     /// Returns whether it is an operation that went wrong.
@@ -53,7 +74,7 @@ impl Datum {
 impl Examples {
     /// Returns the lowest seed.
     pub fn first_seed(&self) -> Option<u64> {
-        self.samples.get(&Subject::Run)?.values().next().map(|Sample(seed, ..)| *seed)
+        self.samples.get(&Subject::Run)?.values().next().map(|(seed, ..)| *seed)
     }
 
     /// Returns the best example for a value, if any fits.
@@ -63,11 +84,11 @@ impl Examples {
         let fitting =
             self.samples.iter().filter_map(|(subject, all)| Some((rank(subject, datum)?, subject, all)));
         let candidates = fitting.flat_map(|(rank, subject, all)| {
-            all.range(slots.clone()).filter_map(move |(_, sample @ Sample(.., value))| {
+            all.range(slots.clone()).filter_map(move |(_, sample @ (_, (.., value), _))| {
                 Some((distance(*value, datum)?, rank, *sample, subject))
             })
         });
-        let (.., Sample(seed, from, client, value), subject) = candidates.min()?;
+        let (.., (seed, (from, client, value), missed), subject) = candidates.min()?;
 
         let to = match subject {
             Subject::Operation(..) | Subject::Recovery => from.after(value),
@@ -75,7 +96,7 @@ impl Examples {
             _ => from.after(self.period),
         };
         let client = matches!(subject, Subject::Operation(..)).then(|| NodeId::new(client));
-        Some(Example { seed, client, during: from..to, subject: subject.clone(), value })
+        Some(Example { seed, client, during: from..to, subject: subject.clone(), value, missed })
     }
 }
 
@@ -159,7 +180,12 @@ impl fmt::Display for Example {
                 };
                 let ending = words(*facts, groups[Grouping::Stage as usize] == STAGES[1]);
                 let beyond = if facts.is_drained { ", beyond the end of the run" } else { "" };
-                write!(f, "{client} invoked {kind} at {start}. It {ending} after {took}{beyond}.")
+                write!(f, "{client} invoked {kind} at {start}. It {ending} after {took}{beyond}.")?;
+                self.missed().map_or(Ok(()), |write| write!(f, " {write}"))
+            }
+            (Subject::MissedWrite, Some(client)) => {
+                let end = self.during.end;
+                write!(f, "The read missed a write by {client} that was acknowledged at {end}.")
             }
             (Subject::Recovery, _) => write!(f, "After the fault at {start}, the next success took {took}."),
             (Subject::Gauge(name), _) => {

@@ -53,6 +53,7 @@ pub(super) enum Subject {
     Run,
     /// It has a group for each [`Grouping`], which may be empty.
     Operation(Facts, [String; Grouping::ALL.len()]),
+    MissedWrite,
     Recovery,
     Gauge(String),
     Count(String),
@@ -61,10 +62,11 @@ pub(super) enum Subject {
 /// The index of a period, and a rounded value.
 pub(super) type Slot = (u64, u64);
 
-/// A seed, a time, the index of a client or 0, and a value in billionths. Parts store many, so the fields have no names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Sample(pub u64, pub Time, pub usize, pub u64);
+/// A time, the index of a client or 0, and a value in billionths. That of an operation is its duration.
+pub(super) type Event = (Time, usize, u64);
+
+/// A seed, an event, and for a stale read the write that it has missed. Parts store many, so the fields have no names.
+pub(super) type Sample = (u64, Event, Option<Event>);
 
 /// The examples of one setting.
 #[derive(Clone, Debug, Default)]
@@ -112,7 +114,7 @@ impl Examples {
     /// Adds a run, with what its model counts at the end.
     pub fn add(&mut self, seed: u64, metrics: &Metrics, counts: &[(&str, u64)]) {
         self.runs += 1;
-        self.keep(Subject::Run, [((0, 0), Sample(seed, Time::ZERO, 0, 0))]);
+        self.keep(Subject::Run, [((0, 0), (seed, (Time::ZERO, 0, 0), None))]);
 
         let timeline = metrics.timeline(metrics.end());
         self.add_operations(seed, metrics, &timeline, STAGES[0]);
@@ -123,7 +125,7 @@ impl Examples {
         let faults = metrics.bands().iter().map(|band| band.from).filter(|from| *from >= metrics.start());
         let recoveries = faults.filter_map(|fault| {
             let took = nanoseconds_of(timeline.recovery(fault)?.ok()?);
-            Some(((0, coarse(took)), Sample(seed, fault, 0, took)))
+            Some(((0, coarse(took)), (seed, (fault, 0, took), None)))
         });
         self.keep(Subject::Recovery, recoveries);
         self.add_levels(seed, metrics, counts);
@@ -147,6 +149,8 @@ impl Examples {
             let Some(ending) = ending(probe) else { continue };
             let (client, invoked, waited) =
                 (probe.operation.client, probe.operation.invoked, nanoseconds_of(probe.waited));
+            let sample = (seed, (invoked, client.index(), waited), missed(metrics, probe));
+
             let first = invoked.as_nanoseconds() / self.period;
             let end = probe.until.min(timeline.end).as_nanoseconds().div_ceil(self.period);
             for period in first..end.max(first + 1) {
@@ -161,7 +165,6 @@ impl Examples {
                     is_in_partition: partition.contains(&at),
                 };
                 let slot = (period, if facts.has_latency() { coarse(waited) } else { 0 });
-                let sample = Sample(seed, invoked, client.index(), waited);
                 kinds.entry((client, probe.details.kind, facts)).or_default().push((slot, sample));
             }
         }
@@ -187,7 +190,7 @@ impl Examples {
             let means = (0..metrics.end().as_nanoseconds().div_ceil(length)).map(|period| {
                 let [from, to] = [period, period + 1].map(|edge| Time::from_nanoseconds(edge * length));
                 let mean = (gauge.over(from..to.min(metrics.end())).mean * 1e9) as u64;
-                ((period, magnitude(mean)), Sample(seed, from, 0, mean))
+                ((period, magnitude(mean)), (seed, (from, 0, mean), None))
             });
             self.keep(Subject::Gauge(name.to_string()), means);
         }
@@ -196,7 +199,7 @@ impl Examples {
             // A gauge of the same name says when it happened.
             let rise = gauges.get(name).and_then(|gauge| gauge.steps().iter().find(|(_, value)| *value > 0));
             let count = count.saturating_mul(1_000_000_000);
-            let sample = Sample(seed, rise.map_or(Time::ZERO, |(at, _)| *at), 0, count);
+            let sample = (seed, (rise.map_or(Time::ZERO, |(at, _)| *at), 0, count), None);
             self.keep(Subject::Count(name.to_string()), [((0, magnitude(count)), sample)]);
         }
     }
@@ -216,6 +219,15 @@ impl Facts {
 /// Returns the number of bits of a value.
 pub(super) fn magnitude(value: u64) -> u64 {
     (u64::BITS - value.leading_zeros()).into()
+}
+
+/// Returns the write that an operation has missed, if it is a stale read.
+fn missed(metrics: &Metrics, probe: &Probe) -> Option<Event> {
+    if probe.details.is_stale != Some(true) {
+        return None;
+    }
+    let write = metrics.missed_by(&probe.operation)?;
+    Some((write.invoked, write.client.index(), nanoseconds_of(write.latency()?)))
 }
 
 /// Returns `None` for an operation that no measure counts yet.

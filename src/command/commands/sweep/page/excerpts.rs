@@ -15,8 +15,6 @@ use std::time::Duration;
 const MAX_EXCERPTS: usize = 1_000;
 /// One long excerpt must not take the room of many.
 const MAX_ROWS: usize = 6_000;
-/// The first runs of further rows come last: they are long, and explain no value.
-const FIRST_RUNS: usize = 4;
 /// A run of real programs can take minutes.
 const MAX_PROGRAM_RUNS: usize = 4;
 /// Models repeat half as many runs as the sweep has, or this many if that is more.
@@ -37,10 +35,7 @@ pub(super) struct Excerpt {
 /// Returns the excerpts for these points, the most wanted first: those of totals, of anomalies, and then the rest.
 pub(super) fn plan(points: &[Point]) -> Vec<Excerpt> {
     let mut order = Vec::from_iter(points.iter().enumerate());
-    order.sort_by_key(|(_, Point { row, datum, example, .. })| {
-        let is_spare = datum.is_none() && *row >= FIRST_RUNS;
-        (is_spare, datum.as_ref().is_some_and(|datum| datum.is_on_line), !example.is_anomaly(), example.seed)
-    });
+    order.sort_by_key(|(_, point)| (point.priority, !point.example.is_anomaly(), point.example.seed));
 
     let mut excerpts: Vec<Excerpt> = Vec::new();
     for (index, Point { row, example, .. }) in order {

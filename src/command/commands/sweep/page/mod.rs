@@ -10,6 +10,7 @@ use super::values::method;
 use super::verdicts::allowing_stale_reads;
 use crate::results::gaps;
 use crate::system::output::Directory;
+use crate::system::terminal::program_name;
 use crate::system::{interrupt, progress};
 use anyhow::Result;
 use excerpts::Excerpt;
@@ -117,7 +118,7 @@ impl SweepPage {
         for point @ Point { example, .. } in &self.points {
             let row = &results.rows[point.row];
             let run = *indices.entry((point.row, example.seed)).or_insert_with(|| {
-                let replay = results.plan.run_line(example.seed, &row.values);
+                let replay = results.plan.run_line(&program_name(), example.seed, &row.values);
                 runs.push(json!({"setting": row.settings(), "replay": replay}));
                 runs.len() - 1
             });
@@ -125,11 +126,12 @@ impl SweepPage {
             let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
             points.push(json!({
                 "run": run,
-                "label": point.label(),
+                "label": point.label,
                 "text": row.runner.names.scope(|| format!("{lack}{example}")),
                 "client": example.client.map(|client| client.index()),
                 "from": example.during.start,
                 "to": example.during.end,
+                "missed": point.missed,
                 "isAnomaly": example.is_anomaly(),
             }));
         }
@@ -160,7 +162,8 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
 
         let checks = row.tally.checks.iter().filter_map(|check| row.failure_of(&check.name)).map(|failure| {
             let finding = &failure.found.finding;
-            json!({"name": finding.check(), "how": finding.summary(), "replay": failure.replay(&results.plan, row)})
+            let replay = failure.replay(&program_name(), &results.plan, row);
+            json!({"name": finding.check(), "how": finding.summary(), "replay": replay})
         });
         failures.push(json!({"setting": row.settings(), "checks": Vec::from_iter(checks), "runs": runs}));
     }

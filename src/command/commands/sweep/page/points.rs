@@ -9,14 +9,26 @@ use serde_json::{Value, json};
 /// These bound the size of the page without its excerpts.
 const MAX_ROWS: usize = 100;
 const MAX_SPOTS: usize = 4_000;
+/// The first runs of further rows come last: they are long, and explain no value.
+const FIRST_RUNS: usize = 4;
 
 pub(super) struct Point {
     pub(super) row: usize,
-    /// `None` for the name of a row, which leads to its first run.
-    pub(super) datum: Option<Datum>,
+    pub(super) label: String,
+    pub(super) priority: Priority,
     pub(super) example: Example,
     /// Whether the first run stands in for an example.
     pub(super) lacks_example: bool,
+    /// The index of the point for the write that a stale read has missed.
+    pub(super) missed: Option<usize>,
+}
+
+/// The order in which points get excerpts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Priority {
+    Total,
+    OnLine,
+    Spare,
 }
 
 /// Collects points. Figures and the table refer to them by index.
@@ -28,30 +40,38 @@ pub(super) struct Points<'r> {
     pub(super) notes: Vec<String>,
 }
 
-impl Point {
-    /// Returns the value in words: `p99 from 3s to 4s: 71ms`.
-    pub(super) fn label(&self) -> String {
-        let Some(datum) = &self.datum else { return "first run".to_string() };
-        let period = datum.period.as_ref().map(|period| format!(" from {} to {}", period.start, period.end));
-        let worst = if datum.is_worst { ", at worst" } else { "" };
-        format!(
-            "{}{}{worst}: {}",
-            datum.label(),
-            period.unwrap_or_default(),
-            text_of(&datum.measure)(datum.value)
-        )
-    }
+/// Returns a value in words: `p99 from 3s to 4s: 71ms`.
+fn label(datum: &Datum) -> String {
+    let period = datum.period.as_ref().map(|period| format!(" from {} to {}", period.start, period.end));
+    let worst = if datum.is_worst { ", at worst" } else { "" };
+    let value = text_of(&datum.measure)(datum.value);
+    format!("{}{}{worst}: {value}", datum.label(), period.unwrap_or_default())
 }
 
 impl Points<'_> {
-    fn add(&mut self, row: usize, datum: Option<Datum>) -> usize {
-        let examples = self.rows[row].examples.as_ref();
-        let example = examples.zip(datum.as_ref()).and_then(|(examples, datum)| examples.find(datum));
-        let lacks_example = datum.is_some() && example.is_none();
-        let first = Example::run(examples.and_then(Examples::first_seed).unwrap_or(self.first_seed));
-
-        self.all.push(Point { row, datum, example: example.unwrap_or(first), lacks_example });
+    fn add(&mut self, point: Point) -> usize {
+        self.all.push(point);
         self.all.len() - 1
+    }
+
+    fn first_run(&self, row: usize) -> Point {
+        let seed = self.rows[row].examples.as_ref().and_then(Examples::first_seed);
+        let example = Example::run(seed.unwrap_or(self.first_seed));
+        let priority = if row < FIRST_RUNS { Priority::Total } else { Priority::Spare };
+        Point { row, label: "first run".to_string(), priority, example, lacks_example: false, missed: None }
+    }
+
+    fn add_value(&mut self, datum: &Datum) -> usize {
+        let priority = if datum.is_on_line { Priority::OnLine } else { Priority::Total };
+        let point = Point { label: label(datum), priority, ..self.first_run(datum.setting) };
+        let Some(example) = self.rows[point.row].examples.as_ref().and_then(|all| all.find(datum)) else {
+            return self.add(Point { lacks_example: true, ..point });
+        };
+
+        // The write has an excerpt of its own, because it can be minutes before the read.
+        let write = example.missed().filter(|_| datum.measure == Measure::StaleReads);
+        let missed = write.map(|example| self.add(Point { example, label: label(datum), ..point }));
+        self.add(Point { example, missed, ..point })
     }
 
     pub(super) fn figures(&mut self, figures: &[Drawing]) -> Vec<Value> {
@@ -64,7 +84,7 @@ impl Points<'_> {
             }
 
             let spots = Vec::from_iter(figure.spots().iter().step_by(stride).map(|spot| {
-                let point = self.add(spot.datum.setting, Some(spot.datum.clone()));
+                let point = self.add_value(&spot.datum);
                 let edges = spot.edges.map(|edge| (edge * 1e4).round() / 1e4);
                 json!({"point": point, "series": spot.series, "edges": edges})
             }));
@@ -85,7 +105,7 @@ impl Points<'_> {
 
         let names = Vec::from_iter(rows.iter().enumerate().map(|(index, row)| {
             let text = if row.values.is_empty() { row.runner.scenario.name.clone() } else { row.settings() };
-            json!({"text": text, "point": self.add(index, None)})
+            json!({"text": text, "point": self.add(self.first_run(index))})
         }));
         let mut columns = vec![json!({"name": "setting", "cells": names})];
         let failing = rows
@@ -113,7 +133,7 @@ impl Points<'_> {
         };
 
         let datum = Datum::new(row, stated.measure.clone(), value.median);
-        let point = self.add(row, Some(if stated.is_of_processing { datum.of_processing() } else { datum }));
+        let point = self.add_value(&if stated.is_of_processing { datum.of_processing() } else { datum });
         Some(
             json!({"text": (stated.text)(value.median), "withBand": with_band(Some(value), stated.text), "point": point}),
         )

@@ -11,6 +11,7 @@ import { byId } from "../view/dom.js";
  * @property {number | null} client the node, if the example is an operation
  * @property {number} from
  * @property {number} to
+ * @property {number | null} missed the point of the write that a stale read has missed
  * @property {boolean} isAnomaly
  */
 

@@ -20,11 +20,19 @@ export function replayLine(command) {
  * Shows the example of a point.
  * @param {number} point
  * @param {{label: string, act: () => void}[]} choices other points to go to
+ * @param {number} shown the point whose excerpt to show: this one, or the write that it has missed
  */
-export async function showPoint(point, choices = []) {
-  const { run, text, client, to } = sweep.points[point];
+export async function showPoint(point, choices = [], shown = point) {
+  const { run, text, missed } = sweep.points[point];
+  const { client, to } = sweep.points[shown];
   const { replay } = sweep.runs[run];
-  const excerpt = excerpts.get(point);
+  const excerpt = excerpts.get(shown);
+  const buttons = choices.map(({ label, act }) => button(label, act));
+  if (missed !== null) {
+    const toggle = () => showPoint(point, choices, shown === point ? missed : point);
+    buttons.unshift(button("Show the missed write", toggle, { "aria-pressed": String(shown === missed) }));
+  }
+
   const extent = element("span", {}, !excerpt && `There is no excerpt of it: ${WHY_NO_EXCERPT}.`);
   const frame = excerpt && element("iframe", { title: "Trace viewer" });
   showDialog(
@@ -32,14 +40,14 @@ export async function showPoint(point, choices = []) {
     element("p", { id: "example" }, text),
     replayLine(replay),
     element("p", { id: "extent" }, extent, " Add ", element("code", {}, "--out DIR"), " for the whole run, with states."),
-    choices.length > 0 && element("div", { class: "choices" }, ...choices.map(({ label, act }) => button(label, act))),
+    buttons.length > 0 && element("div", { class: "choices" }, ...buttons),
     frame,
   );
   if (!frame) return;
 
   const firstRuns = sweep.table[0].cells.flatMap((cell) => cell?.point ?? []);
   const compared = firstRuns.includes(point) ? firstRuns.filter((other) => other !== point).slice(0, MAX_COMPARED) : [];
-  const runs = (await Promise.all([point, ...compared].map(runOfPoint))).filter((json) => json !== null);
+  const runs = (await Promise.all([shown, ...compared].map(runOfPoint))).filter((json) => json !== null);
   const isCut = client !== null && runs[0].recording.end < to;
   extent.textContent = isCut ? "The excerpt ends before the operation does." : "This is an excerpt.";
   await loadViewer(frame, "Excerpt", runs);

@@ -2,17 +2,14 @@
 
 import { button, element } from "../view/dom.js";
 import { sweep, titleOfPoint } from "./data.js";
+import { showPoint } from "./dialog.js";
 /** @import { Spot, Sweep } from "./data.js" */
-/** @import { showPoint } from "./dialog.js" */
 
 /** Spots within this fraction of the figure cover each other. */
 const COVERED = 0.004;
 
-/**
- * @param {Sweep["figures"][number]} figure
- * @param {typeof showPoint} show
- */
-export function linkedFigure({ name, svg, spots }, show) {
+/** @param {Sweep["figures"][number]} figure */
+export function linkedFigure({ name, svg, spots }) {
   // Scripts do not run in an image.
   const source = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;
   const image = element("img", { src: source, alt: `Figure: ${name.replaceAll("-", " ")}` });
@@ -40,7 +37,7 @@ export function linkedFigure({ name, svg, spots }, show) {
     const covered = coveredBy(spots, spot).map((to) => ({ label: titleOfPoint(to.point), to }));
     const steps = [step("Previous point", "ArrowLeft"), step("Next point", "ArrowRight")];
     const choices = [...steps, ...covered.filter(({ to }) => to !== spot)];
-    show(spot.point, choices.flatMap(({ label, to }) => (to ? [{ label, act: () => open(to) }] : [])));
+    showPoint(spot.point, choices.flatMap(({ label, to }) => (to ? [{ label, act: () => open(to) }] : [])));
   }
 
   image.addEventListener("pointermove", (event) => select(spotAt(spots, image, event)));

@@ -2,7 +2,7 @@
 
 import { button, byId, element, fill } from "../view/dom.js";
 import { WHY_NO_EXCERPT, excerpts, sweep } from "./data.js";
-import { replayLine, showFailure, showPoint } from "./dialog.js";
+import { replayLine, showFailure } from "./dialog.js";
 import { linkedFigure } from "./figure.js";
 import { createTable } from "./table.js";
 
@@ -35,6 +35,6 @@ byId("title").textContent = document.title = sweep.title;
 byId("about").textContent = sweep.about;
 byId("about").className = sweep.hasPassed ? "" : "bad";
 fill(byId("failures"), ...sweep.failures.map(failuresOfSetting));
-createTable(byId("table"), showPoint);
-fill(byId("figures"), ...sweep.figures.map((figure) => linkedFigure(figure, showPoint)));
+createTable(byId("table"));
+fill(byId("figures"), ...sweep.figures.map(linkedFigure));
 fill(byId("notes"), ...notesOfSweep().map((note) => element("li", {}, note)));

@@ -2,13 +2,11 @@
 
 import { button, element, fill } from "../view/dom.js";
 import { sweep } from "./data.js";
+import { showPoint } from "./dialog.js";
 /** @import { Cell } from "./data.js" */
 
-/**
- * @param {HTMLElement} parent
- * @param {(point: number) => void} show
- */
-export function createTable(parent, show) {
+/** @param {HTMLElement} parent */
+export function createTable(parent) {
   const table = element("table");
   const all = element("input", { type: "checkbox", onchange: draw });
 
@@ -16,7 +14,7 @@ export function createTable(parent, show) {
   function content(cell) {
     if (!cell) return "–";
     const { text, withBand, point } = cell;
-    return point === undefined ? text : button((all.checked && withBand) || text, () => show(point));
+    return point === undefined ? text : button((all.checked && withBand) || text, () => showPoint(point));
   }
 
   function draw() {
