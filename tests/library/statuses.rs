@@ -2,6 +2,8 @@
 
 use netsplit::metrics::Metrics;
 use netsplit::record::{Observer, Record, What};
+use netsplit::simulation::page::{Excerpts, Recording, Run};
+use netsplit::time::Time;
 use netsplit::{prelude::*, service::*};
 
 #[derive(Default)]
@@ -42,15 +44,25 @@ fn an_async_node_names_nodes_in_its_status_also_after_a_restart() {
 }
 
 #[test]
-fn the_capacity_of_a_queue_is_not_measured() {
+fn the_capacity_of_a_queue_reaches_pages_and_is_no_gauge() {
     async fn server(node: Node) {
-        node.gauge("queue capacity", 5);
-        node.gauge("line", 2);
+        node.show_queue_capacity(5);
+        node.gauge("queue capacity", 2);
     }
 
     let mut sim = Simulation::new(1);
-    let metrics = sim.observe(Metrics::default());
+    let (metrics, whole) = (sim.observe(Metrics::default()), sim.observe(Recording::default()));
+    let intervals = [0, 1].map(|start| Time::ZERO + seconds(start)..Time::ZERO + seconds(2));
+    let excerpts = sim.observe(Excerpts::new(intervals.into_iter(), 100));
     sim.add("server", Async::new(server));
-    sim.run_for(seconds(1));
-    assert_eq!(Vec::from_iter(sim.observer(metrics).totals().into_keys()), ["line"]);
+    sim.run_for(seconds(2));
+
+    let gauges = sim.observer(metrics).totals().into_iter().map(|(name, gauge)| (name, gauge.last()));
+    assert_eq!(Vec::from_iter(gauges), [("queue capacity", 2)]);
+
+    let excerpt = |index| sim.observer(excerpts).get(index, sim.now()).expect("an excerpt");
+    for recording in [sim.observer(whole).clone(), excerpt(0), excerpt(1)] {
+        let json = Run { recording, ..Run::default() }.to_json();
+        assert!(json.contains(r#""capacity":5"#), "{json}");
+    }
 }

@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, What};
-use crate::protocol::process::Status;
+use crate::protocol::process::{AnyValue, Status};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
@@ -184,6 +184,13 @@ impl Observer for Excerpts {
         }
         self.forget(record.what);
         self.remember(record);
+    }
+
+    fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
+        self.blank.observe_fact(time, node, fact);
+        for (.., recording) in &mut self.open {
+            recording.observe_fact(time, node, fact);
+        }
     }
 
     fn wants_logs(&self) -> bool {

@@ -30,7 +30,7 @@
 //!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
-//!     end, full, nodes: [{ name, client, folded }], kinds: [..], texts: [..], minor: [..],
+//!     end, full, nodes: [{ name, client, folded, capacity }], kinds: [..], texts: [..], minor: [..],
 //!     faults: [{ row, end, kind, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
 //!     measures: { invoked, availability, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
 //!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }

@@ -14,7 +14,8 @@ use crate::observe::metrics::{Band, GAUGE_LABELS, Metrics};
 use crate::observe::print::print;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::client::RequestId;
-use crate::protocol::process::{Mark, Outcome, Status};
+use crate::protocol::effect::QueueCapacity;
+use crate::protocol::process::{AnyValue, Mark, Outcome, Status};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug, Write};
@@ -74,6 +75,7 @@ pub(super) struct Watched {
     pub(super) is_client: bool,
     /// Whether it belongs to a part whose inner events are not among the causes of the violation.
     is_folded: bool,
+    queue_capacity: Option<u64>,
     /// Its state as text.
     state: String,
     /// The fields of its state: the text of their names, and of their values.
@@ -375,6 +377,10 @@ impl Recording {
                         ("name", &|json| json.text(&node.name)),
                         ("client", &|json| json.plain(node.is_client)),
                         ("folded", &|json| json.plain(node.is_folded)),
+                        ("capacity", &|json| match node.queue_capacity {
+                            Some(capacity) => json.plain(capacity),
+                            None => json.plain("null"),
+                        }),
                     ]);
                 });
             }),
@@ -517,6 +523,14 @@ impl Observer for Recording {
 
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
         self.metrics.observe_mark(time, operation, mark);
+    }
+
+    fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(&QueueCapacity(capacity)) = fact.downcast_ref()
+            && let Some(node) = self.nodes.get_mut(node.index())
+        {
+            node.queue_capacity = Some(capacity);
+        }
     }
 
     fn wants_states(&self) -> bool {

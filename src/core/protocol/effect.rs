@@ -14,6 +14,10 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The fact behind [`Context::show_queue_capacity`](super::process::Context::show_queue_capacity).
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct QueueCapacity(pub u64);
+
 /// The outcome of a client's operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize))]

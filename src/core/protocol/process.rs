@@ -3,7 +3,7 @@
 use super::calls::Calls;
 pub use super::disk::{Disk, DiskEvent};
 pub use super::effect::{Caveat, Mark, Outcome};
-use super::effect::{Core, Effect, Other};
+use super::effect::{Core, Effect, Other, QueueCapacity};
 use super::mail::Mail;
 use super::request::RequestId;
 use super::storage::{StorageError, Write, encode};
@@ -448,11 +448,18 @@ impl<P: Process> Context<'_, P> {
     /// A gauge keeps its value until it is set again, even through a crash. A process whose count is reset by a
     /// crash should set it in [`on_restart`](Process::on_restart).
     ///
-    /// The viewer draws the gauges `line`, `handed out` and `queue capacity` as a queue. The last is a setting, and not in the metrics.
+    /// The viewer draws the gauges `line` and `handed out` as a queue.
     pub fn gauge(&mut self, name: &'static str, value: u64) {
         if self.core.environment.observed() {
             self.core.request(Other::Gauge { name, value });
         }
+    }
+
+    /// Tells the viewer the limit on the sum of the [gauges](Self::gauge) `line` and `handed out`, so that it draws the free places.
+    ///
+    /// It shows the last value for the whole run. Metrics, traces and the digest are not affected.
+    pub fn show_queue_capacity(&mut self, capacity: u64) {
+        self.report_fact(QueueCapacity(capacity));
     }
 
     /// Writes `value` to the record `name`. The write is durable after the next [`sync`](Context::sync).

@@ -7,9 +7,6 @@ use std::time::Duration;
 /// The gauges of the model `queue`, with their labels. Their names are keys in JSON, CSV and scenarios, so they cannot change.
 pub(crate) const GAUGE_LABELS: [[&str; 2]; 2] = [["line", "queue length"], ["handed out", "unacknowledged"]];
 
-/// The gauge that tells the viewer the size of a queue. It is a setting, so it has no statistics.
-pub(super) const QUEUE_CAPACITY: &str = "queue capacity";
-
 /// Returns the words for a gauge in reports and figures.
 #[doc(hidden)]
 pub fn gauge_label(name: &str) -> &str {

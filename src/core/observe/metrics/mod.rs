@@ -487,7 +487,6 @@ impl Observer for Metrics {
                 }
             }
             What::Fault { fault, .. } => self.fault(record.time, fault),
-            What::Gauge { name: gauge::QUEUE_CAPACITY, .. } => {}
             What::Gauge { node, name, value } => {
                 self.gauges.entry((name, node)).or_default().set(record.time, value);
             }

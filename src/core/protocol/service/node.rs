@@ -10,7 +10,7 @@ use crate::base::distribution::Distribution;
 use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
-use crate::protocol::effect::{Mark, Other};
+use crate::protocol::effect::{Mark, Other, QueueCapacity};
 use crate::protocol::exchange::{Answer, Call, Exchange, Request, TimedOut};
 use crate::protocol::request::RequestId;
 use crate::protocol::storage::{StorageError, Write, encode};
@@ -305,6 +305,12 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn gauge(self, name: &'static str, value: u64) {
         observe(&|| Other::Gauge { name, value });
+    }
+
+    /// See [`Context::show_queue_capacity`](crate::process::Context::show_queue_capacity).
+    #[track_caller]
+    pub fn show_queue_capacity(self, capacity: u64) {
+        self.report_fact(QueueCapacity(capacity));
     }
 
     /// Marks an operation, such as a [`Call`] that this node has received. See [`Context::mark`](crate::process::Context::mark).

@@ -73,7 +73,7 @@ impl Broker {
 
     pub(super) fn report_capacity(&self, ctx: &mut Context<Self>) {
         if self.options.capacity > 0 {
-            ctx.gauge("queue capacity", self.options.capacity as u64);
+            ctx.show_queue_capacity(self.options.capacity as u64);
         }
     }
 

@@ -1,7 +1,6 @@
 // The captions that a scenario gives to the first events of its run, and which of them fit a changed run.
 
 import { narrated } from "./narration.js";
-import { CAPACITY } from "./queues.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 /** @import { Run } from "./run.js" */
@@ -69,7 +68,7 @@ export function captionInPlaceOf({ captions, recording }, caption, at) {
 }
 
 /**
- * Counts the steps with which both runs begin. Fields and capacities are not compared: they can just repeat a parameter.
+ * Counts the steps with which both runs begin. Fields of states are not compared: some only hold a parameter.
  * @param {Recording} one
  * @param {Recording} other
  */
@@ -78,7 +77,7 @@ function commonSteps(one, other) {
     const rows = [];
     for (let row = it.first[step]; row < it.first[step + 1]; row++) {
       const receiver = it.kind[row] === ROW.sent ? it.nodes[it.of[row]].name : "";
-      if (it.kind[row] !== ROW.field && it.texts[it.text[row]] !== CAPACITY)
+      if (it.kind[row] !== ROW.field)
         rows.push([it.time[row], it.kind[row], it.nodes[it.node[row]]?.name, it.texts[it.text[row]], it.number[row], receiver]);
     }
     return JSON.stringify([rows, it.cause[step]]);

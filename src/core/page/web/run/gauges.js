@@ -1,6 +1,5 @@
 // What nodes count, added up over all nodes: how many lead, or how long a queue is.
 
-import { CAPACITY } from "./queues.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 
@@ -21,7 +20,7 @@ export function gaugesOf({ count, kind, node, number, text, texts, time }, chose
   /** @type {Map<number, Gauge & {now: number, ofNode: Map<number, number>}>} */
   const gauges = new Map();
   for (let row = 0; row < count; row++) {
-    if (kind[row] !== ROW.gauge || texts[text[row]] === CAPACITY) continue;
+    if (kind[row] !== ROW.gauge) continue;
     const name = text[row];
     let gauge = gauges.get(name);
     if (!gauge) gauges.set(name, (gauge = { ...noLevels(), name: texts[name], byNode: new Map(), now: 0, ofNode: new Map() }));

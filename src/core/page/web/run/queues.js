@@ -3,20 +3,16 @@
 import { ROW, upTo } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 
-/** @typedef {"waiting" | "served" | "capacity"} QueuePart */
+/** @typedef {"waiting" | "served"} QueuePart */
 
 /** @typedef {{node: number} & Record<QueuePart, number[]>} Queue Each part has the rows that set its gauge. */
 
-/** @typedef {Record<QueuePart, number>} QueueLevel The capacity includes the items in service, and can be infinite. */
-
-/** The gauge with the limit of a queue. It is a setting, and gets no chart. */
-export const CAPACITY = "queue capacity";
+/** @typedef {Record<QueuePart | "capacity", number>} QueueLevel The capacity includes the items in service, and can be infinite. */
 
 /** The parts of a queue, by the names of their gauges. @type {Map<string, QueuePart>} */
 const QUEUE_PARTS = new Map([
   ["line", "waiting"],
   ["handed out", "served"],
-  [CAPACITY, "capacity"],
 ]);
 
 /**
@@ -26,7 +22,7 @@ const QUEUE_PARTS = new Map([
  */
 export function queuesOf({ count, kind, node, nodes, text, texts }) {
   /** @type {Queue[]} */
-  const queues = nodes.map((_, node) => ({ node, waiting: [], served: [], capacity: [] }));
+  const queues = nodes.map((_, node) => ({ node, waiting: [], served: [] }));
   for (let row = 0; row < count; row++) {
     const part = kind[row] === ROW.gauge && QUEUE_PARTS.get(texts[text[row]]);
     if (part) queues[node[row]][part].push(row);
@@ -41,7 +37,7 @@ export function queuesOf({ count, kind, node, nodes, text, texts }) {
  * @param {number} step
  * @returns {QueueLevel}
  */
-export function queueAt({ first, number }, { waiting, served, capacity }, step) {
+export function queueAt({ first, nodes, number }, { node, waiting, served }, step) {
   const latest = (/** @type {number[]} */ rows) => number[rows[upTo(rows, first[step + 1] - 1) - 1]];
-  return { waiting: latest(waiting) ?? 0, served: latest(served) ?? 0, capacity: latest(capacity) ?? Infinity };
+  return { waiting: latest(waiting) ?? 0, served: latest(served) ?? 0, capacity: nodes[node].capacity ?? Infinity };
 }

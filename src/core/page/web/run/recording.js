@@ -44,7 +44,7 @@ export const ROW = Object.freeze({
  * @typedef {object} RecordingJson
  * @property {number} end
  * @property {number | null} [full]
- * @property {{name: string, client: boolean, folded?: boolean}[]} nodes
+ * @property {{name: string, client: boolean, folded?: boolean, capacity?: number | null}[]} nodes
  * @property {string[]} kinds
  * @property {string[]} texts
  * @property {number[]} [minor]
@@ -65,7 +65,7 @@ export const ROW = Object.freeze({
  * @property {number} count the number of rows
  * @property {number} end the time at which the run ends, in nanoseconds
  * @property {number} recorded the time from which on records are missing, or `end`
- * @property {{name: string, client: boolean, folded?: boolean}[]} nodes
+ * @property {{name: string, client: boolean, folded?: boolean, capacity?: number | null}[]} nodes
  * @property {string[]} texts
  * @property {Set<number>} minor the texts of minor messages and timers
  * @property {Record<number, RecordedFault>} faults by row
