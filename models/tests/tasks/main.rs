@@ -112,6 +112,29 @@ fn tasks_of(scenario: &Portable, changes: &[&str]) -> Json {
 }
 
 #[test]
+fn a_cut_has_the_same_grade_from_both_ends() {
+    for (control, [one, other], forbidden) in [
+        ("faults of acceptors", ["n0", "n3"], None),
+        ("faults of proposers", ["n0", "n3"], None),
+        ("faults of acceptors", ["n0 n1", "n2 n3"], None),
+        ("faults of proposers", ["n0 n1", "n2 n3"], Some("faults of acceptors")),
+        ("faults of acceptors", ["n0 n1", "n3"], Some("faults of proposers")),
+        ("seed", ["n0", "n3"], Some("faults of acceptors, faults of proposers")),
+    ] {
+        let mut lesson = shipped("paxos_ballot");
+        lesson.text +=
+            &format!("[[tasks]]\ntext = 'Cut.'\ngoal = ['longest latency >= 1']\ncontrols = ['{control}']");
+        for (from, to) in [(one, other), (other, one)] {
+            let cut = format!("partition {{{from}}} | {{{to}}} at 45ms");
+            let task = &solved(&lesson, 1, &[cut])["tasks"][0];
+            let refusal = task["now"].as_str().and_then(|now| now.strip_prefix("not allowed in this task: "));
+            assert_eq!(refusal, forbidden, "{control}: {from} | {to}");
+            assert_eq!(task["reached"], forbidden.is_none());
+        }
+    }
+}
+
+#[test]
 fn a_task_is_solved_only_with_its_controls() {
     let duel = shipped("paxos_duel");
     let task = &tasks_of(&duel, &["backoff_high=100ms"])[0];

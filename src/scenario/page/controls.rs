@@ -9,6 +9,7 @@ use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::page::Task;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 const DURATIONS: &str = "fault durations";
@@ -50,15 +51,20 @@ pub fn changed_tasks(
     }
     let mut used: BTreeSet<String> = settings.iter().map(|setting| of_setting(setting)).collect();
     used.extend((trial.seed != runner.scenario.content.seed).then(|| SEED.to_string()));
-    if let Some(case) = trial.as_case() {
-        // Which node a fault such as `crash = "@leader"` hits is only known after a run.
-        let own = runner.run(&Trial::of(case.seed), &Observe::METRICS)?.case(case.seed);
-        used.extend(of_case(case, &own, &finished.recording.names()));
-    }
+
+    // Which node a fault such as `crash = "@leader"` hits is only known after a run.
+    let own_case = |seed| runner.run(&Trial::of(seed), &Observe::METRICS).map(|run| run.case(seed));
+    let own = trial.as_case().map(|case| own_case(case.seed)).transpose()?;
+
     for (task, entry) in tasks.iter_mut().zip(entries) {
         let Some(allowed) = &entry.controls else { continue };
-        let is_forbidden = |control: &&str| !allowed.iter().any(|allowed| allowed.get_ref() == control);
-        let forbidden: Vec<&str> = used.iter().map(String::as_str).filter(is_forbidden).collect();
+        let is_allowed = |control: &str| allowed.iter().any(|allowed| allowed.get_ref() == control);
+        let mut used = used.clone();
+        if let Some((case, own)) = trial.as_case().zip(own.as_ref()) {
+            used.extend(of_case(case, own, &finished.recording.names(), &is_allowed));
+        }
+
+        let forbidden = Vec::from_iter(used.into_iter().filter(|control| !is_allowed(control)));
         if !forbidden.is_empty() {
             task.reached = false;
             task.now = format!("not allowed in this task: {}", forbidden.join(", "));
@@ -80,7 +86,7 @@ fn of_setting(setting: &str) -> String {
 }
 
 /// Returns the controls that turn the scenario's `own` case into `case`.
-fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
+fn of_case(case: &Case, own: &Case, names: &[&str], is_allowed: &dyn Fn(&str) -> bool) -> Vec<String> {
     let begins_in = |other: &Case, spell: &Spell| {
         other.faults.iter().any(|known| (known.at, &known.fault) == (spell.at, &spell.fault))
     };
@@ -90,9 +96,7 @@ fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
             _ if begins_in(own, spell) => used.push(DURATIONS.to_string()),
             Fault::Request { .. } => used.push(REQUESTS.to_string()),
             Fault::FireEarly { .. } => used.push(TIMERS.to_string()),
-            fault => used.extend(
-                hit_by(fault).iter().filter_map(|node| names.get(node.index())).map(|name| faults_of(name)),
-            ),
+            fault => used.extend(of_fault(fault, names, is_allowed)),
         }
     }
     let plain =
@@ -106,12 +110,21 @@ fn of_case(case: &Case, own: &Case, names: &[&str]) -> Vec<String> {
     used
 }
 
-/// Returns the nodes that a fault hits: of links, the smaller side.
-fn hit_by(fault: &Fault) -> Vec<NodeId> {
-    match fault.links() {
-        Some(links) if links.from.len() <= links.to.len() => links.from.clone(),
-        Some(links) => links.to.clone(),
-        None => fault.nodes(),
+/// Returns the controls that add a fault. A fault of links belongs to the smaller side, and either of two equal sides will do.
+fn of_fault(fault: &Fault, names: &[&str], is_allowed: &dyn Fn(&str) -> bool) -> Vec<String> {
+    let of_nodes = |nodes: &[NodeId]| {
+        Vec::from_iter(nodes.iter().filter_map(|node| names.get(node.index())).map(|name| faults_of(name)))
+    };
+    let Some(links) = fault.links() else { return of_nodes(&fault.nodes()) };
+
+    let (from, to) = (of_nodes(&links.from), of_nodes(&links.to));
+    let are_allowed = |side: &[String]| side.iter().all(|control| is_allowed(control));
+    match from.len().cmp(&to.len()) {
+        Ordering::Less => from,
+        Ordering::Greater => to,
+        Ordering::Equal if are_allowed(&from) => from,
+        Ordering::Equal if are_allowed(&to) => to,
+        Ordering::Equal => [from, to].concat(),
     }
 }
 
