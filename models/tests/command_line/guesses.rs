@@ -174,6 +174,19 @@ fn flags_without_an_effect_are_reported() {
 }
 
 #[test]
+fn the_output_says_how_a_line_was_read() {
+    let directory = empty_folder("readings");
+    for (line, expected) in [
+        ("sweep paxos --seeds 1..3 --search-states 0", "leaves out seed 3"),
+        ("run paxos --set network.duplication_probability=1", " duplicated"),
+        ("explain 2pc --set participants=2 --set clients=1", "only its first 500ms"),
+    ] {
+        let printed = expect(&directory, line, 0);
+        assert!(printed.contains(expected), "{line}: {printed}");
+    }
+}
+
+#[test]
 fn a_soak_ends_at_its_time_and_keeps_the_settings() {
     let directory = empty_folder("soak-flags");
     expect(&directory, "soak paxos --time 0s", 0);

@@ -2,10 +2,12 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
+use crate::resolve::{Named, resolve};
 use crate::results::failure::{replay_line, watch_seed};
 use crate::results::gaps;
+use crate::results::lessons::Lesson;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say_fitted, say_heading, warn};
+use crate::system::terminal::{report, say_aside, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::experiment::End;
@@ -16,6 +18,7 @@ use netsplit::judge::Checked;
 use netsplit::plot::Drawing;
 use netsplit::time::{Time, seconds};
 use netsplit_scenario::failure::file::is_failure;
+use netsplit_scenario::file::overrides::ADD_FAULT;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Observe, Runner, reason};
 use std::path::PathBuf;
@@ -41,6 +44,10 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
+/// With more messages, a run for each single fault takes minutes.
+const MANY_MESSAGES: usize = 500;
+const SHORT_RUN: &str = "500ms";
+
 /// The run to explain.
 struct Subject {
     runner: Runner,
@@ -53,9 +60,9 @@ struct Subject {
 
 impl Subject {
     /// Runs the case of a failure file, or a seed of a scenario.
-    fn run(models: &Models, Options { input, seed, .. }: &Options) -> Result<Subject> {
+    fn run(models: &Models, input: &ScenarioArguments, seed: Option<u64>) -> Result<Subject> {
         if is_failure(&input.scenario)
-            && let Some(mut saved) = input.failure(models, *seed)?
+            && let Some(mut saved) = input.failure(models, seed)?
         {
             let finished = progress::during("running the saved failure", || saved.run(&warn))?;
             let replay = replay_line(&saved.name);
@@ -78,13 +85,48 @@ impl Subject {
             replay,
         })
     }
+
+    /// Shortens the long run of a model that passes, unless the user has chosen its duration or its faults.
+    fn shortened(self, models: &Models, input: &mut ScenarioArguments) -> Result<Subject> {
+        if self.violated.is_some() || self.finished.heard.messages.len() <= MANY_MESSAGES {
+            return Ok(self);
+        }
+        let name = input.scenario.display().to_string();
+        if Lesson::find(models, &name).is_some() {
+            say_aside(&format!(
+                "note: this tries single faults in a run; `netsplit guide {name}` explains the subject"
+            ));
+        }
+
+        let is_timed = |setting: &String| {
+            ["duration", "faults", "nemesis", "warm_up", ADD_FAULT].iter().any(|key| setting.starts_with(key))
+        };
+        if input.set.0.iter().any(is_timed) || !matches!(resolve(models, &input.scenario)?, Named::Model(_)) {
+            return Ok(self);
+        }
+
+        let mut short = input.clone();
+        short.set.0.push(format!("duration={SHORT_RUN}"));
+        match Subject::run(models, &short, Some(self.case.seed)) {
+            Ok(subject) if subject.violated.is_none() && !subject.finished.heard.messages.is_empty() => {
+                say_aside(&format!(
+                    "note: the run passes, and only its first {SHORT_RUN} get faults; --duration sets more"
+                ));
+                *input = short;
+                Ok(subject)
+            }
+            _ => Ok(self),
+        }
+    }
 }
 
 pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     let directory =
         options.out.as_deref().map(|out| Directory::prepare(out, &[], &["decided"])).transpose()?;
 
-    let Subject { mut runner, finished, case, violated, replay } = Subject::run(models, options)?;
+    let mut input = options.input.clone();
+    let Subject { mut runner, finished, case, violated, replay } =
+        Subject::run(models, &input, options.seed)?.shortened(models, &mut input)?;
     let (scenario, seed) = (runner.scenario.clone(), case.seed);
 
     interrupt::listen();
@@ -127,7 +169,8 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
             Explanation::Fails(explained) => explained.shrunk.as_ref().map(|shrunk| &shrunk.case),
             Explanation::Passes(_) => None,
         };
-        let difference = difference(models, options, &runner, small.unwrap_or(&case))?;
+        input.set.0.extend_from_slice(&options.against);
+        let difference = difference(models, &input, &runner, small.unwrap_or(&case))?;
         if interrupt::is_cancelled() {
             return Ok(Exit::Interrupted);
         }
@@ -179,10 +222,13 @@ fn of_failure(
 }
 
 /// Returns the difference of a case between this version of the scenario and that of `--against`.
-fn difference(models: &Models, options: &Options, runner: &Runner, case: &Case) -> Result<Comparison> {
-    let mut input = options.input.clone();
-    input.set.0.extend_from_slice(&options.against);
-    let other = Runner::new(models, input.read(models, &[])?)?;
+fn difference(
+    models: &Models,
+    against: &ScenarioArguments,
+    runner: &Runner,
+    case: &Case,
+) -> Result<Comparison> {
+    let other = Runner::new(models, against.read(models, &[])?)?;
     let difference = runner.experiment.compare(case, (&other.experiment, case));
     difference.map_err(|check| anyhow!("--against: {}", reason(&check)))
 }

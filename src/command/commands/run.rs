@@ -437,16 +437,13 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
         let (all, stale, share) = (reads.len(), stale().count(), share * 100.0);
         say_under("reads", [format!("{all}, {stale} of them stale ({share:.1} %){oldest}")]);
     }
-    let kinds: Vec<String> =
-        metrics.sent_by_kind().iter().map(|(kind, count)| format!("{kind} {count}")).collect();
-    let (sent, dropped) = (metrics.sent(), metrics.dropped());
-    let kinds = if kinds.is_empty() { String::new() } else { format!(" ({})", kinds.join(", ")) };
-    say_under("messages", [format!("{sent} between nodes{kinds}; {dropped} dropped")]);
+    say_under("messages", [message_counts(metrics)]);
     if is_verbose {
         say_under("received", Received::of(metrics).lines(Per::of(Operations::of(metrics), 1)));
     }
     let unsynced = match finished.unsynced {
         0 => String::new(),
+        1 => "; 1 write not synced at the end".to_string(),
         writes => format!("; {writes} writes not synced at the end"),
     };
     let (syncs, writes) = (metrics.syncs(), metrics.synced_writes());
@@ -502,4 +499,14 @@ pub(crate) fn rounded(span: Duration) -> String {
     let nanoseconds = netsplit::time::nanoseconds_of(span);
     let unit = 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3));
     format_span(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
+}
+
+fn message_counts(metrics: &Metrics) -> String {
+    let kinds = Vec::from_iter(metrics.sent_by_kind().iter().map(|(kind, count)| format!("{kind} {count}")));
+    let kinds = if kinds.is_empty() { String::new() } else { format!(" ({})", kinds.join(", ")) };
+    let duplicated = match metrics.duplicated() {
+        0 => String::new(),
+        count => format!(", {count} duplicated"),
+    };
+    format!("{} between nodes{kinds}; {} dropped{duplicated}", metrics.sent(), metrics.dropped())
 }

@@ -6,7 +6,7 @@ use super::{faults, is_among, rehearsal, similar, synonyms};
 use std::path::Path;
 
 /// Flags, and other words for them. A word stands for the first flag that the command has.
-const FLAGS: [(&str, &str); 31] = [
+const FLAGS: [(&str, &str); 32] = [
     ("drops", "drop losses"),
     ("duplicates", "duplicate dup"),
     ("crashes", "crash faults failures"),
@@ -38,6 +38,7 @@ const FLAGS: [(&str, &str); 31] = [
     ("node-count", "nodes n"),
     ("bin", "binary program exec cmd"),
     ("language", "l"),
+    ("only", "test workload assignment filter"),
 ];
 
 /// The reasons why a command needs no such flag, by command.
@@ -198,6 +199,13 @@ fn as_output(line: &Line<'_>, name: &str, value: Option<&str>) -> Vec<Guess> {
             let is_drawing = |file: &&str| [".svg", ".pdf", ".mmd"].iter().any(|end| file.ends_with(end));
             let file = value.filter(is_drawing).map_or(format!("run.{extension}"), str::to_string);
             vec![Guess::flag("trace", &file).noting(format!("{file} gets the space-time diagram"))]
+        }
+        ("csv", Some(file)) if line.command == "grade" => {
+            vec![Guess::flag("format", name).and(redirect(file))]
+        }
+        ("history", _) if line.flag("trace").is_some() => {
+            let note = "a run checks its own history; run.jsonl gets its operations among all events";
+            vec![Guess::flag("trace", "run.jsonl").noting(note)]
         }
         ("csv", _) if is_among("sweep merge", &line.command) => {
             vec![out(format!("the table is written to {directory}/sweep.csv"))]

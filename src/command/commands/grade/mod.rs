@@ -248,7 +248,7 @@ impl Options {
             Some(_) => format!("--tests {shown}"),
             None => {
                 format!(
-                    "{shown}: expected the public tests; `netsplit course new` writes a directory with tests"
+                    "{shown}: expected the public tests, or --tests DIR; `netsplit course new` writes a directory with tests"
                 )
             }
         })?;

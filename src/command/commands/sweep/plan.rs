@@ -2,6 +2,7 @@
 
 use crate::arguments::ScenarioArguments;
 use crate::consent::Consent;
+use crate::system::terminal::warn_once;
 use anyhow::{Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
@@ -157,7 +158,13 @@ pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {
     let (from, to) = text.split_once("..").unwrap_or(("0", text));
     let end = to.strip_prefix('=').map_or(number(to), |last| number(last)?.checked_add(1));
     let range = number(from).zip(end).map(|(from, end)| from..end);
-    range.filter(|range| !range.is_empty()).ok_or(EXPECTED.to_string())
+    let range = range.filter(|range| !range.is_empty()).ok_or(EXPECTED)?;
+
+    // People who count from one expect the end, and `--vary` includes it. `1..2` is the usual way to name one seed.
+    if range.start == 1 && range.end > 2 && !to.starts_with('=') {
+        warn_once(&format!("--seeds {text} leaves out seed {to}; 1..={to} includes it"));
+    }
+    Ok(range)
 }
 
 fn vary(text: &str) -> Result<Key, String> {

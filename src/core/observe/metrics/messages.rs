@@ -17,6 +17,7 @@ pub(super) struct Messages {
     sent: ByKind,
     delivered: u64,
     dropped: u64,
+    duplicated: u64,
     /// What was delivered to each node of the system, also by clients.
     received: Map<NodeId, ByKind>,
     /// A buffer for the kind of a message.
@@ -44,6 +45,10 @@ impl Messages {
 
     pub(super) fn dropped(&mut self, address: Address) {
         self.dropped += u64::from(self.is_inside(address));
+    }
+
+    pub(super) fn duplicated(&mut self, address: Address) {
+        self.duplicated += u64::from(self.is_inside(address));
     }
 
     /// Returns whether neither end is a client.
@@ -82,6 +87,11 @@ impl Metrics {
     /// Returns the number of messages dropped between nodes of the system, for any reason.
     pub fn dropped(&self) -> u64 {
         self.messages.dropped
+    }
+
+    /// Returns the number of messages between nodes of the system that the network has duplicated.
+    pub fn duplicated(&self) -> u64 {
+        self.messages.duplicated
     }
 
     /// Returns the name of each node of the system, with the number of messages delivered to it by kind. Messages from clients

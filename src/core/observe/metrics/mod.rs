@@ -493,6 +493,7 @@ impl Observer for Metrics {
             _ if record.time < self.start() => {}
             What::Sent { address, message } => self.messages.sent(address, message),
             What::Dropped { address, .. } => self.messages.dropped(address),
+            What::Duplicated { address } => self.messages.duplicated(address),
             What::Delivered { address, message, .. } => self.messages.delivered(address, message),
             What::Syncing { writes, .. } => {
                 self.syncs += 1;
