@@ -130,6 +130,7 @@ fn a_cut_has_the_same_grade_from_both_ends() {
             let refusal = task["now"].as_str().and_then(|now| now.strip_prefix("not allowed in this task: "));
             assert_eq!(refusal, forbidden, "{control}: {from} | {to}");
             assert_eq!(task["reached"], forbidden.is_none());
+            assert_eq!(task["faultable"] == json!([0, 1, 2]), control == "faults of acceptors");
         }
     }
 }
@@ -138,10 +139,7 @@ fn a_cut_has_the_same_grade_from_both_ends() {
 fn a_task_is_solved_only_with_its_controls() {
     let duel = shipped("paxos_duel");
     let task = &tasks_of(&duel, &["backoff_high=100ms"])[0];
-    assert!(
-        task["reached"] == true && task["text"].to_string().contains("You may change: backoff_low"),
-        "{task}"
-    );
+    assert!(task["reached"] == true && task["controls"][0] == "backoff_low", "{task}");
     for (change, control) in [
         ("proposers=1", "proposers"),
         ("parameters.stagger=0ms", "stagger"),

@@ -60,7 +60,7 @@ pub struct Price {
 /// A task for the reader: to change the run until it has a property.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Task {
-    /// The task in a sentence. A second line names the controls that may change.
+    /// The task in a sentence.
     pub text: String,
     /// Hints, from the smallest to the largest.
     pub hints: Vec<String>,
@@ -72,6 +72,15 @@ pub struct Task {
     pub reached: bool,
     /// What the task depends on, as it is in this run: `stale reads: 0`.
     pub now: String,
+}
+
+/// The changes that may solve a task.
+#[derive(Clone, Debug)]
+pub struct TaskControls {
+    /// The controls, named as in the scenario.
+    pub names: Vec<String>,
+    /// The indices of the nodes whose faults are among them.
+    pub faultable: Vec<usize>,
 }
 
 impl Point {
@@ -118,9 +127,15 @@ pub(super) fn write_moments(json: &mut Json, moments: &[(NodeId, Time)]) {
 }
 
 impl Task {
-    pub(super) fn write(json: &mut Json, task: &Task) {
+    pub(super) fn write(json: &mut Json, task: &Task, controls: Option<&TaskControls>) {
+        let faultable = controls.map_or(&[][..], |controls| &controls.faultable);
         json.object(&[
             ("text", &|json| json.text(&task.text)),
+            ("controls", &|json| match controls {
+                Some(controls) => json.list(&controls.names, |json, name| json.text(name)),
+                None => json.plain("null"),
+            }),
+            ("faultable", &|json| json.list(faultable, Json::plain)),
             ("hints", &|json| json.list(&task.hints, |json, hint| json.text(hint))),
             ("solution", &|json| json.list(&task.solution, |json, change| json.text(change))),
             ("most", &|json| match task.most_changes {

@@ -26,7 +26,7 @@
 //!   account: [{ at, kind, node, text, details }],
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
-//!   tasks:   [{ text, hints, solution, most, reached, now }],
+//!   tasks:   [{ text, controls, faultable, hints, solution, most, reached, now }],
 //!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
@@ -88,7 +88,7 @@ pub use export::Format;
 pub(crate) use export::sequence;
 use json::Json;
 #[doc(hidden)]
-pub use lesson::{Caption, Moment, Point, Price, Task};
+pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
 pub use recording::Recording;
 #[cfg(feature = "plot")]
 #[doc(hidden)]
@@ -204,7 +204,11 @@ impl Run {
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
-            ("tasks", &|json| json.list(&self.tasks, Task::write)),
+            ("tasks", &|json| {
+                json.list(self.tasks.iter().enumerate(), |json, (index, task)| {
+                    Task::write(json, task, self.recording.task_controls.get(index).and_then(Option::as_ref));
+                });
+            }),
             ("recording", &|json| self.recording.write(json)),
         ]);
     }

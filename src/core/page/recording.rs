@@ -3,7 +3,7 @@
 use super::account::Entry;
 use super::faults::RecordedFault;
 use super::json::Json;
-use super::lesson::Caption;
+use super::lesson::{Caption, TaskControls};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
@@ -34,6 +34,7 @@ pub struct Recording {
     /// The texts of messages and timers, with ids for names. The steps of scenarios are written so.
     pub(super) with_ids: BTreeMap<u32, String>,
     pub(super) captions: Vec<Caption>,
+    pub(super) task_controls: Vec<Option<TaskControls>>,
     pub(super) account: Vec<Entry>,
     pub(super) outcome: Vec<String>,
     /// The end of the duration, which can be long after the last record.
@@ -221,6 +222,12 @@ impl Recording {
     pub fn set_outcome(&mut self, at: Time, outcome: Vec<String>) {
         self.outcome_at = at;
         self.outcome = outcome;
+    }
+
+    /// Sets the controls of each task of the run. `None` allows all.
+    #[doc(hidden)]
+    pub fn set_task_controls(&mut self, controls: Vec<Option<TaskControls>>) {
+        self.task_controls = controls;
     }
 
     /// Sets for each check why the run has not exercised it.

@@ -2,13 +2,14 @@
 
 use super::lesson::role_of;
 use crate::did_you_mean::unknown;
+use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use netsplit::page::Task;
+use netsplit::page::{Task, TaskControls};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
@@ -32,6 +33,16 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Returns the controls of each task, so that a page can mark the others.
+pub(crate) fn task_controls(scenario: &Scenario, nodes: &[&str]) -> Vec<Option<TaskControls>> {
+    let of_tasks = scenario.content.tasks.iter().map(|task| {
+        let names = Vec::from_iter(task.controls.as_ref()?.iter().map(|name| name.get_ref().clone()));
+        let faultable = (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
+        Some(TaskControls { names, faultable })
+    });
+    of_tasks.collect()
 }
 
 /// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.

@@ -194,12 +194,8 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             reached &= is_true;
             now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0)));
         }
-        let TaskEntry { text, controls, hints, solution, max_changes, .. } = entry;
-        let (mut text, hints, solution) = (text.trim().replace('\n', " "), hints.clone(), solution.clone());
-        if let Some(controls) = controls {
-            let controls: Vec<&str> = controls.iter().map(|control| &**control.get_ref()).collect();
-            text += &format!("\nYou may change: {}", controls.join(", "));
-        }
+        let TaskEntry { text, hints, solution, max_changes, .. } = entry;
+        let (text, hints, solution) = (text.trim().replace('\n', " "), hints.clone(), solution.clone());
         Ok(Task { text, hints, solution, most_changes: *max_changes, reached, now: now.join(", ") })
     };
     scenario.content.tasks.iter().map(task).collect()

@@ -7,6 +7,7 @@ pub mod rust_test;
 
 pub use captions::captions;
 pub use controls::changed_tasks;
+pub(crate) use controls::task_controls;
 pub use lesson::tasks;
 
 use crate::file::Scenario;
