@@ -462,3 +462,22 @@ fn a_check_with_nothing_to_check_is_inconclusive() {
         "{lines}"
     );
 }
+
+#[test]
+fn the_table_accounts_for_operations_that_are_not_served() {
+    let directory = folder("unserved");
+    let queue = "model = 'queue'\nduration = '1s'\nchecks = []\n\
+        parameters = { producers = 1, messages = 4, arrivals = '40ms', service = '2s', capacity = 1 }";
+    fs::write(directory.join("queue.toml"), queue).expect("a file");
+
+    for (vary, expected) in [
+        ("capacity=1,4", "available errors .. 1 25.00 % 75.00 % .. 4 100.00 % 0.00 %"),
+        ("service=300ms,2s", "available errors .. 300ms 25.00 % 75.00 % .. 2s 25.00 % 75.00 %"),
+        ("network.delay=1ms,20s", "late or unanswered"),
+    ] {
+        let arguments = ["sweep", "queue.toml", "--seeds", "1", "--search-states", "0", "--vary", vary];
+        let printed = said(&netsplit_in(&directory, &arguments));
+        let words = Vec::from_iter(printed.split_whitespace()).join(" ");
+        assert!(expected.split(" .. ").all(|part| words.contains(part)), "{expected}: {printed}");
+    }
+}

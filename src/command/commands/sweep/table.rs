@@ -49,7 +49,7 @@ impl Column {
 }
 
 /// Prints one table without confidence intervals. Of the measures in which the rows differ, it has those that fit, beginning with
-/// those that the figures of the scenario show. An availability below 100 % is always there.
+/// those that the figures of the scenario show. An availability below 100 % is always there, and so are errors.
 pub(crate) fn print_brief(rows: &[Row]) {
     let plots = &rows[0].runner.scenario.content.plots;
     let place =
@@ -61,7 +61,8 @@ pub(crate) fn print_brief(rows: &[Row]) {
         cell.replace_range(cell.find(" [").unwrap_or(cell.len()).., mark);
     }
     let has_outage = |column: &Column| {
-        column.name.starts_with("available") && column.cells.iter().any(|cell| *cell != percent(1.0))
+        let is_partial = column.cells.iter().any(|cell| *cell != percent(1.0));
+        column.figure == "errors" || column.name.starts_with("available") && is_partial
     };
     columns.sort_by_key(|column| {
         (column.figure != VERDICT, !has_outage(column), place(column).unwrap_or(usize::MAX))

@@ -31,6 +31,12 @@ impl Stated {
     /// Returns the measures of these rows, in the order of a table.
     pub(super) fn all(rows: &[Row]) -> Vec<Stated> {
         let new = Stated::new;
+        let unless_zero = |label, measure: Measure, figure| {
+            let occurs = |row: &Row| row.measured.runs.value(&measure).is_some_and(|value| value.median > 0);
+            let figure = if rows.iter().any(occurs) { figure } else { DETAIL };
+            Stated::new(label, measure, figure)
+        };
+
         let mut all = vec![
             new("ok per second", Measure::Throughput, "throughput"),
             new("invoked per second", Measure::Load, DETAIL),
@@ -45,9 +51,9 @@ impl Stated {
             new("longest outage", Measure::LongestOutage, "availability"),
             new("time served", Measure::TimeServed, DETAIL),
             new("operations served", Measure::OperationsServed, DETAIL),
-            new("refused", Measure::Refused, "availability"),
-            new("errors", Measure::Errors, DETAIL),
-            new("late or unanswered", Measure::Unanswered, DETAIL),
+            unless_zero("refused", Measure::Refused, "availability"),
+            unless_zero("errors", Measure::Errors, "errors"),
+            unless_zero("late or unanswered", Measure::Unanswered, "unanswered"),
             new("time to recover", Measure::Recovery, DETAIL),
             new("messages per operation", Measure::Messages, DETAIL),
             new("syncs per operation", Measure::Syncs, DETAIL),
