@@ -33,7 +33,7 @@ async function study(page, address) {
   await page.locator("iframe").evaluate((frame) => frame.scrollIntoView());
   const run = page.frameLocator("iframe");
   await run.locator("#steps", { hasText: "A proposer asks three acceptors" }).waitFor();
-  for (const [node, outcome] of Object.entries({ "acceptor-0": /proposer-0. was chosen/, "acceptor-1": /no value was chosen/i })) {
+  for (const [node, outcome] of Object.entries({ "acceptor-0": /proposer-0. \(v3\) was chosen/, "acceptor-1": /no value was chosen/i })) {
     await run.locator(".head .name", { hasText: node }).click();
     await run.getByRole("button", { name: /^Crash it/ }).click();
     await run.locator("#changes", { hasText: node }).waitFor();

@@ -21,9 +21,9 @@ fn outcome(model: &str, settings: &str, faults: &[(&str, &str)]) -> Vec<String> 
 #[test]
 fn paxos_chooses_a_value_only_with_a_majority() {
     let paxos = |faults: &[_]| outcome("paxos", "stagger=100ms", faults);
-    let chosen = "value \"proposer-0\" was chosen in ballot 1 of proposer-0";
+    let chosen = "value \"proposer-0\" (v3) was chosen in ballot 1.3 of proposer-0";
     let (learned, unknown) =
-        ("2 of 2 proposers learned \"proposer-0\"", "no proposer knows of a chosen value");
+        ("2 of 2 proposers learned \"proposer-0\" (v3)", "no proposer knows of a chosen value");
     let none = "no value was chosen: no ballot was accepted by 2 of 3 acceptors";
     let stuck = "proposer-0 and proposer-1 are stuck: no majority of the acceptors is reachable";
     let trying = "proposer-0 and proposer-1 are not done yet, and can reach a majority";
@@ -42,7 +42,10 @@ fn paxos_chooses_a_value_only_with_a_majority() {
     assert_eq!(outcome("paxos", "duration=1ms", &[]), [none, unknown, trying]);
 
     let broken = outcome("paxos", "stagger=100ms mistake=ignores_accepted_values", &[]);
-    assert_eq!(broken[..2], [chosen, "value \"proposer-1\" was also chosen in ballot 1 of proposer-1"]);
+    assert_eq!(
+        broken[..2],
+        [chosen, "value \"proposer-1\" (v4) was also chosen in ballot 1.4 of proposer-1"]
+    );
 }
 
 #[test]
@@ -125,6 +128,14 @@ fn a_shrunk_failure_has_an_outcome_and_names_total_loss() {
     for phrase in ["shrunk to", "the network loses 100 % of messages", "proposer-0 is stuck"] {
         assert!(printed.contains(phrase), "{phrase}: {printed}");
     }
+}
+
+#[test]
+fn shrink_prints_the_outcome() {
+    let line =
+        "shrink paxos --seed 0 --duration 1s --set mistake=ignores_accepted_values --set stagger=100ms";
+    let (_, printed) = netsplit(&empty_folder("outcome-shrink"), line);
+    assert!(printed.contains("was also chosen"), "{printed}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments};
 use crate::results::failure::{self, replay_line, save, say_replay, tell};
+use crate::results::outcome;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
 use crate::system::{interrupt, progress};
@@ -68,6 +69,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     let file = save(runner, &found, directory.as_mut());
     file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);
+    outcome::print_of_shrunk(runner, found.finding.trial(), &run);
     say(&match rust_test::test(runner, &shrunk.case, &shrunk.failure) {
         Some(test) if found.finding.is_abridged() && test.lines().count() > MAX_LINES => {
             "\nNo test yet: the case is too long.".to_string()

@@ -1,6 +1,6 @@
 //! The states of the coordinator, the participants and the clients in words.
 
-use super::{Coordinator, Decision, Ledger, Participant};
+use super::{Coordinator, Decision, Ledger, Participant, TransactionId};
 use netsplit::client::{Activity, Protocol};
 use netsplit::prelude::*;
 
@@ -12,23 +12,25 @@ const DOUBT: u64 = 0;
 
 pub(super) fn of_coordinator(coordinator: &Coordinator) -> Status {
     let Coordinator { participants, votes, .. } = coordinator;
-    Status::routine(match votes.values().next() {
-        None => decisions(coordinator.ledger()).unwrap_or_else(|| "has decided nothing".to_string()),
-        Some(_) if votes.len() > 1 => format!("waits for votes on {} transactions", votes.len()),
-        Some(voters) => match &Vec::from_iter(participants.iter().filter(|node| !voters.contains(*node)))[..]
-        {
-            [last] => format!("waits for the vote of {last}"),
-            missing => format!("waits for {} votes", missing.len()),
-        },
+    let Some(open) = named(votes.keys().copied()) else {
+        return Status::routine(decisions(coordinator.ledger()).as_deref().unwrap_or("has decided nothing"));
+    };
+
+    let only = votes.values().next().filter(|_| votes.len() == 1);
+    let missing =
+        only.map(|voters| Vec::from_iter(participants.iter().filter(|node| !voters.contains(*node))));
+    Status::routine(match missing.as_deref() {
+        None => format!("waits for votes on {open}"),
+        Some([last]) => format!("waits for {last} to vote on {open}"),
+        Some(missing) => format!("waits for {} votes on {open}", missing.len()),
     })
 }
 
 pub(super) fn of_participant(participant: &Participant) -> Status {
     let ledger = participant.ledger();
-    match ledger.in_doubt().len() {
-        0 => Status::routine(decisions(ledger).as_deref().unwrap_or("has not voted")),
-        1 => Status::new("voted yes, and is in doubt", DOUBT),
-        count => Status::new(format_args!("is in doubt about {count} transactions"), DOUBT),
+    match named(ledger.in_doubt()) {
+        None => Status::routine(decisions(ledger).as_deref().unwrap_or("has not voted")),
+        Some(open) => Status::new(format_args!("is in doubt: voted yes on {open}"), DOUBT),
     }
 }
 
@@ -46,11 +48,20 @@ fn decisions(ledger: &Ledger) -> Option<String> {
         return Some("has no open transaction".to_string());
     }
 
-    let count = |wanted| ledger.decisions().filter(|(_, decision)| *decision == wanted).count();
-    match (count(Decision::Commit), count(Decision::Abort)) {
-        (0, 0) => None,
-        (1, 0) => Some("has committed".to_string()),
-        (0, 1) => Some("has aborted".to_string()),
-        (committed, aborted) => Some(format!("has committed {committed} and aborted {aborted}")),
+    let with = |wanted| named(ledger.decisions().filter(|(_, it)| *it == wanted).map(|(id, _)| id));
+    match (with(Decision::Commit), with(Decision::Abort)) {
+        (None, None) => None,
+        (Some(committed), None) => Some(format!("has committed {committed}")),
+        (None, Some(aborted)) => Some(format!("has aborted {aborted}")),
+        (Some(committed), Some(aborted)) => Some(format!("has committed {committed}, aborted {aborted}")),
     }
+}
+
+/// Names one or two transactions as messages do, and counts more.
+fn named(mut transactions: impl Iterator<Item = TransactionId>) -> Option<String> {
+    Some(match (transactions.next()?, transactions.next(), transactions.count()) {
+        (only, None, _) => format!("transaction {only:?}"),
+        (first, Some(second), 0) => format!("{first:?} and {second:?}"),
+        (.., more) => format!("{} transactions", 2 + more),
+    })
 }

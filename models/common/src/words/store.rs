@@ -5,9 +5,9 @@ use netsplit::client::{Activity, KeyValueOperation, KeyValueResponse, Protocol, 
 use netsplit::metrics::Metrics;
 use netsplit::process::Outcome;
 
-/// Names a value after the operation that wrote it: `client-0's value 3`.
+/// Names a value after the operation that wrote it, and as diagrams show it: `client-0's value 3 (op2.3)`.
 pub fn value(write: RequestId) -> String {
-    format!("{}'s value {}", write.client, write.operation)
+    format!("{}'s value {} ({write:?})", write.client, write.operation)
 }
 
 /// Returns the status of a client.
@@ -19,7 +19,7 @@ where
     match activity {
         Activity::Waiting(Read { .. }, server) => format!("waits for its read at {server}"),
         Activity::Waiting(Write { .. }, server) => format!("waits for its write at {server}"),
-        Activity::Done(Write { value, .. }, _) => format!("wrote its value {}", value.operation),
+        Activity::Done(Write { value, .. }, _) => format!("wrote its value {} ({value:?})", value.operation),
         Activity::Done(_, KeyValueResponse::Read(Some(write))) => format!("read {}", value(*write)),
         Activity::Done(_, KeyValueResponse::Read(None)) => "read, and found no value".to_string(),
         other => other.to_string(),

@@ -1,5 +1,6 @@
 //! The outcome of a run: the chosen value, and the proposers that have learned it.
 
+use super::text::in_words;
 use super::{Acceptor, Ballot, Proposer, Vote, Votes};
 use crate::majority;
 use netsplit::prelude::*;
@@ -12,9 +13,10 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
     for Vote { ballot: Ballot { round, proposer }, value } in chosen(run) {
-        let (value, proposer) = (world.name(value), world.name(proposer));
+        let value = in_words(value, world.name(value));
+        let ballot = format!("{round}.{} of {}", proposer.index(), world.name(proposer));
         let also = if lines.is_empty() { "" } else { "also " };
-        lines.push(format!("value \"{value}\" was {also}chosen in ballot {round} of {proposer}"));
+        lines.push(format!("value {value} was {also}chosen in ballot {ballot}"));
     }
     if lines.is_empty() {
         let acceptors = world.nodes_of::<Acceptor>().count();
@@ -54,7 +56,7 @@ fn learned(world: &World) -> Vec<String> {
     let all = counted(world.nodes_of::<Proposer>().count(), "proposer");
     learners
         .iter()
-        .map(|(value, count)| format!("{count} of {all} learned \"{}\"", world.name(*value)))
+        .map(|(value, count)| format!("{count} of {all} learned {}", in_words(*value, world.name(*value))))
         .collect()
 }
 

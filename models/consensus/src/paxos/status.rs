@@ -1,21 +1,22 @@
 //! The states of acceptors and proposers in words. Each value has a colour, so disagreement shows at a glance.
 
-use super::{Acceptor, Ballot, Phase, Proposer, Vote};
+use super::{Acceptor, Phase, Proposer, Value, Vote, text};
 use netsplit::prelude::*;
 use netsplit_models_common::words::counted;
 
 pub(super) fn of_acceptor(acceptor: &Acceptor) -> Status {
-    let named = |Ballot { round, proposer }| format!("ballot {round} of {proposer}");
     let Some(Vote { ballot, value }) = acceptor.vote else {
         return match acceptor.promised {
-            Some(promised) => Status::routine(format_args!("promised {}", named(promised))),
+            Some(promised) => {
+                Status::routine(format_args!("promised ballot {promised:?} of {}", promised.proposer))
+            }
             None => Status::routine("knows nothing yet"),
         };
     };
 
     let text = match acceptor.promised.filter(|promised| *promised > ballot) {
-        Some(promised) => format!("has \"{value}\", promised {}", named(promised)),
-        None => format!("accepted \"{value}\" in {}", named(ballot)),
+        Some(promised) => format!("has {}, promised ballot {promised:?}", named(value)),
+        None => format!("accepted {} in ballot {ballot:?}", named(value)),
     };
     Status::new(text, value.index() as u64)
 }
@@ -32,12 +33,17 @@ pub(super) fn of_proposer(proposer: &Proposer) -> Status {
         Phase::Accepting(value, accepted) => {
             let missing = quorum - accepted.len();
             Status::new(
-                format_args!("proposes \"{value}\", needs {missing} more to accept"),
+                format_args!("proposes {}, needs {missing} more to accept", named(*value)),
                 value.index() as u64,
             )
         }
         Phase::Decided(value) => {
-            Status::new(format_args!("knows that \"{value}\" is chosen"), value.index() as u64)
+            Status::new(format_args!("knows that {} is chosen", named(*value)), value.index() as u64)
         }
     }
+}
+
+/// In a status, an id prints its name.
+fn named(value: Value) -> String {
+    text::in_words(value, value)
 }

@@ -10,6 +10,11 @@ pub(super) fn shown(value: Value) -> String {
     if prints_names() { format!("v{}", value.index()) } else { value.to_string() }
 }
 
+/// Returns a value for statuses and outcomes, by its name and as diagrams show it: `"proposer-0" (v3)`.
+pub(super) fn in_words(value: Value, name: impl fmt::Display) -> String {
+    format!("\"{name}\" (v{})", value.index())
+}
+
 impl fmt::Debug for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match prints_names() {

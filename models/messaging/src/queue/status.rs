@@ -18,7 +18,7 @@ pub(super) fn of_consumer(consumer: &Consumer) -> Status {
     let Some((_, served)) = consumer.in_hand.front() else { return Status::routine("is ready") };
     let prefetched = consumer.in_hand.len() - 1;
 
-    let mut text = format!("works on message {} of {}", served.operation, served.client);
+    let mut text = format!("works on message {} of {} ({served:?})", served.operation, served.client);
     text.extend((prefetched > 0).then(|| format!(", holds {prefetched} more")));
     Status::routine(text)
 }

@@ -1,7 +1,7 @@
 //! The status of a node agrees with the messages that it sends and the responses that it records.
 
 use netsplit::check::experiment::Trial;
-use netsplit::client::KeyValueResponse;
+use netsplit::client::{KeyValueResponse, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{AnyValue, Outcome};
 use netsplit::record::{Observer, Record, What};
@@ -115,18 +115,19 @@ fn check(model: &str, parameters: &str, phrases: usize, oracle: Oracle) {
 fn of_paxos() {
     check("paxos", "proposers = 3\nstagger = '400ms'", 6, |value, names| {
         use paxos::Message::{Accept, Accepted, Prepare, Promise, Rejected};
-        let ballot = |it: &paxos::Ballot| format!("ballot {} of {}", it.round, names[it.proposer.index()]);
+        let ballot = |it: &paxos::Ballot| format!("ballot {}.{}", it.round, it.proposer.index());
+        let named = |it: NodeId| format!("{:?} (v{})", names[it.index()], it.index());
         if let Some(learned) = value.downcast_ref::<NodeId>() {
-            return Some(("knows that ", format!("{:?} is chosen", names[learned.index()])));
+            return Some(("knows that ", format!("{} is chosen", named(*learned))));
         }
         Some(match value.downcast_ref()? {
             Prepare(it) => ("needs 2 more promises for ballot ", it.round.to_string()),
-            Promise(it, None) => ("promised ", ballot(it)),
+            Promise(it, None) => ("promised ", format!("{} of {}", ballot(it), names[it.proposer.index()])),
             Promise(it, Some(vote)) if vote.ballot < *it => {
-                ("has ", format!("{:?}, promised {}", names[vote.value.index()], ballot(it)))
+                ("has ", format!("{}, promised {}", named(vote.value), ballot(it)))
             }
-            Accept(vote) => ("proposes ", format!("{:?}, needs 2 more", names[vote.value.index()])),
-            Accepted(it) | Promise(it, _) => ("\" in ", ballot(it)),
+            Accept(vote) => ("proposes ", format!("{}, needs 2 more", named(vote.value))),
+            Accepted(it) | Promise(it, _) => (") in ", ballot(it)),
             Rejected(..) => return None,
         })
     });
@@ -147,6 +148,49 @@ fn of_two_phase_commit() {
     });
 }
 
+/// Returns all statuses of a run without faults, one on each line.
+fn statuses_of(model: &str, parameters: &str) -> String {
+    struct Lines(String);
+    impl Observer for Lines {
+        fn wants_states(&self) -> bool {
+            true
+        }
+
+        fn observe(&mut self, record: Record<'_>) {
+            if let What::State { status: Some(status), .. } = record.what {
+                self.0.extend([&status.text, "\n"]);
+            }
+        }
+    }
+
+    let (runner, mut lines) = (super::runner(model, 1_000, parameters), None);
+    let run =
+        runner.experiment.run(&Trial::of(0), &mut |sim| lines = Some(sim.observe(Lines(String::new()))));
+    run.expect("a run").sim.observer(lines.expect("an observer")).0.clone()
+}
+
+#[test]
+fn transactions_and_messages_have_the_ids_of_diagrams() {
+    let commit =
+        "participants = 2\nclients = 2\nthink_time = '50ms'\nstart_at = 'coordinator'\nrefusal_percent = 0";
+    let all = [
+        statuses_of("two-phase-commit", &format!("{commit}\n[network]\ndelay = '10ms'")),
+        statuses_of("queue", "producers = 1\nconsumers = 1"),
+    ]
+    .concat();
+
+    for expected in [
+        "waits for 2 votes on transaction op3.1",
+        "waits for votes on op3.1 and op4.1",
+        "is in doubt: voted yes on transaction op4.2",
+        "has committed op3.1 and op4.1",
+        "has committed 4 transactions",
+        "works on message 2 of producer-0 (op2.2)",
+    ] {
+        assert!(all.lines().any(|status| status == expected), "{expected}: {all}");
+    }
+}
+
 #[test]
 fn of_a_queue() {
     check("queue", "consumers = 2\nprefetch = 2", 4, |value, _| {
@@ -161,13 +205,15 @@ fn of_a_queue() {
 const ONE_KEY: &str =
     "workload.keys = { uniform = 1 }\nclient = { arrivals = { closed = '50ms' }, timeout = '300ms' }";
 
+fn written_by(RequestId { client, operation }: &RequestId, names: &[String]) -> String {
+    format!("{}'s value {operation} (op{}.{operation})", names[client.index()], client.index())
+}
+
 fn of_a_store_client(value: &dyn AnyValue, names: &[String]) -> Option<Claim> {
     match value.downcast_ref()? {
         KeyValueResponse::Written => says("wrote its value"),
         KeyValueResponse::Read(None) => says("found no value"),
-        KeyValueResponse::Read(Some(id)) => {
-            Some(("read ", format!("{}'s value {}", names[id.client.index()], id.operation)))
-        }
+        KeyValueResponse::Read(Some(id)) => Some(("read ", written_by(id, names))),
     }
 }
 
@@ -177,7 +223,7 @@ fn of_stores() {
         check(model, ONE_KEY, 6, |value, names| match value.downcast_ref() {
             Some(store::Message::Got { stored: None, .. }) => says("has no value"),
             Some(store::Message::Got { stored: Some(store::Numbered { value, .. }), .. }) => {
-                Some(("has ", format!("{}'s value {}", names[value.client.index()], value.operation)))
+                Some(("has ", written_by(value, names)))
             }
             _ => of_a_store_client(value, names),
         });
