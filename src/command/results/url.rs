@@ -1,13 +1,13 @@
 //! The addresses in lessons, and the paths that they stand for. Paths have `/` on all systems.
 
-/// Returns whether an address names no file: it has a scheme or a host, or stays on its page.
+/// Returns whether an address names no file: it has a host or a scheme other than `file`, or stays on its page.
 pub(crate) fn is_external(url: &str) -> bool {
     // One letter is a drive of Windows.
     let is_scheme =
         |it: &str| it.len() > 1 && it.chars().all(|c| c.is_ascii_alphanumeric() || "+-.".contains(c));
     url.starts_with("//")
         || split(url).0.is_empty()
-        || url.split_once(':').is_some_and(|(it, _)| is_scheme(it))
+        || url.split_once(':').is_some_and(|(it, _)| is_scheme(it) && it != "file")
 }
 
 /// Splits an address before its query or fragment.
@@ -39,7 +39,7 @@ pub(crate) fn decoded(url: &str) -> String {
 
 /// Resolves a path that occurs in `page`. Returns `None` if it is absolute or leaves the root.
 pub(crate) fn joined(page: &str, path: &str) -> Option<String> {
-    if path.starts_with(['/', '\\']) || path.get(1..2) == Some(":") {
+    if path.starts_with(['/', '\\']) || path.get(1..2) == Some(":") || path.starts_with("file:") {
         return None;
     }
 

@@ -103,7 +103,7 @@ fn ordinary_markdown_is_exported_with_relative_addresses() {
     let lesson = "\u{feff}---\ntitle: \"A <b> {body}\"\nlang: de\nauthor: Hidden\n---\n\
                   [Next](week%202/b.md#top), <a@b.example>, [web](https://b.example/x.md)\n\n\
                   <img alt='src=x'\n src=a.png>\n\n<!--\n<a href=\"exam.md\">Hidden</a>\n-->\n\n\
-                  ```\n**Watch** `netsplit lab nothing`\n```\n";
+                  ```\n![x](a b)\n**Watch** `netsplit lab nothing`\n```\n";
     let desk = Desk::new("ordinary", &lesson.replace('\n', "\r\n"));
     desk.write(
         "course/week 2/b.md",
@@ -140,11 +140,24 @@ fn all_mistakes_are_reported_with_their_lines() {
         ("[x](my.html)", "the site has another file at my.html"),
         ("![](ballot.toml)", "an image cannot be a run"),
         ("Write `netsplit run yours.toml`.", "the command gets no link"),
+        ("![](ä/a.png) ![](Ä/b.png)", "Ä/b.png and ä/a.png have names that differ only in case"),
+        ("![](ä/A.png)", "ä/A.png and ä/a.png have names that differ only in case"),
+        ("![](file:///a.png)", "file:///a.png is outside"),
+        ("<object data='gone.svg'></object>", "cannot read course/gone.svg"),
+        ("`$ netsplit lab ballot --seed 7`", "unexpected argument '--seed' found; write --set seed=N"),
+        ("`netsplit lab ballot –set a=1`", "unexpected argument '–set' found; replace –"),
+        ("![x](my figure.png)", "this image is shown as text"),
+        ("netsplit lab ballot", "this command shows no run"),
+        ("    `netsplit lab ballot`", "this command shows no run"),
+        ("**Watch** `netsplit explain ballot`", "this command shows no run"),
+        ("<!-- A note", "this comment hides the text after it"),
     ];
     let desk = Desk::new("mistakes", &format!("---\na: b\n---\n{}", mistakes.map(|it| it.0).join("\n\n")));
     desk.write("times.csv", "0s\n1ms\n");
     desk.write("outer.toml", BALLOT);
-    desk.write("course/my.html", "");
+    for file in ["my.html", "ä/a.png", "ä/A.png", "Ä/b.png"] {
+        desk.write(&format!("course/{file}"), "");
+    }
     desk.write("course/far.toml", format!("{BALLOT}requests.times = '../times.csv'"));
     desk.write("course/bad.toml", format!("{BALLOT}sed = 1"));
     std::os::unix::fs::symlink("../times.csv", desk.0.join("course/link.png")).expect("a link");
@@ -154,6 +167,17 @@ fn all_mistakes_are_reported_with_their_lines() {
         assert_has(&said, &[&format!("course/my.md:{}: {problem}", 4 + 2 * place)]);
     }
     assert!(!desk.has("site"));
+}
+
+#[test]
+fn the_front_page_has_the_name_that_servers_expect_and_keeps_prose_between_rules() {
+    let desk = Desk::new("front", "");
+    desk.write("course/Index.md", "---\nRead this first: all of it\n---\n");
+    desk.export(0, &["course/Index.md"]);
+    assert_has(&desk.read("site/index.html"), &["Read this first"]);
+
+    desk.write("course/my.md.txt", "Some text");
+    assert_has(&desk.export(2, &["course/my.md.txt"]), &["needs the extension .md"]);
 }
 
 #[test]

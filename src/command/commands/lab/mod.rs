@@ -14,7 +14,8 @@ use crate::consent::Consent;
 use crate::resolve::resolve;
 use crate::results::lessons::Lesson;
 use crate::settings::Settings;
-use anyhow::{Result, anyhow};
+use crate::system::terminal::say_aside;
+use anyhow::{Context, Result, anyhow};
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::shipped;
 use netsplit_scenario::models::Models;
@@ -45,6 +46,12 @@ pub(crate) struct Options {
 pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
     let lab =
         Lab { models, settings: &options.set.0, consent: &options.consent, is_static: options.out.is_some() };
+    if lab.is_static && options.scenario.is_none() {
+        say_aside(
+            "note: all built-in lessons take minutes and hundreds of megabytes; `lab NAME --out DIR` writes one",
+        );
+    }
+
     let site = || site_of(&lab, options.scenario.as_deref());
     match &options.out {
         Some(out) => export::export(&lab, &site()?, out, options.wasm.as_deref())?,
@@ -57,6 +64,12 @@ fn site_of(lab: &Lab<'_>, name: Option<&Path>) -> Result<Site> {
     let Some(name) = name else { return Ok(built_in::all(lab)) };
     if own::is_markdown(name) {
         return own::site(lab, name);
+    }
+
+    let extension = name.extension().unwrap_or_default();
+    if ["txt", "rmd", "qmd", "docx"].iter().any(|it| extension.eq_ignore_ascii_case(it)) {
+        return built_in::scenario(lab, name)
+            .context("a lesson needs the extension .md, so this was read as a scenario");
     }
 
     // A directory of results can have the name of a lesson.

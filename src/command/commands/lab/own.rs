@@ -10,6 +10,7 @@ use anyhow::{Context, Result, bail, ensure};
 use netsplit::fingerprint::fingerprint;
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to, shipped};
 use std::collections::VecDeque;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 pub(super) fn is_markdown(file: &Path) -> bool {
@@ -43,8 +44,7 @@ pub(super) fn site(lab: &Lab<'_>, file: &Path) -> Result<Site> {
 
     let mut site = Site { front, ..reader.site };
     pages.into_iter().for_each(|(path, page)| site.add_text(&path, page));
-    // Some file systems ignore case.
-    if !site.items.keys().any(|path| path.eq_ignore_ascii_case(INDEX)) {
+    if !site.items.contains_key(INDEX) {
         site.items.insert(INDEX.to_string(), site.items[&site.front].clone());
     }
     if !site.items.values().any(|item| matches!(item, Item::Run(_))) {
@@ -57,10 +57,18 @@ const HOW_TO_EMBED: &str = "a paragraph of only `netsplit lab SCENARIO`, with th
 
 /// Returns the path of a file on the site.
 fn path_of(file: &str) -> String {
-    match file.rsplit_once('.') {
+    let path = match file.rsplit_once('.') {
         Some((name, _)) if is_markdown(Path::new(file)) => format!("{name}.html"),
         _ => file.to_string(),
-    }
+    };
+    // Web servers look for this spelling.
+    if path.eq_ignore_ascii_case(INDEX) { INDEX.to_string() } else { path }
+}
+
+/// Returns whether two paths have a file or a directory that is the same only on macOS and Windows.
+fn differ_in_case(one: &str, other: &str) -> bool {
+    let first = one.split('/').zip(other.split('/')).find(|(one, other)| one != other);
+    first.is_some_and(|(one, other)| one.to_lowercase() == other.to_lowercase())
 }
 
 /// Collects the references of lessons. Files that are strings are relative to `directory`.
@@ -81,11 +89,16 @@ struct Reader<'a> {
 impl Reader<'_> {
     /// Adds an item, and returns whether it is new.
     fn add(&mut self, path: &str, item: Item) -> Result<bool> {
-        // On macOS and Windows, names that differ only in case are one file.
-        let collides = |other: &str| other.eq_ignore_ascii_case(path);
-        let known = self.site.items.iter().find(|(other, _)| collides(other));
-        let is_free = known.is_none_or(|(other, known)| other == path && *known == item)
-            && ![wasm::FILE, wasm::SCRIPT].into_iter().any(collides);
+        let reserved = [wasm::FILE, wasm::SCRIPT];
+        let paths = self.site.items.keys().map(String::as_str);
+        if let Some(other) = paths.chain(reserved).find(|other| differ_in_case(path, other)) {
+            bail!(
+                "{path} and {other} have names that differ only in case, which macOS and Windows ignore; use one spelling, or rename one"
+            );
+        }
+
+        let is_free =
+            self.site.items.get(path).is_none_or(|known| *known == item) && !reserved.contains(&path);
         ensure!(is_free, "the site has another file at {path}; rename this one");
         Ok(self.site.items.insert(path.to_string(), item).is_none())
     }
@@ -159,23 +172,30 @@ impl Reader<'_> {
         Ok(Some(self.lab.address_of(&page, &self.lesson)))
     }
 
-    fn placed(&self, reference: Reference, error: &anyhow::Error) -> String {
-        format!("{}:{}: {error:#}", self.directory.join(&self.lesson).display(), reference.line)
+    fn placed(&self, line: usize, problem: impl Display) -> String {
+        format!("{}:{line}: {problem:#}", self.directory.join(&self.lesson).display())
     }
 }
 
 impl Addresses for Reader<'_> {
     fn of_file(&mut self, url: &str, reference: Reference) -> Option<String> {
-        self.link(url, reference).map_err(|error| self.mistakes.push(self.placed(reference, &error))).ok()
+        self.link(url, reference).map_err(|error| self.mistakes.push(self.placed(reference.line, error))).ok()
     }
 
-    fn of_run(&mut self, code: &str, reference: Reference) -> Option<String> {
+    fn of_run(&mut self, code: &str, Reference { line, is_embedded }: Reference) -> Option<String> {
         match self.run(code) {
+            Ok(None) if is_embedded && code.starts_with("netsplit ") => {
+                self.warn(line, &format!("this command shows no run; {HOW_TO_EMBED}"));
+            }
             Ok(address) => return address,
-            Err(error) if reference.is_embedded => self.mistakes.push(self.placed(reference, &error)),
+            Err(error) if is_embedded => self.mistakes.push(self.placed(line, error)),
             // Prose can name a file that the reader is to write.
-            Err(error) => warn_once(&self.placed(reference, &error.context("the command gets no link"))),
+            Err(error) => self.warn(line, &format!("the command gets no link: {error:#}")),
         }
         None
+    }
+
+    fn warn(&self, line: usize, problem: &str) {
+        warn_once(&self.placed(line, problem));
     }
 }

@@ -2,7 +2,8 @@
 
 use crate::Arguments;
 use crate::settings::Settings;
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, bail, ensure};
+use clap::error::ContextKind;
 use clap::{Command, CommandFactory, FromArgMatches};
 use std::cell::RefCell;
 use std::path::PathBuf;
@@ -30,13 +31,7 @@ impl Call {
         let matches = match PARSER.with_borrow_mut(|parser| parser.try_get_matches_from_mut(words)) {
             Ok(matches) => matches,
             Err(help) if !help.use_stderr() => return Ok(None),
-            Err(error) => {
-                let error = error.to_string();
-                return Err(anyhow!(
-                    "{}",
-                    error.lines().next().unwrap_or_default().trim_start_matches("error: ")
-                ));
-            }
+            Err(error) => bail!(problem(code, &error)),
         };
 
         let Some((_, flags)) = matches.subcommand() else { return Ok(None) };
@@ -47,6 +42,17 @@ impl Call {
             seed: flags.try_get_one("seed").ok().flatten().copied(),
         }))
     }
+}
+
+/// Returns the problem of a command in one line.
+fn problem(code: &str, error: &clap::Error) -> String {
+    let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+    let advice = match code.chars().find(|c| "“”„‘’–—".contains(*c)) {
+        Some(c) => format!("; replace {c} with plain quotes or hyphens"),
+        None if argument.as_deref() == Some("--seed") => "; write --set seed=N".to_string(),
+        None => String::new(),
+    };
+    error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").to_string() + &advice
 }
 
 /// Splits a command at the spaces outside of quotes. A backslash escapes nothing, because paths of Windows have it.

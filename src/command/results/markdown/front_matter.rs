@@ -14,16 +14,25 @@ impl FrontMatter {
     pub(super) fn split(text: &str) -> (FrontMatter, String) {
         let mut lines: Vec<&str> = text.split('\n').collect();
         let fence = lines[0].trim_end();
-        let has_keys =
-            ["---", "+++"].contains(&fence) && lines.get(1).is_some_and(|line| !line.trim().is_empty());
         let end = (1..lines.len()).find(|line| [fence, "..."].contains(&lines[*line].trim_end()));
-        let Some(end) = end.filter(|_| has_keys) else { return (FrontMatter::default(), text.to_string()) };
+        let Some(end) = end.filter(|end| ["---", "+++"].contains(&fence) && has_keys(&lines[1..*end])) else {
+            return (FrontMatter::default(), text.to_string());
+        };
 
         let value = |key: &str| lines[..end].iter().find_map(|line| value_of(key, line));
         let front = FrontMatter { title: value("title"), language: value("lang") };
         lines[..=end].fill("");
         (front, lines.join("\n"))
     }
+}
+
+/// Tells front matter from prose between two rules.
+fn has_keys(lines: &[&str]) -> bool {
+    let first = lines.iter().find(|line| !line.starts_with(['#', '[']));
+    lines.is_empty()
+        || first
+            .and_then(|line| line.split_once([':', '=']))
+            .is_some_and(|(key, _)| !key.trim().contains(' '))
 }
 
 /// Returns the value of a line that sets `key`, unless it continues on other lines.

@@ -3,6 +3,7 @@
 mod call;
 mod front_matter;
 mod raw_html;
+mod slips;
 
 pub(crate) use call::Call;
 
@@ -26,6 +27,8 @@ pub(crate) trait Addresses {
     fn of_file(&mut self, url: &str, reference: Reference) -> Option<String>;
     /// Is called for each code span.
     fn of_run(&mut self, code: &str, reference: Reference) -> Option<String>;
+    /// Is called for a likely mistake.
+    fn warn(&self, _line: usize, _problem: &str) {}
 }
 
 /// A text as HTML.
@@ -110,13 +113,18 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
     };
 
     let (mut resolved, mut runs) = (Vec::new(), Vec::new());
-    let (mut paragraph, mut is_watched) = ("", false);
+    let (mut paragraph, mut is_watched, mut is_in_code) = ("", false, false);
     // For each link or image around the event, whether it has an address.
     let mut links: Vec<bool> = Vec::new();
     for (mut event, source) in events {
         let line = 1 + line_ends.partition_point(|end| *end < source.start);
         let source = text[source].trim();
+        if let Some(problem) = slips::slip(&event, source).filter(|_| !is_in_code) {
+            addresses.warn(line, problem);
+        }
+
         match &mut event {
+            Event::Start(Tag::CodeBlock(_)) | Event::End(TagEnd::CodeBlock) => is_in_code = !is_in_code,
             Event::Start(Tag::Paragraph) => paragraph = source,
             Event::Start(Tag::Strong) => is_watched |= source.trim_matches(['*', '_', ':']) == "Watch",
             Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => links.push(true),
@@ -137,6 +145,7 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
                 *html = raw_html::with_addresses(html, &mut address).into();
             }
             Event::Code(code) if links.is_empty() => {
+                let code = code.trim_start_matches("$ ");
                 let is_embedded =
                     is_watched || source == paragraph && code.split_whitespace().nth(1) == Some("lab");
                 if let Some(address) = addresses.of_run(code, Reference { line, is_embedded }) {

@@ -1,6 +1,6 @@
 //! Finds the addresses in HTML inside Markdown, such as `<img src="a.png" width="300">`.
 
-/// Replaces the values of `src`, `href` and `poster`, and removes comments, which are the author's notes.
+/// Replaces the values of `src`, `href`, `data` and `poster`, and removes comments, which are the author's notes.
 ///
 /// `address` gets a value and the number of lines before it.
 pub(super) fn with_addresses(html: &str, address: &mut dyn FnMut(&str, usize) -> Option<String>) -> String {
@@ -21,7 +21,7 @@ pub(super) fn with_addresses(html: &str, address: &mut dyn FnMut(&str, usize) ->
         } else if is_in_tag {
             let [before, value, after] = split_value(rest);
             let lines = html[..html.len() - rest.len()].matches('\n').count();
-            let is_address = ["src", "href", "poster"].contains(&&*name);
+            let is_address = ["src", "href", "data", "poster"].contains(&&*name);
             let replaced = if is_address { address(value, lines) } else { None };
             done.extend([before, replaced.as_deref().unwrap_or(value)]);
             rest = after;
