@@ -281,9 +281,6 @@ impl Runner {
         let impact = sim.observer(impact).clone();
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
-        if observe.recording.is_some() {
-            recording.set_task_controls(crate::page::task_controls(&self.scenario, &recording.names()));
-        }
         if self.model.hides_ids() {
             recording.hide_ids();
         }

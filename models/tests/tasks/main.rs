@@ -124,6 +124,9 @@ fn a_cut_has_the_same_grade_from_both_ends() {
         let mut lesson = shipped("paxos_ballot");
         lesson.text +=
             &format!("[[tasks]]\ntext = 'Cut.'\ngoal = ['longest latency >= 1']\ncontrols = ['{control}']");
+        let own = lesson.page(&netsplit_models::all()).expect("a page").runs[0].to_json();
+        assert!(own.contains(&format!("\"controls\":[{control:?}]")));
+
         for (from, to) in [(one, other), (other, one)] {
             let cut = format!("partition {{{from}}} | {{{to}}} at 45ms");
             let task = &solved(&lesson, 1, &[cut])["tasks"][0];

@@ -12,7 +12,7 @@ use netsplit::time::format_span;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::Models;
-use netsplit_scenario::page::{changed_tasks, page as page_of, run, rust_test, whole};
+use netsplit_scenario::page::{add_task_controls, changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Observe, Runner};
 use serde::Deserialize;
 
@@ -64,6 +64,7 @@ impl Change {
         let test = failure.and_then(|failure| rust_test::test(runner, &case, &failure));
         let trial = if self.case.is_some() { Trial::case(&case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
+        add_task_controls(&runner.scenario, &mut finished.recording);
         let recording = std::mem::take(&mut finished.recording);
         let changed = Run { test: test.unwrap_or_default(), tasks, recording, ..run("", &case, &finished) };
         Ok(changed.to_json())

@@ -9,7 +9,7 @@ use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use netsplit::page::{Task, TaskControls};
+use netsplit::page::{Recording, Task, TaskControls};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
@@ -35,14 +35,15 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
     Ok(())
 }
 
-/// Returns the controls of each task, so that a page can mark the others.
-pub(crate) fn task_controls(scenario: &Scenario, nodes: &[&str]) -> Vec<Option<TaskControls>> {
+/// Adds the controls of each task to a recording, so that its page can mark the others.
+pub fn add_task_controls(scenario: &Scenario, recording: &mut Recording) {
+    let nodes = recording.names();
     let of_tasks = scenario.content.tasks.iter().map(|task| {
         let names = Vec::from_iter(task.controls.as_ref()?.iter().map(|name| name.get_ref().clone()));
         let faultable = (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
         Some(TaskControls { names, faultable })
     });
-    of_tasks.collect()
+    recording.set_task_controls(of_tasks.collect());
 }
 
 /// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.

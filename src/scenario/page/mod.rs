@@ -6,8 +6,7 @@ mod lesson;
 pub mod rust_test;
 
 pub use captions::captions;
-pub use controls::changed_tasks;
-pub(crate) use controls::task_controls;
+pub use controls::{add_task_controls, changed_tasks};
 pub use lesson::tasks;
 
 use crate::file::Scenario;
@@ -30,6 +29,7 @@ pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
     let mut finished = runner.run(&trial, &Observe::PAGE)?;
     finished.recording.set_account(runner.account(&trial, &failure.property));
+    add_task_controls(&runner.scenario, &mut finished.recording);
     let test = rust_test::test(runner, case, failure).unwrap_or_default();
     Ok(Run { test, ..run("Shrunk", case, &finished) })
 }
@@ -58,6 +58,7 @@ pub fn whole(
     });
     warn_if_cut("the page", &finished.recording, warn);
     let mut run = run("The whole run", &finished.case(seed), finished);
+    add_task_controls(scenario, &mut run.recording);
     if let Some(check) = finished.violated() {
         let trial = Trial { faults: Faults::Plan(&finished.plan), ..Trial::of(seed) };
         run.recording.set_account(runner.account(&trial, &check.name));
