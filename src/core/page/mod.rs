@@ -92,7 +92,7 @@ pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
 pub use recording::Recording;
 #[cfg(feature = "plot")]
 #[doc(hidden)]
-pub use sweep::sweep_page;
+pub use sweep::{base64, sweep_page};
 
 /// A run and what is known about it.
 #[derive(Clone, Debug, Default)]
@@ -402,7 +402,7 @@ impl Page {
             }),
         ]);
         include_str!("web/index.html")
-            .replace("/* style */", include_str!("web/style.css"))
+            .replace("/* style */", concat!(include_str!("web/base.css"), include_str!("web/style.css")))
             .replace("/* script */", &script(MODULES))
             .replace("/* data */", &data.0)
     }

@@ -18,7 +18,7 @@ pub fn sweep_page(data: &str) -> String {
     let mut viewer = Json::default();
     viewer.text(&packed(&Page::default().to_html()));
     include_str!("web/sweep/index.html")
-        .replace("/* style */", include_str!("web/sweep/style.css"))
+        .replace("/* style */", concat!(include_str!("web/base.css"), include_str!("web/sweep/style.css")))
         .replace("/* script */", &script(&MODULES))
         .replace("/* viewer */", &viewer.0)
         .replace("/* data */", &data.replace('<', "\\u003c"))
@@ -32,18 +32,22 @@ impl Run {
     }
 }
 
-/// Returns a text compressed with zlib, in Base64 without padding.
+/// Returns a text compressed with zlib, in Base64.
 fn packed(text: &str) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     const LEVEL: u8 = 3;
+    base64(&compress_to_vec_zlib(text.as_bytes(), LEVEL))
+}
 
-    let mut packed = String::new();
-    for bytes in compress_to_vec_zlib(text.as_bytes(), LEVEL).chunks(3) {
+/// Encodes bytes for `atob`, which needs no padding.
+pub fn base64(bytes: &[u8]) -> String {
+    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+    let mut text = String::new();
+    for three in bytes.chunks(3) {
         let bits =
-            bytes.iter().zip([16, 8, 0]).fold(0, |bits, (byte, shift)| bits | usize::from(*byte) << shift);
-        packed.extend(
-            [18, 12, 6, 0][..=bytes.len()].iter().map(|shift| char::from(DIGITS[bits >> shift & 63])),
-        );
+            three.iter().zip([16, 8, 0]).fold(0, |bits, (byte, shift)| bits | usize::from(*byte) << shift);
+        let shifts = &[18, 12, 6, 0][..=three.len()];
+        text.extend(shifts.iter().map(|shift| char::from(DIGITS[bits >> shift & 63])));
     }
-    packed
+    text
 }

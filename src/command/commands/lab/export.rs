@@ -6,7 +6,7 @@ use crate::results::url;
 use crate::system::output::Directory;
 use crate::system::terminal::{progress_bar, say, warn};
 use anyhow::{Result, ensure};
-use netsplit::page::Engine;
+use netsplit::page::{Engine, base64};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::runner::Runner;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>
     let mut directory = Directory::for_site(out, site.items.keys())?;
     if runs.iter().any(|(.., runner)| why_not_in_browser(runner).is_none()) {
         let module = wasm::read(wasm)?;
-        directory.add(wasm::SCRIPT, wasm::script(&module))?;
+        directory.add(wasm::SCRIPT, format!("netsplitEngine=\"{}\"", base64(&module)))?;
         directory.add(wasm::FILE, module)?;
     }
     files.into_iter().try_for_each(|(path, file)| directory.add(path, file.content()?))?;

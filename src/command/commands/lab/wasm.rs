@@ -76,18 +76,3 @@ fn split_sized(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (digits, rest) = bytes.split_at(1 + bytes.iter().take(5).position(|byte| byte & 0x80 == 0)?);
     rest.split_at_checked(digits.iter().rev().fold(0, |length, byte| length << 7 | usize::from(byte & 0x7f)))
 }
-
-/// Returns the content of [`SCRIPT`]: the module in Base64.
-pub(super) fn script(module: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::from("netsplitEngine=\"");
-    for three in module.chunks(3) {
-        let number =
-            three.iter().fold(0, |number, byte| number << 8 | u32::from(*byte)) << (8 * (3 - three.len()));
-        for place in 0..4 {
-            let digit = DIGITS[(number >> (18 - 6 * place)) as usize & 63];
-            text.push(if place > three.len() { '=' } else { digit.into() });
-        }
-    }
-    text + "\""
-}

@@ -1,4 +1,4 @@
-// The colours of the diagram, which `style.css` defines for light and dark.
+// The colours of the diagram, which `base.css` defines for light and dark.
 
 import { HUES } from "../run/hues.js";
 
