@@ -76,10 +76,11 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
     let parts = [1, 2, 4].map(|number| part(&here, number, 5));
     let [one, two, four] = parts.each_ref().map(String::as_str);
     fs::create_dir(here.join("killed")).expect("a folder");
-    let (status, said, errors) = merge(&[one, four, "killed", two]);
+    let (status, said, errors) = merge(&[one, four, "killed", "gone", two]);
     assert_eq!(status, Some(1), "a check is violated");
     assert!(said.contains("incomplete: finished 6 of 10 runs; missing parts: 3,5"), "{said}");
     assert!(errors.contains("killed: there is no part in this directory"), "{errors}");
+    assert!(errors.contains("gone: this directory does not exist"), "{errors}");
 
     fs::create_dir(here.join("copy")).expect("a folder");
     // netsplit 0.1.0 gave all parts this name.

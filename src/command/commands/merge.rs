@@ -103,9 +103,19 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     let mut rows = plan.rows(models, true, &plots)?;
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
     finished.add_runs(&path, &mut rows)?;
-    let mut out = figures::prepare(options.out.as_deref().unwrap_or(directory), &[], plan, &rows)?;
+
+    let target = options.out.as_deref().unwrap_or(directory);
+    let mut out = figures::prepare(target, &[], plan, &rows)?;
     figures::draw(plan, &rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
     say_written(&out.finish()?);
+
+    let page = target.join("index.html");
+    if page.exists() {
+        say_aside(&format!(
+            "note: {} keeps its figures; to change them, give --plot to `netsplit sweep`",
+            page.display()
+        ));
+    }
     Ok(Exit::Success)
 }
 
@@ -114,7 +124,9 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
         let parts = parts_in(path)?;
-        if parts.is_empty() && !path.is_file() {
+        if !path.exists() {
+            say_aside(&format!("{}: this directory does not exist", path.display()));
+        } else if parts.is_empty() && !path.is_file() {
             say_aside(&format!(
                 "{}: there is no part in this directory; expected the --out of `netsplit sweep`",
                 path.display()
