@@ -7,7 +7,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { inflateSync } from "node:zlib";
@@ -30,8 +30,10 @@ writeFileSync(join(directory, "a split.toml"), SPLIT);
 const SMALL = "'a split.toml' --seeds 5..8 --search-states 0";
 
 function shell(line, status = 0) {
-  const ended = spawnSync("sh", ["-c", line], { cwd: directory, encoding: "utf8" });
+  const env = { ...process.env, PATH: dirname(netsplit) + delimiter + process.env.PATH };
+  const ended = spawnSync("sh", ["-c", line], { cwd: directory, env, encoding: "utf8" });
   assert.equal(ended.status, status, `${line}\n${ended.stdout}${ended.stderr}`);
+  return ended.stderr;
 }
 
 const read = (file) => readFileSync(join(directory, file), "utf8");
@@ -55,7 +57,7 @@ function operationsOf(replay) {
   const [names, operations] = [new Map(), new Map()];
   for (const line of read("trace.jsonl").trim().split("\n")) {
     const { event, node, name, client, operation, value, outcome, nanoseconds } = JSON.parse(line);
-    const id = `op${String(client).replace("n", "")}.${operation}`;
+    const id = `${client}/${operation}`;
     if (event === "added") names.set(node, name);
     if (event === "invoked") operations.set(id, { id, client: names.get(client), request: value, from: nanoseconds });
     if (event === "responded")
@@ -65,12 +67,15 @@ function operationsOf(replay) {
   return traces.get(replay);
 }
 
-/** Returns whether a write began after the one that a read returns had ended, and ended before the read began. */
-function isStale(read, operations) {
+/** Returns the writes that began after the one that a read returns was acknowledged or read, and ended before the read began. */
+function missedBy(read, operations) {
   const key = ({ request }) => /key: (\d+)/.exec(request)[1];
   const writes = operations.filter((it) => it.request.startsWith("Write") && key(it) === key(read));
-  const seen = writes.find(({ id }) => id === /op\d+\.\d+/.exec(read.response)?.[0]);
-  return writes.some(({ isOk, from, to }) => isOk && to <= read.from && (!seen || (seen.isOk && from >= seen.to)));
+  const valueOf = ({ response }) => /n\d+\/\d+/.exec(response)?.[0];
+  const seen = valueOf(read);
+  const witnesses = operations.filter((it) => it.isOk && [it.id, valueOf(it)].includes(seen));
+  const known = seen ? Math.min(...witnesses.map(({ to }) => to)) : 0;
+  return writes.filter(({ isOk, from, to }) => isOk && known <= from && to <= read.from);
 }
 
 function nanoseconds(text) {
@@ -98,8 +103,22 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
   expect(isNear(took, 0.0005), "another duration");
   if (/\bp\d/.test(label)) expect(operation.isOk && isNear(value, 0.01), "another latency");
   if (/availability/.test(label) && !/stalled/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
-  if (/stale reads/.test(label)) expect(isStale(operation, operations) === (value !== "0.00 %"), "another staleness");
-  return operation;
+  if (!/stale reads/.test(label)) return operation;
+
+  const [write] = missedBy(operation, operations).sort((a, b) => a.to - b.to);
+  expect(Boolean(write) === (value !== "0.00 %"), "another staleness");
+  const [, writer, acknowledged] = /a write by (\S+) that was acknowledged at (\S+)\.$/.exec(text) ?? [];
+  if (write) expect(writer === write.client && nanoseconds(acknowledged) === write.to, "another write");
+  return { ...operation, write };
+}
+
+function verifyExcerpt(excerpts, point, { client, from, to }) {
+  const { packed } = excerpts.find((excerpt) => excerpt.points.includes(point));
+  const { time, kind, kinds, node, nodes, of } = JSON.parse(inflateSync(Buffer.from(packed, "base64"))).recording;
+  let now = 0;
+  const events = time.map((step, row) => `${nodes[node[row]].name} ${kinds[kind[row]]} ${(now += step)}`);
+  assert.ok(events.includes(`${client} invoked ${from}`) && (!to || events.includes(`${client} responded ${to}`)));
+  assert.ok(kind.every((it, row) => kinds[it] !== "delivered" || kinds[kind[of[row]]] === "sent"));
 }
 
 /** Verifies all points of all figures, and that their excerpts have their operations. */
@@ -107,13 +126,9 @@ function verifyFigures({ figures, points, runs, excerpts }) {
   for (const { name, spots } of figures) {
     assert.ok(spots.length, name);
     for (const { point } of spots) {
-      const { client, from, to } = verify({ ...points[point], ...runs[points[point].run] });
-      const { packed } = excerpts.find((excerpt) => excerpt.points.includes(point));
-      const { time, kind, kinds, node, nodes, of } = JSON.parse(inflateSync(Buffer.from(packed, "base64"))).recording;
-      let now = 0;
-      const events = time.map((step, row) => `${nodes[node[row]].name} ${kinds[kind[row]]} ${(now += step)}`);
-      assert.ok(events.includes(`${client} invoked ${from}`) && (!to || events.includes(`${client} responded ${to}`)));
-      assert.ok(kind.every((it, row) => kinds[it] !== "delivered" || kinds[kind[of[row]]] === "sent"));
+      const operation = verify({ ...points[point], ...runs[points[point].run] });
+      verifyExcerpt(excerpts, point, operation);
+      if (operation.write) verifyExcerpt(excerpts, points[point].missed, operation.write);
     }
   }
 }
@@ -125,6 +140,11 @@ async function shown(page) {
   await page.keyboard.press("Escape");
   await page.locator("iframe").waitFor({ state: "detached" });
   return { label, text, replay };
+}
+
+async function firstCell(page, name) {
+  const column = (await page.locator("thead th").allTextContents()).indexOf(name);
+  return page.locator("tbody tr > *").nth(column).getByRole("button");
 }
 
 /** Returns the position in a figure of a text in its SVG. */
@@ -168,6 +188,13 @@ const tests = {
     assert.ok([/stale value/, /no answer/].every((ending) => data.points.some(({ text }) => ending.test(text))));
     verifyFigures(data);
 
+    const page = await open("kinds");
+    await (await firstCell(page, "stale reads")).click();
+    await page.getByRole("button", { name: "Show the missed write" }).click();
+    await page.locator("[aria-pressed=true]:focus").waitFor();
+    const { runs } = JSON.parse(await page.frameLocator("iframe").locator("#data").textContent());
+    assert.equal(runs[0].excerpt.to, verify(await shown(page)).write.to);
+
     shell(`${netsplit} sweep ${SMALL} --vary read_quorum=1,2 --vary write_quorum=1,2 --plot heat-map-latency --out cells`);
     verifyFigures(dataOf("cells"));
   },
@@ -185,8 +212,7 @@ const tests = {
     const page = await open("bars");
     assert.match(await page.locator("#about").textContent(), /The checks of dynamo allow stale reads/);
     assert.equal(await page.locator("h1").textContent(), "</script><b>split");
-    const column = (await page.locator("thead th").allTextContents()).indexOf("p99");
-    const cell = page.locator("tbody tr > *").nth(column).getByRole("button");
+    const cell = await firstCell(page, "p99");
     await cell.click();
     await assertAccessible(page);
     const slow = await shown(page);
@@ -213,6 +239,7 @@ const tests = {
 
   async "a failure comes first"() {
     shell(`${netsplit} sweep ${SMALL} --set 'checks=["no read is stale"]' --shrink-runs 20 --plot availability --out bad`, 1);
+    for (const file of ["index.html", "index-2.html"]) assert.ok(!read(`bad/${file}`).includes(netsplit), "a local path");
     const page = await open("bad");
     assert.match(await page.locator("main").innerText(), /^✕ Violated: no read is stale/);
     await assertAccessible(page);
@@ -232,6 +259,7 @@ const tests = {
     const merge = `${netsplit} merge parts --search-states 0 --plot availability --out merged`;
     shell(merge);
     assert.ok(read("merged/index.html") === read("whole/index.html"));
+    assert.match(shell(`${netsplit} merge merged --plot latency-cdf`), /index.html keeps its figures/);
 
     for (const file of readdirSync(join(directory, "parts")))
       writeFileSync(join(directory, "parts", file), read(`parts/${file}`).replace(/,"examples":.*/, "}"));
@@ -239,6 +267,30 @@ const tests = {
     const { notes, points } = dataOf("merged");
     assert.match(notes[0], /^3 runs were saved by another version/);
     assert.match(points.at(-1).text, /^No example/);
+  },
+
+  async "a full page keeps the excerpts of its table"() {
+    const sweep = (out) => shell(`${netsplit} sweep full.toml --seeds 1 --search-states 0 --plot latency-cdf --plot title=x --out ${out} > log`);
+    writeFileSync(join(directory, "full.toml"), SPLIT);
+    sweep("roomy");
+    // A long title fills the page much sooner than runs do.
+    const title = "x".repeat(4e6 + 5000 - Buffer.byteLength(read("roomy/index.html")));
+    writeFileSync(join(directory, "full.toml"), SPLIT.replace("split", title));
+    sweep("full");
+
+    const { table, excerpts } = dataOf("full");
+    assert.ok(Buffer.byteLength(read("full/index.html")) <= 4e6 && excerpts.length < dataOf("roomy").excerpts.length);
+    const totals = table.flatMap(({ cells }) => cells[0]?.point ?? []);
+    assert.ok(totals.every((point) => excerpts.some(({ points }) => points.includes(point))));
+  },
+
+  async "only four runs of programs are repeated, and the page says so"() {
+    if (process.platform !== "linux") return;
+    writeFileSync(join(directory, "true.toml"), 'duration = "1s"\nnodes.one.command = ["true"]');
+    shell(`${netsplit} sweep true.toml --seeds 1 --vary duration=1s,2s,3s,4s,5s --out programs`);
+    const { excerpts, points } = dataOf("programs");
+    assert.equal(new Set(excerpts.map((excerpt) => points[excerpt.points[0]].run)).size, 4);
+    assert.match(await (await open("programs")).locator("#notes").textContent(), /a replay line but no excerpt/);
   },
 
   async "an interrupted sweep has replay lines without excerpts"() {
