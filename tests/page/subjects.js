@@ -50,6 +50,22 @@ async function assertPlain(page) {
   assert.deepEqual(cut, []);
 }
 
+/**
+ * Presses a key, and returns the texts that the diagram then draws, each with its height on the canvas.
+ * @param {Page} page
+ * @param {string} key
+ */
+function drawnAfter(page, key) {
+  return page.evaluate(async (key) => {
+    /** @type {{text: string, y: number}[]} */
+    const drawn = [];
+    CanvasRenderingContext2D.prototype.fillText = (text, _, y) => drawn.push({ text, y });
+    document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
+    await new Promise(requestAnimationFrame);
+    return drawn;
+  }, key);
+}
+
 /** @type {Tests} */
 export const OF_THE_SUBJECTS = {
   async "Paxos chooses a value without one acceptor, but not without two"(page) {
@@ -104,6 +120,35 @@ export const OF_THE_SUBJECTS = {
       const counts = [".waiting .item", ".served .item", ".free"].map((part) => page.locator(`.queue ${part}`).count());
       assert.deepEqual(await Promise.all(counts), [waiting, served, 4 - waiting - served]);
       await page.keyboard.press("ArrowRight");
+    }
+  },
+
+  async "a queue of capacity 1 is short, and rejects a request"(page) {
+    await visit(page, "/queue_pause/#set=capacity=1");
+    await shows(page, "#queues", "capacity 1");
+    assert.ok((await page.locator(".queue .waiting").evaluate((it) => it.clientWidth)) < 40);
+
+    let told = "";
+    for (let step = 0; step < 8; step++) {
+      await drawnAfter(page, "ArrowRight");
+      told += await page.locator(".caption").innerText();
+    }
+    assert.match(told, /Timer Next of producer-0 fires.*broker rejects request #2.*Request #2 of producer-0 ends: rejected/s);
+
+    for (const key of "c++++") await page.keyboard.press(key);
+    assert.match((await drawnAfter(page, "+")).map(({ text }) => text).join("\n"), /^#\d, rejected$/m);
+  },
+
+  async "a node decides before its message is lost, and close times do not overlap"(page) {
+    await visit(page, `/paxos_ballot/#${new URLSearchParams({ case: "seed 1\npartition {n0} > {n3} at 0.001s" })}`);
+    await shows(page, "#changes", "Changed:");
+    for (const name of ["Next", "Next"]) await click(page, name);
+    await shows(page, ".caption", /receive Prepare.*acceptor-0.* promised.*Promise from acceptor-0 to proposer-0 is lost/);
+
+    for (let step = 0; step < 3; step++) {
+      const times = (await drawnAfter(page, "ArrowRight")).filter(({ text }) => /^[\d.]+\sms$/.test(text));
+      const cursor = times.pop();
+      assert.ok(cursor && times.every(({ y }) => Math.abs(y - cursor.y) > 18), "the cursor covers a time");
     }
   },
 

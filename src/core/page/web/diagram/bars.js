@@ -1,7 +1,7 @@
 // The lanes of the timeline: who leads, who is down, and what clients do.
 
 import { duration } from "../run/format.js";
-import { OUTCOME, labelOf } from "../run/operations.js";
+import { endingOf, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
 /** @import { Lane, Plot } from "./plot.js" */
 /** @import { Labels } from "../view/pen.js" */
@@ -116,13 +116,13 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
     if (index === violation?.missed || violation?.involved.includes(index))
       frame(pen.context, from, y, width, 2 * bar, colours.bad, 2.5);
     if (width < 30 || bar < 7) continue;
-    const ending = outcome[index] === OUTCOME.open ? ", pending" : outcome[index] ? ", no answer" : "";
+    const ending = endingOf(recording, recording.answer[operations.row[index]]);
     const name = labelOf(recording, operations, index);
     const short = name.split(" ").pop() ?? "";
     // The next operation of the client is drawn over this one.
     const { begin: begins } = operations.ofNode[node[index]];
     const covered = index === example ? Infinity : x(begins[upTo(begins, begin[index])] ?? Infinity);
-    const label = pen.fitting([name + ending, name, short], Math.min(width, covered - from) - 10, 12.5);
+    const label = pen.fitting([ending ? `${name}, ${ending}` : name, name, short], Math.min(width, covered - from) - 10, 12.5);
     if (!label || !(labels.take(from, y, width, 2 * bar) || index === example)) continue;
     const color = isSolid ? colours.ground : outcome[index] ? colours.fault : colours.ink;
     pen.text(label, from + 6, lane.y + 0.5, { color, size: 12.5, weight: isBad ? 650 : 400 });

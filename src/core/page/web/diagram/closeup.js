@@ -144,6 +144,7 @@ function drawTimes(closeup) {
   const { run, colours } = view;
   const { first, time } = run.recording;
   const [begin, end] = inView(closeup);
+  const cursor = closeup.y(first[view.step]);
   let last = -Infinity;
   for (let at = begin; at < end; at++) {
     const y = origin + rows.y[at];
@@ -151,6 +152,8 @@ function drawTimes(closeup) {
     if (y - last < 25) continue;
     last = y;
     pen.line([left - 14, y, right, y], colours.rule, 1, [1, 5]);
+    // The cursor has a label of its own.
+    if (Math.abs(y - cursor) < 20) continue;
     pen.text(timeLabel(pen, run, when), left - 20, y, { color: colours.faint, size: 13, align: "right" });
   }
 }

@@ -3,7 +3,7 @@
 import { brief, leaves } from "../run/debug.js";
 import { element, fill } from "../view/dom.js";
 import { duration } from "../run/format.js";
-import { OUTCOME, labelOf } from "../run/operations.js";
+import { OUTCOME, endingOf, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
 import { spanAt, valueAt } from "../run/states.js";
 import { inShort } from "../run/words.js";
@@ -59,10 +59,10 @@ export function doing({ run, step, now }, node, since = step) {
   if (last === undefined) return null;
   const isOpen = operations.end[last] > now || operations.outcome[last] === OUTCOME.open;
   const name = labelOf(run.recording, operations, last);
-  const short = isOpen ? name.split(":")[0] : name;
   const isNew = (isOpen ? operations.begin : operations.end)[last] >= begun;
-  const ending = isOpen ? "…" : operations.outcome[last] === OUTCOME.ok ? "" : ", no answer";
-  return { text: short + ending, hue: 0, isNew };
+  if (isOpen) return { text: `${name.split(":")[0]}…`, hue: 0, isNew };
+  const ending = endingOf(recording, recording.answer[operations.row[last]]);
+  return { text: ending ? `${name}, ${ending}` : name, hue: 0, isNew };
 }
 
 /**

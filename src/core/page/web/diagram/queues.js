@@ -10,7 +10,8 @@ import { doing } from "./heads.js";
 /** More queues would leave no room for the diagram. */
 const MAX_QUEUES = 4;
 
-/** The max number of items drawn in service. */
+/** The max numbers of items drawn waiting, and in service. */
+const MAX_WAITING = 24;
 const MAX_SERVED = 4;
 
 /** The width of an item with its gap, in pixels of normal type, as in `style.css`. */
@@ -65,12 +66,17 @@ class QueueRow {
     const state = doing(view, this.queue.node);
     const stopped = state && state.hue < 0 ? `${state.text}, last seen with ` : "";
     const words = stopped + levelInWords(level, !this.served.hidden);
-    const places = Math.max(COUNT_PLACES, Math.floor(this.waiting.clientWidth / (ITEM * view.zoom)) - 1);
+
+    // Items in service count towards the capacity, so the room for waiting ones shrinks. The margin keeps the service in place.
+    const room = Math.min(MAX_WAITING, Math.max(waiting, capacity - served));
+    const margin = Math.max(0, Math.min(MAX_WAITING, capacity) - room) * ITEM * view.zoom;
+    this.waiting.style.cssText = `--room:${room};margin-left:${margin}px`;
+    const places = Math.max(COUNT_PLACES, Math.floor(this.waiting.clientWidth / (ITEM * view.zoom)));
     const before = this.drawn;
     if (words === before.words && places === before.places) return;
     this.drawn = { words, places, waiting, served };
 
-    const free = Number.isFinite(capacity) ? Math.min(capacity - served, places) - waiting : 0;
+    const free = Number.isFinite(capacity) ? Math.min(room, places) - waiting : 0;
     this.words.textContent = words;
     this.box.classList.toggle("stopped", stopped !== "");
     this.box.classList.toggle("full", waiting + served >= capacity);

@@ -1,9 +1,11 @@
 // Captions that the viewer writes from events and statuses, for a run that its author has not seen.
 
-import { listed, moment } from "./format.js";
+import { taken } from "./debug.js";
+import { capitalized, listed, moment } from "./format.js";
 import { nameOf } from "./kinds.js";
-import { ROW } from "./recording.js";
-import { spoken, whatHappened, whyLost } from "./words.js";
+import { endingOf, labelOf } from "./operations.js";
+import { ROW, upTo } from "./recording.js";
+import { spoken, timerInWords, whatHappened, whyLost } from "./words.js";
 /** @import { Caption } from "./captions.js" */
 /** @import { Run } from "./run.js" */
 
@@ -23,7 +25,7 @@ export function narrated(run, from) {
     const at = time[first[step]];
     if (time[first[step + 1]] === at) continue;
 
-    const told = [...eventSentences(run, from, step), ...statusSentences(run, from, step)];
+    const told = sentencesOf(run, from, step);
     const sentences = told.length ? told : [spoken(run, whatHappened(run, step))];
     const text = `At ${moment(at, run.unit)}: ${sentences.join(". ")}.`;
     captions.push({ from, step, text, states: [], question: "", choices: [], isNarrated: true });
@@ -33,34 +35,117 @@ export function narrated(run, from) {
 }
 
 /**
- * Tells the events of some steps, except for syncs. Equal messages from or to several nodes share a sentence.
+ * Tells some steps in order, each event before its effects. Equal messages from or to several
+ * nodes share a sentence, and so do equal statuses after them.
  * @param {Run} run
  * @param {number} from
  * @param {number} last
  */
-function eventSentences(run, from, last) {
-  const { recording, messages } = run;
-  const { first, kind, step, node, nodes, texts } = recording;
+function sentencesOf(run, from, last) {
+  const { recording } = run;
+  const { first, kind, node, nodes, text, texts } = recording;
   /** @type {(string | Transfer)[]} */
-  const events = [];
-  for (let row = first[from]; row < first[last + 1]; row++) {
-    const message = messages.ofRow[row];
-    const { name } = nodes[node[row]];
-    if (kind[row] === ROW.delivered || kind[row] === ROW.dropped) {
-      const transfer = {
-        kind: nameOf(texts[messages.text[message]]),
-        senders: [nodes[messages.from[message]].name],
-        receivers: [name],
-        loss: messages.isLost[message] ? whyLost(run, message) : "",
-      };
-      if (!mergeTransfer(events.at(-1), transfer)) events.push(transfer);
-    } else if (kind[row] === ROW.fired) {
-      events.push(`A timer of ${name} fires`);
-    } else if (row === first[step[row]] && kind[row] !== ROW.synced) {
-      events.push(spoken(run, whatHappened(run, step[row])));
+  const told = [];
+  /** The statuses that are not told yet, by the names of their nodes. @type {Map<string, string>} */
+  const statuses = new Map();
+  const tellStatuses = () => {
+    told.push(...statusSentences(statuses));
+    statuses.clear();
+  };
+  const tell = (/** @type {string | Transfer} */ event) => {
+    if (!event || mergeTransfer(told.at(-1), event)) return;
+    tellStatuses();
+    told.push(event);
+  };
+
+  for (let step = from; step <= last; step++) {
+    tell(eventOf(run, step));
+    for (const { request, ending } of failuresIn(run, step)) tell(`Request ${request} ends: ${ending}`);
+
+    // The status with which a node starts is no news.
+    const news = kind[first[step]] === ROW.started ? [] : effectRows(recording, step, ROW.status);
+    for (const row of news) statuses.set(nodes[node[row]].name, texts[text[row]]);
+
+    for (const row of effectRows(recording, step, ROW.sent)) rejectionsBy(run, row).forEach(tell);
+    for (const row of effectRows(recording, step, ROW.dropped)) {
+      // A loss must not join a sentence that precedes the status of its sender.
+      tellStatuses();
+      tell(transferOf(run, row));
     }
   }
-  return events.map((event) => (typeof event === "string" ? event : transferSentence(event)));
+
+  tellStatuses();
+  return told.map((it) => (typeof it === "string" ? it : transferSentence(it)));
+}
+
+/**
+ * Tells the event that begins a step, except for a sync. An early timer is told by its fault.
+ * @param {Run} run
+ * @param {number} step
+ */
+function eventOf(run, step) {
+  const { recording } = run;
+  const { first, kind, node, nodes, text, texts, minor } = recording;
+  const row = first[step];
+  if (kind[row] === ROW.synced) return "";
+  if (kind[row] === ROW.delivered || kind[row] === ROW.dropped) return transferOf(run, row);
+  if (kind[row] !== ROW.fired || minor.has(text[row])) return spoken(run, whatHappened(run, step));
+  if (firesEarly(recording, row)) return "";
+
+  const timer = texts[text[row]];
+  return `${capitalized(timerInWords(recording, taken(timer)?.name || timer))} of ${nodes[node[row]].name} fires`;
+}
+
+/**
+ * Returns whether a fault has fired a timer. Its time alone does not tell, since clocks can drift.
+ * @param {Run["recording"]} recording
+ * @param {number} fired a row
+ */
+function firesEarly({ faults, time, node, of, number }, fired) {
+  return (
+    time[fired] < time[of[fired]] + number[of[fired]] &&
+    Object.values(faults).some(({ kind, row }) => kind === "fire" && node[row] === node[fired] && time[row] === time[fired])
+  );
+}
+
+/**
+ * Returns the rows of one kind among the effects of a step.
+ * @param {Run["recording"]} recording
+ * @param {number} step
+ * @param {number} wanted
+ */
+function effectRows({ first, kind }, step, wanted) {
+  const rows = [];
+  for (let row = first[step] + 1; row < first[step + 1]; row++) if (kind[row] === wanted) rows.push(row);
+  return rows;
+}
+
+/**
+ * Returns the operations that end without success in a step.
+ * @param {Run} run
+ * @param {number} step
+ */
+function failuresIn({ recording, operations }, step) {
+  const { node, nodes, of } = recording;
+  return effectRows(recording, step, ROW.responded).flatMap((row) => {
+    const ending = endingOf(recording, row);
+    if (!ending || of[row] < 0) return [];
+    const name = labelOf(recording, operations, upTo(operations.row, of[row]) - 1);
+    return [{ request: `${name} of ${nodes[node[row]].name}`, ending }];
+  });
+}
+
+/**
+ * Tells the requests that a message rejects. Only its arrival shows that it does.
+ * @param {Run} run
+ * @param {number} sent a row
+ */
+function rejectionsBy(run, sent) {
+  const { answer, kind, step, node, nodes } = run.recording;
+  if (kind[answer[sent]] !== ROW.delivered) return [];
+  return failuresIn(run, step[answer[sent]])
+    .filter(({ ending }) => ending === "rejected")
+    .map(({ request }) => `${nodes[node[sent]].name} rejects request ${request}`);
 }
 
 /**
@@ -69,12 +154,33 @@ function eventSentences(run, from, last) {
  */
 
 /**
+ * @param {Run} run
+ * @param {number} row the arrival or the loss of a message
+ * @returns {Transfer}
+ */
+function transferOf(run, row) {
+  const { nodes, texts } = run.recording;
+  const { ofRow, text, from, to, isLost } = run.messages;
+  const message = ofRow[row];
+  return {
+    kind: nameOf(texts[text[message]]),
+    senders: [nodes[from[message]].name],
+    receivers: [nodes[to[message]].name],
+    loss: isLost[message] ? whyLost(run, message) : "",
+  };
+}
+
+/**
  * Adds a message to the event before it, if one sentence can tell both. Returns whether it can.
  * @param {string | Transfer | undefined} before
- * @param {Transfer} transfer
+ * @param {string | Transfer} next
  */
-function mergeTransfer(before, { kind, senders: [sender], receivers: [receiver], loss }) {
-  if (typeof before !== "object" || before.kind !== kind || before.loss !== loss) return false;
+function mergeTransfer(before, next) {
+  if (typeof before !== "object" || typeof next !== "object") return false;
+  if (before.kind !== next.kind || before.loss !== next.loss) return false;
+
+  const [sender] = next.senders;
+  const [receiver] = next.receivers;
   const { senders, receivers } = before;
   if (senders.every((name) => name === sender) && !receivers.includes(receiver)) receivers.push(receiver);
   else if (receivers.every((name) => name === receiver) && !senders.includes(sender)) senders.push(sender);
@@ -88,21 +194,8 @@ function transferSentence({ kind, senders, receivers, loss }) {
   return `${listed(receivers)} ${receivers.length > 1 ? "receive" : "receives"} ${kind} from ${listed(senders)}`;
 }
 
-/**
- * Tells the statuses that nodes have reached in some steps. The status with which a node starts is no news.
- * @param {Run} run
- * @param {number} from
- * @param {number} last
- */
-function statusSentences({ recording }, from, last) {
-  const { first, kind, step, node, nodes, text, texts } = recording;
-  /** @type {Map<string, string>} */
-  const latest = new Map();
-  for (let row = first[from]; row < first[last + 1]; row++) {
-    const isNews = kind[row] === ROW.status && kind[first[step[row]]] !== ROW.started;
-    if (isNews) latest.set(nodes[node[row]].name, texts[text[row]]);
-  }
-
+/** @param {Map<string, string>} latest statuses, by the names of their nodes */
+function statusSentences(latest) {
   return [...new Set(latest.values())].filter(Boolean).map((status) => {
     const names = [...latest.keys()].filter((name) => latest.get(name) === status);
     return `${names.length > 1 ? "Each of " : ""}${listed(names)} ${status}`;

@@ -103,6 +103,21 @@ export function labelOf({ texts, text, answer, number }, { row, keys, outcome },
 }
 
 /**
+ * Says how an operation ended, or nothing if it succeeded.
+ * @param {Recording} recording
+ * @param {number} response its row, or -1
+ */
+export function endingOf({ kind, first, step, number, minor }, response) {
+  if (response < 0) return "pending";
+
+  // With minor events, as in programs, the event that ends an operation need not be its answer or its timeout.
+  const event = minor.size ? ROW.unknown : kind[first[step[response]]];
+  if (number[response] === OUTCOME.failed) return event === ROW.delivered ? "rejected" : "failed";
+  if (number[response] === OUTCOME.unknown) return event === ROW.fired ? "no answer" : "outcome unknown";
+  return "";
+}
+
+/**
  * Returns the last operation that was answered at a time, or -1.
  * @param {Operations} operations
  * @param {number} time
