@@ -87,6 +87,8 @@ export const ofActions = (exported) => ({
     await tabTo(page, fire ?? "");
     await page.keyboard.press("Enter");
     await shows(page, "#outcome", "no value was chosen");
+    await shows(page, "#steps", "of proposer-0 runs out early");
+    assert.doesNotMatch(await page.locator("#steps").innerText(), /fires/);
 
     assert.equal(await page.locator("#changes [role=note]").count(), 0, "a caveat without a violation");
     await act(page, "proposer-0", "Propose in a new ballot");
@@ -105,6 +107,10 @@ export const ofActions = (exported) => ({
     const tap = (/** @type {string} */ text) => phone.locator("#menu").getByText(text).tap();
     await phone.goto(page.url());
     await phone.locator("#stage .head .name", { hasText: "proposer-0" }).tap();
+    await shows(phone, "#menu", "A kill ends only the process");
+    const [stage, menu] = await Promise.all(["#stage", "#menu"].map((part) => phone.locator(part).boundingBox()));
+    assert.ok(stage && menu && stage.y > -1 && stage.y + stage.height < menu.y + 1, "the menu covers the diagram");
+
     for (const text of ["Choose two sides", "acceptor-0", "acceptor-1", "acceptor-2"]) await tap(text);
     assert.ok(await phone.getByText("Split the network").isDisabled(), "the other side is empty");
 

@@ -129,7 +129,12 @@ export const ofAStudent = (fronts) => ({
     );
     const before = await lanes();
     await page.locator(".head .name", { hasText: "node-3" }).click();
+    const forbidden = page.locator("#menu [aria-describedby=forbidden]");
+    await forbidden.getByText(/^Fire/).first().waitFor();
+    assert.deepEqual(await forbidden.filter({ hasNotText: /^(Fire|Heal)/ }).allTextContents(), []);
     await page.getByRole("button", { name: "Cut it off" }).click();
+    await page.locator("#changes").getByText(/^Run .* longer/).click();
+    await page.getByText("The task counts the first").waitFor();
     await press(page, "Copy link to submit");
     assert.deepEqual(await lanes(), before, "the lanes have moved");
     const link = await page.evaluate(() => navigator.clipboard.readText());
@@ -231,6 +236,8 @@ export const ofAStudent = (fronts) => ({
     await page.getByText("not allowed in this task: fault durations").waitFor();
     await page.getByRole("checkbox").click();
     await page.getByText("not allowed in this task: removing a fault").waitFor();
+    await page.locator(".head .name").first().click();
+    await page.locator("#menu [aria-describedby=forbidden]", { hasText: "Crash it" }).waitFor();
   },
 });
 

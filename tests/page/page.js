@@ -206,7 +206,8 @@ const OF_A_PAGE = {
     await page.keyboard.press("Escape");
     await page.locator(".head .name").first().click();
     for (const text of [ofMessage, await page.locator("#menu").innerText()]) {
-      assert.match(text, / lab \S+.* --out DIR/);
+      assert.match(text, / lab \S+/);
+      assert.doesNotMatch(text, /--out/, "an export cannot change runs of programs");
       assert.doesNotMatch(text, /Hold it|Crash it/);
     }
   },

@@ -68,7 +68,8 @@ const lab =
     ?.replace(/ run /, " lab ")
     .replace(/ --seed.*/, "") ?? "netsplit lab NAME";
 const changes = new Changes(byId("changes"), source, showChanged);
-const menu = createMenu(byId("menu"), change, changes, lab);
+const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), toggleSetup);
+const menu = createMenu(byId("menu"), change, changes, tasks, lab);
 const stage = new Stage(byId("stage"), change, menu);
 const comparison = new Comparison(byId("other"), stage, change, menu);
 const drawLegend = createLegend(byId("legend"), change);
@@ -86,7 +87,6 @@ const drawOverview = createOverview(byId("overview"), (time) =>
   }),
 );
 const linked = () => linkTo(view, place, changes.versions.length > 1 ? changes.current : null);
-const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), toggleSetup);
 changes.onDraw = () => {
   tasks.draw();
   panel.show(panel.open);
@@ -410,7 +410,9 @@ fill(byId("help"), ...keys.map((key) => element("div", {}, element("kbd", {}, na
 
 function resized() {
   fitTitle();
-  change((now) => changed(now, pageOf()));
+  // On a phone, an open menu takes room from the diagram, which must keep the lane that the menu is about.
+  const hasMenu = byId("menu").matches(":popover-open");
+  change((now) => changed(now, { ...pageOf(), ...(hasMenu && { most: now.most }) }));
 }
 
 const link = readLink(location.hash);

@@ -14,8 +14,7 @@ import { timerInWords } from "../run/words.js";
  * @property {Run} run
  * @property {number} node
  * @property {number} at in nanoseconds
- * @property {(text: string) => void} edit runs a changed case
- * @property {(label: string, title: string, act: () => void) => HTMLButtonElement} item creates a button that closes the menu
+ * @property {(label: string, text: string, title?: string) => HTMLButtonElement} edit creates a button that runs a changed case
  * @property {(choice: HTMLElement) => void} turnTo shows a choice in place of the menu's buttons
  */
 
@@ -47,17 +46,18 @@ export function timeOfAction(run, now) {
  * Returns the buttons that stop the process of a node, or let it go on.
  * @param {Target} target
  */
-export function processItems({ run, node, at, edit, item }) {
+export function processItems({ run, node, at, edit }) {
   const inForce = faultsInForce(run.json.case, at);
   const has = (/** @type {string} */ word) => inForce.includes(`${word} n${node}`);
-  const begin = (/** @type {string} */ word) => () => edit(withFault(run.json.case, `${word} n${node}`, at));
-  const end = (/** @type {string} */ word) => () => edit(withRepair(run.json.case, `${word} n${node}`, at));
+  const begin = (/** @type {string} */ word) => withFault(run.json.case, `${word} n${node}`, at);
+  const end = (/** @type {string} */ word) => withRepair(run.json.case, `${word} n${node}`, at);
 
-  if (has("crash") || has("kill")) return [item("Restart it", "", end("crash"))];
+  if (has("crash") || has("kill")) return [edit("Restart it", end("crash"))];
   return [
-    item("Crash it", "Its machine loses power", begin("crash")),
-    item("Kill it", "Only its process ends", begin("kill")),
-    has("pause") ? item("Resume it", "", end("pause")) : item("Pause it", "", begin("pause")),
+    edit("Crash it", begin("crash")),
+    edit("Kill it", begin("kill")),
+    has("pause") ? edit("Resume it", end("pause")) : edit("Pause it", begin("pause")),
+    element("span", {}, "A crash cuts the power, and can lose unsynced writes. A kill ends only the process."),
   ];
 }
 
@@ -66,17 +66,17 @@ export function processItems({ run, node, at, edit, item }) {
  * @param {Target} target
  * @param {Offers} offers
  */
-export function offerItems({ run, node, at, edit, item }, { canAct, requests, timers }) {
+export function offerItems({ run, node, at, edit }, { canAct, requests, timers }) {
   if (!canAct) return [element("span", {}, "No requests or timers while it is down, paused or busy.")];
 
-  const add = (/** @type {string} */ word, /** @type {string} */ name) => () =>
-    edit(withFault(run.json.case, `${word} n${node} (${name})`, at));
+  const add = (/** @type {string} */ word, /** @type {string} */ name) =>
+    withFault(run.json.case, `${word} n${node} (${name})`, at);
   const fire = (/** @type {Offers["timers"][0]} */ { name, due }) =>
-    item(`Fire ${timerInWords(run.recording, name)}, ${duration(due - at)} early`, "", add("fire", name));
+    edit(`Fire ${timerInWords(run.recording, name)}, ${duration(due - at)} early`, add("fire", name));
   const later = timers.filter(({ due }) => due > at);
   const isMute = run.recording.nodes[node].client && !requests.length;
   return [
-    ...requests.map((request) => item(capitalized(request), "", add("request", request))),
+    ...requests.map((request) => edit(capitalized(request), add("request", request))),
     ...later.slice(0, MAX_TIMERS).map(fire),
     later.length > MAX_TIMERS && element("span", {}, `Not shown: ${counted(later.length - MAX_TIMERS, "later timer")}.`),
     isMute && element("span", {}, "This client cannot send a request for you."),

@@ -70,6 +70,12 @@ export function faultsInForce(text, at) {
 }
 
 /**
+ * Leaves out the ends of faults.
+ * @param {string} text a case, or a line of it
+ */
+export const withoutEnd = (text) => text.replace(/ until \S+$/gm, "");
+
+/**
  * Returns whether a line is a manual request or an early timer. These take no time.
  * @param {string} line
  */

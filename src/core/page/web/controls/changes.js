@@ -5,13 +5,14 @@ import { withCaptions } from "../run/captions.js";
 import { duration, exact, nanoseconds } from "../run/format.js";
 import { readRun } from "../run/run.js";
 import { lineInWords, withNames } from "../run/words.js";
-import { addedLines, isManual, linesOf, rebased, timedFault } from "./case.js";
+import { addedLines, isManual, linesOf, rebased, timedFault, withoutEnd } from "./case.js";
 /** @import { Request, Source } from "./source.js" */
 /** @import { Run } from "../run/run.js" */
 
 /**
  * A run, the settings that it was made with, and the case that its seed has drawn, without changes by the reader.
- * @typedef {{run: Run, settings: string[], drawn: string}} Version
+ * A run that lasts longer than its scenario also has its tasks as they stand at the end of the scenario.
+ * @typedef {{run: Run, settings: string[], drawn: string, tasksAtOwnEnd?: Run["json"]["tasks"]}} Version
  */
 
 /** A run goes on for at least this many nanoseconds, which outlasts the retries in the short runs of lessons. */
@@ -60,8 +61,7 @@ export class Changes {
 
   /** Whether the reader has left out a fault that the run had drawn. A fault that ends at another time is not left out. */
   get lacksFault() {
-    const beginnings = (/** @type {string} */ text) => text.replace(/ until \S+/g, "");
-    return addedLines(beginnings(this.current.drawn), beginnings(this.current.run.json.case)).length > 0;
+    return addedLines(withoutEnd(this.current.drawn), withoutEnd(this.current.run.json.case)).length > 0;
   }
 
   /**
@@ -119,6 +119,14 @@ export class Changes {
   }
 
   /**
+   * Returns the duration under some settings, in nanoseconds.
+   * @param {string[]} settings
+   */
+  endWith(settings) {
+    return nanoseconds(settings.find(isDuration)?.split("=")[1] ?? this.ownDuration);
+  }
+
+  /**
    * Moves the end of the run. The case stays, because a nemesis would generate other faults for another duration.
    * @param {string} value such as `"2s"`
    */
@@ -132,7 +140,7 @@ export class Changes {
   /** Returns the label and the action of a button that lets the run go on. */
   get extension() {
     const more = Math.max(MIN_EXTENSION, nanoseconds(this.ownDuration));
-    const end = nanoseconds(this.wanted.find(isDuration)?.split("=")[1] ?? this.ownDuration);
+    const end = this.endWith(this.wanted);
     return { label: `Run ${duration(more)} longer`, act: () => this.setDuration(`"${exact(end + more)}"`) };
   }
 
@@ -194,7 +202,8 @@ export class Changes {
       try {
         const run = withCaptions(readRun(await this.source.run(request)), this.versions[0].run);
         const drawn = "seed" in request ? run.json.case : this.current.drawn;
-        this.versions.push({ run, settings: request.settings, drawn });
+        const tasksAtOwnEnd = await this.tasksAtOwnEnd(run, request.settings);
+        this.versions.push({ run, settings: request.settings, drawn, tasksAtOwnEnd });
         this.pending = "";
         if (this.waiting === 1) this.wanted = request.settings;
         this.show(run, "seed" in request);
@@ -206,6 +215,17 @@ export class Changes {
     }
     this.waiting--;
     this.draw();
+  }
+
+  /**
+   * If a run with tasks was made longer, grades it at the duration of its scenario.
+   * @param {Run} run
+   * @param {string[]} settings
+   */
+  async tasksAtOwnEnd({ json }, settings) {
+    const isLonger = this.endWith(settings) > this.endWith([]);
+    if (!isLonger || !json.tasks?.length) return undefined;
+    return (await this.source?.run({ settings: settings.filter((setting) => !isDuration(setting)), case: json.case }))?.tasks;
   }
 
   /** Goes back by a number of versions, or forgets a change that was not run. */

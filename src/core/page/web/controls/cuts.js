@@ -1,18 +1,20 @@
 // The part of a node's menu that cuts links and heals them.
 
 import { faultsInForce, withFault, withRepair } from "./case.js";
-import { button, element } from "../view/dom.js";
+import { button, element, fill } from "../view/dom.js";
 import { faultOfCase } from "../run/faults.js";
 import { faultInWords } from "../run/words.js";
 /** @import { Target } from "./actions.js" */
 
 /**
+ * Returns the case with a partition between two sides.
+ * @param {Target} target
  * @param {number[]} one
  * @param {number[]} other
  */
-function partitionOf(one, other) {
+function withCut({ run, at }, one, other) {
   const side = (/** @type {number[]} */ nodes) => `{${nodes.map((node) => `n${node}`).join(" ")}}`;
-  return `partition ${side(one)} | ${side(other)}`;
+  return withFault(run.json.case, `partition ${side(one)} | ${side(other)}`, at);
 }
 
 /**
@@ -20,7 +22,7 @@ function partitionOf(one, other) {
  * @param {Target} target
  */
 export function cutItems(target) {
-  const { run, node, at, edit, item, turnTo } = target;
+  const { run, node, at, edit, turnTo } = target;
   const others = [...run.recording.nodes.keys()].filter((other) => other !== node);
   const cuts = [...new Set(faultsInForce(run.json.case, at))].flatMap((text) => {
     const fault = faultOfCase(text);
@@ -28,11 +30,11 @@ export function cutItems(target) {
     const isolates = !fault.oneWay && fault.sides.some((side) => String(side) === String(others));
     return [{ text, isolates, label: isolates ? "Reconnect it" : `Heal: ${faultInWords(run, fault)}` }];
   });
-  const heals = cuts.map(({ text, label }) => item(label, "", () => edit(withRepair(run.json.case, text, at))));
+  const heals = cuts.map(({ text, label }) => edit(label, withRepair(run.json.case, text, at)));
   if (!others.length || cuts.some(({ isolates }) => isolates)) return heals;
 
   return [
-    item("Cut it off", "Cut its links to all other nodes", () => cutBetween(target, [node], others)),
+    edit("Cut it off", withCut(target, [node], others), "Cut its links to all other nodes"),
     others.length > 1 && button("Cut one link…", () => turnTo(linkChoice(target, others))),
     others.length > 1 && button("Choose two sides…", () => turnTo(sideChoice(target, others))),
     ...heals,
@@ -41,24 +43,15 @@ export function cutItems(target) {
 
 /**
  * @param {Target} target
- * @param {number[]} one
- * @param {number[]} other
- */
-function cutBetween({ run, at, edit }, one, other) {
-  edit(withFault(run.json.case, partitionOf(one, other), at));
-}
-
-/**
- * @param {Target} target
  * @param {number[]} others
  */
 function linkChoice(target, others) {
-  const { run, node, item } = target;
+  const { run, node, edit } = target;
   return element(
     "fieldset",
     { class: "acts" },
     element("legend", {}, "Cut its link, in both directions, to:"),
-    ...others.map((other) => item(run.recording.nodes[other].name, "", () => cutBetween(target, [node], [other]))),
+    ...others.map((other) => edit(run.recording.nodes[other].name, withCut(target, [node], [other]))),
   );
 }
 
@@ -67,16 +60,17 @@ function linkChoice(target, others) {
  * @param {number[]} others
  */
 function sideChoice(target, others) {
-  const { run, node, item } = target;
+  const { run, node, edit } = target;
   const boxes = others.map(() => element("input", { type: "checkbox" }));
   const far = () => others.filter((_, place) => !boxes[place].checked);
   const near = () => [node, ...others.filter((_, place) => boxes[place].checked)].sort((a, b) => a - b);
-  const split = item("Split the network", "", () => cutBetween(target, near(), far()));
+  const split = () => Object.assign(edit("Split the network", withCut(target, near(), far())), { disabled: !far().length });
+  const last = element("div", {}, split());
   return element(
     "fieldset",
-    { class: "acts", onchange: () => (split.disabled = !far().length) },
+    { class: "acts", onchange: () => fill(last, split()) },
     element("legend", {}, "Choose the nodes on its side. Leave at least one for the other side."),
     ...others.map((other, place) => element("label", {}, boxes[place], run.recording.nodes[other].name)),
-    element("div", {}, split),
+    last,
   );
 }

@@ -4,7 +4,7 @@ import { addressOf } from "../run/messages.js";
 import { offerItems, processItems, timeOfAction } from "./actions.js";
 import { withEdit } from "./case.js";
 import { cutItems } from "./cuts.js";
-import { button, element, fill } from "../view/dom.js";
+import { button, byId, element, fill } from "../view/dom.js";
 import { duration, moment } from "../run/format.js";
 import { changed, atStep, following } from "../view/view.js";
 import { messageLabel, whyLost, withNames } from "../run/words.js";
@@ -12,6 +12,7 @@ import { messageLabel, whyLost, withNames } from "../run/words.js";
 /** @import { Changes } from "./changes.js" */
 /** @import { Child } from "../view/dom.js" */
 /** @import { Change } from "./legend.js" */
+/** @import { Tasks } from "./tasks.js" */
 /** @import { View } from "../view/view.js" */
 
 /**
@@ -22,23 +23,36 @@ import { messageLabel, whyLost, withNames } from "../run/words.js";
  * @property {(view: View, node: number, beside: HTMLElement) => void} node
  */
 
+/** Returns whether the menu is a sheet at the bottom of the screen, as in `style.css`. */
+const isSheet = () => matchMedia("(max-width: 500px)").matches;
+
 /**
  * @param {HTMLElement} parent an element with the attribute `popover`
  * @param {Change} change
  * @param {Changes} changes
+ * @param {Tasks} tasks
  * @param {string} lab the command that serves this scenario
  * @returns {Menu}
  */
-export function createMenu(parent, change, changes, lab) {
-  const edit = (/** @type {string} */ text) => changes.edit(text);
+export function createMenu(parent, change, changes, tasks, lab) {
+  // On a phone, the page scrolls to show the diagram above the menu, and back when it closes.
+  let scrolled = 0;
+  parent.addEventListener("beforetoggle", ({ newState }) => {
+    if (newState === "open") scrolled = scrollY;
+    else if (isSheet()) scrollTo(0, scrolled);
+  });
   /**
    * @param {number} x
    * @param {number} y
    * @param {Child[]} children
    */
   const open = (x, y, ...children) => {
-    fill(parent, ...children);
+    // The key comes last, so that no button moves if only a late offer needs it.
+    const key = element("p", { id: "forbidden" }, "Crossed out: you can try it, but the task does not allow it.");
+    fill(parent, ...children, key);
     parent.showPopover();
+    if (isSheet()) scrollBy(0, byId("stage").getBoundingClientRect().top);
+
     const { offsetWidth, offsetHeight } = parent;
     parent.style.left = `${Math.max(8, Math.min(x, innerWidth - offsetWidth - 8))}px`;
     parent.style.top = `${y + offsetHeight + 8 > innerHeight ? Math.max(8, y - offsetHeight - 24) : y}px`;
@@ -58,11 +72,17 @@ export function createMenu(parent, change, changes, lab) {
       },
       { title },
     );
+  /** @type {Target["edit"]} */
+  const edit = (label, text, title = "") => {
+    const created = item(label, title, () => changes.edit(text));
+    if (!tasks.allows(text)) created.setAttribute("aria-describedby", "forbidden");
+    return created;
+  };
   /** @param {() => Child[]} edits */
   const ifChangeable = (edits) =>
     changes.source
       ? edits()
-      : [element("p", {}, "This page is a recording. For one that you can change, run ", element("code", {}, `${lab} --out DIR`))];
+      : [element("p", {}, "This page is a recording. To change the run, start ", element("code", {}, lab))];
   /**
    * Returns the requests and timers of a node. They come last, since the source takes a moment to find them.
    * @param {Target} target
@@ -90,8 +110,7 @@ export function createMenu(parent, change, changes, lab) {
       const took = arrived[message] - sent[message];
       const address = addressOf(recording, messages, message);
       const kind = kinds.all[kinds.ofMessage[message]].name;
-      const alter = (/** @type {string} */ word, /** @type {number} */ delay) => () =>
-        edit(withEdit(json.case, word, address, kind, word === "drop" ? undefined : delay));
+      const alter = (/** @type {string} */ word, delay = 0) => withEdit(json.case, word, address, kind, delay || undefined);
       const fate = isLost[message]
         ? `is lost: ${whyLost(run, message)}`
         : end[message] < 0
@@ -120,10 +139,10 @@ export function createMenu(parent, change, changes, lab) {
             "div",
             { class: "acts edits" },
             element("span", {}, "Change the run:"),
-            !isLost[message] && item("Drop it", "The network drops the message", alter("drop", 0)),
-            item("Delay it", "It takes three times as long", alter("delay", Math.max(1e6, took * 3))),
-            item("Duplicate it", "A second copy arrives later", alter("duplicate", Math.max(1e6, took * 2))),
-            item("Hold it", "It does not arrive before the end", alter("delay", recording.end - sent[message] + 1e9)),
+            !isLost[message] && edit("Drop it", alter("drop"), "The network drops the message"),
+            edit("Delay it", alter("delay", Math.max(1e6, took * 3)), "It takes three times as long"),
+            edit("Duplicate it", alter("duplicate", Math.max(1e6, took * 2)), "A second copy arrives later"),
+            edit("Hold it", alter("delay", recording.end - sent[message] + 1e9), "It does not arrive before the end"),
           ),
         ]),
       );
@@ -147,7 +166,7 @@ export function createMenu(parent, change, changes, lab) {
       const { left, bottom } = beside.getBoundingClientRect();
       const title = element("h3", {}, run.recording.nodes[node].name, !run.json.hidesIds && element("small", {}, `n${node}`));
       const turnTo = (/** @type {Child[]} */ ...children) => open(left, bottom + 4, title, ...children);
-      const target = { run, node, at, edit, item, turnTo };
+      const target = { run, node, at, edit, turnTo };
       const hide = (/** @type {Set<number>} */ hidden) => change((it) => changed(it, { hidden }));
       turnTo(
         element(
@@ -164,9 +183,9 @@ export function createMenu(parent, change, changes, lab) {
             { class: "acts edits" },
             element("span", {}, `Change the run at ${moment(at, run.unit)}:`),
             ...processItems(target),
+            ...cutItems(target),
             item(changes.extension.label, "Let the whole run go on", changes.extension.act),
           ),
-          element("div", { class: "acts" }, ...cutItems(target)),
           offersOf(target),
         ]),
       );

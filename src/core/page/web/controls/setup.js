@@ -1,7 +1,7 @@
 // The panel for changing the inputs of a run: parameters, the seed, faults and edits.
 
 import { button, copyButton, element, fill } from "../view/dom.js";
-import { isManual, linesOf } from "./case.js";
+import { isManual, linesOf, withoutEnd } from "./case.js";
 import { exact, nanoseconds } from "../run/format.js";
 import { createControls } from "./values.js";
 import { lineInWords, withNames } from "../run/words.js";
@@ -71,7 +71,6 @@ function parameterRow(changes, parameter) {
 function drawLines(parent, changes) {
   const { run, drawn } = changes.current;
   const { json, unit } = run;
-  const withoutEnd = (/** @type {string} */ line) => line.replace(/ until \S+$/, "");
   const lines = linesOf(json.case).slice(1);
   const left = linesOf(drawn)
     .slice(1)

@@ -1,13 +1,17 @@
 // Tasks: what the reader can try to reach by changing the run. The simulator says whether a run reaches it.
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
-import { counted } from "../run/format.js";
+import { addedLines, linesOf, timedFault, withoutEnd } from "./case.js";
+import { faultOfCase } from "../run/faults.js";
+import { counted, duration } from "../run/format.js";
 /** @import { Changes } from "./changes.js" */
 
 /**
  * A task as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} Task
- * @property {string} text A second line names the controls that may change.
+ * @property {string} text
+ * @property {string[] | null} controls those that a solution may use, or null for all
+ * @property {number[]} faultable the nodes whose faults are among them
  * @property {string[]} hints
  * @property {string[]} solution
  * @property {number | null} most the largest number of changes that solves it
@@ -65,15 +69,36 @@ export class Tasks {
     return `&${parts}`;
   }
 
+  /**
+   * Returns whether the open task, if there is one, allows the step from the current case to another.
+   * @param {string} text
+   */
+  allows(text) {
+    const { run, drawn } = this.changes.current;
+    const task = run.json.tasks?.[this.place];
+    return !task || addedLines(text, run.json.case).every((line) => allowsLine(task, line, drawn));
+  }
+
+  /**
+   * Returns the grade of the open task. Watching for longer is no change, unless the task allows it and needs it.
+   * @param {Task} task as it stands at the end of the run
+   */
+  graded(task) {
+    const { changes } = this;
+    const early = changes.current.tasksAtOwnEnd?.[this.place];
+    const mayLast = task.controls?.includes("duration") ?? true;
+    if (!early || (mayLast && !early.reached)) return { task, count: changes.count, scope: "" };
+    return { task: early, count: changes.count - 1, scope: `The task counts the first ${duration(changes.endWith([]))}.` };
+  }
+
   draw() {
     const { changes, parent } = this;
     const tasks = changes.source ? (changes.current?.run.json.tasks ?? []) : [];
-    const task = tasks[this.place];
-    parent.hidden = !task;
-    if (!task) return;
-    const { count } = changes;
-    const [goal, ...rest] = task.text.split("\n");
-    const controls = rest.join(" ");
+    parent.hidden = !tasks[this.place];
+    if (parent.hidden) return;
+
+    const { task, count, scope } = this.graded(tasks[this.place]);
+    const rules = [task.controls && `You may change: ${task.controls.join(", ")}`, scope].filter(Boolean).join(". ");
     const isReached = task.reached && count > 0;
     // A solution only adds to the faults of the scenario, so to leave one out evades the task.
     const isEvaded = task.solution.length > 0 && changes.lacksFault;
@@ -115,7 +140,7 @@ export class Tasks {
             }),
           ),
         ),
-        element("div", {}, element("strong", {}, goal), " ", status, controls && element("small", {}, controls)),
+        element("div", {}, element("strong", {}, task.text), " ", status, rules && element("small", {}, rules)),
         isSolved || this.isHandedIn
           ? this.expected && element("span", {}, "Expected: ", element("q", {}, this.expected))
           : expectation,
@@ -135,4 +160,25 @@ export class Tasks {
       ),
     );
   }
+}
+
+/**
+ * Returns whether a task allows a new line of a case. This only marks menus: `src/scenario/page/controls.rs` grades by the same rules.
+ * @param {Task} task
+ * @param {string} line
+ * @param {string} drawn the case without the reader's changes
+ */
+function allowsLine({ controls, faultable }, line, drawn) {
+  if (!controls) return true;
+  const timed = timedFault(line);
+  if (!timed) return controls.includes("single messages");
+  if (linesOf(withoutEnd(drawn)).includes(withoutEnd(line))) return controls.includes("fault durations");
+
+  const { kind, sides = [] } = faultOfCase(timed.fault) ?? {};
+  if (kind === "request") return controls.includes("manual requests");
+  if (kind === "fire") return controls.includes("early timers");
+
+  // A cut belongs to its smaller side.
+  const fewest = Math.min(...sides.map((side) => side.length));
+  return sides.some((side) => side.length === fewest && side.every((node) => faultable.includes(node)));
 }
