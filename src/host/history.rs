@@ -58,12 +58,23 @@ impl Debug for ClientEvent {
 
 /// Returns the event of a line, with its process on the node, and its outcome unless it begins an operation.
 ///
-/// A line that looks like an event but is none becomes the beginning of a malformed operation, so that the check names it.
-pub(crate) fn event(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
-    let is_meant = line.starts_with('{') && line.contains("\"type\"");
+/// A line that looks like an event but is none becomes the beginning of a malformed operation, so that the check names it. Logs in
+/// JSON have a `type`, too, so it takes more to look like one, above all on a node that has printed no event yet.
+pub(crate) fn event(line: &str, has_history: bool) -> Option<(u64, Option<Outcome>, ClientEvent)> {
+    if !line.starts_with('{') || !line.contains("\"type\"") {
+        return None;
+    }
+
+    let is_meant = || match serde_json::from_str::<serde_json::Value>(line) {
+        Ok(object) if has_history => {
+            object.get("f").is_some() || ["invoke", "ok", "fail"].iter().any(|it| object["type"] == *it)
+        }
+        Ok(object) => object.get("f").is_some() && near_miss(line).is_some(),
+        Err(_) => has_history || near_miss(line).is_some(),
+    };
     let wrong =
         || ClientEvent { f: line.to_string(), value: "null".to_string(), malformed: Some(line.into()) };
-    is_meant.then(|| parse(line).unwrap_or_else(|| (u64::MAX, None, wrong())))
+    parse(line).or_else(|| is_meant().then(|| (u64::MAX, None, wrong())))
 }
 
 /// Returns the flaw of a line that is no [`event`], but has the words of one.

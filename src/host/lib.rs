@@ -12,6 +12,7 @@
 //! | `notes.rs` | the lines that a host adds to the trace |
 //! | `names.rs` | the addresses and names of the nodes |
 //! | `restart.rs` | restart policies |
+//! | `signal.rs` | the names of signals |
 //! | `startup.rs` | the order of starts, and readiness |
 //! | `shaper.rs` | the queues of throttled links |
 //! | `packet.rs` | the packets that hosts send each other |
@@ -27,6 +28,8 @@
 
 #![warn(missing_debug_implementations)]
 
+#[doc(hidden)]
+pub mod colors;
 mod ending;
 pub mod harness;
 mod history;
@@ -41,6 +44,7 @@ mod operations;
 mod packet;
 mod restart;
 mod shaper;
+mod signal;
 mod startup;
 mod streams;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
@@ -53,11 +57,13 @@ pub use names::{AddressBook, Identity, address};
 pub use netsplit_linux::internal::cancel;
 pub use node::{Host, Line, Runs};
 #[doc(hidden)]
-pub use node::{checks, last_lines};
+pub use node::{checks, last_lines, no_dependency_fails};
 pub use notes::DISCARDED;
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
-pub use startup::{Probe, Ready, Stage, Startup};
+#[doc(hidden)]
+pub use signal::Signal;
+pub use startup::{Health, Probe, Ready, Stage, Startup};
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use tcp::{TcpListener, TcpStream};
 

@@ -7,7 +7,7 @@ use netsplit::client::RequestId;
 use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
 use netsplit::simulation::programs::{Contact, Reach};
 use netsplit::time::Time;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The fact that a derived operation has failed.
 #[derive(Clone, Debug, Hash)]
@@ -22,13 +22,24 @@ pub(crate) struct Operations {
     /// The node has printed an event, so its traffic no longer counts.
     prints: bool,
     /// One of those events was well-formed, so they are not just a log in JSON.
-    has_history: bool,
+    pub(crate) has_history: bool,
+    probes: Probes,
     reach: Reach,
     count: u64,
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
     printed: BTreeMap<u64, u64>,
     derived: BTreeMap<Id, u64>,
+    /// Those of them that no longer count.
+    withdrawn: BTreeSet<u64>,
     pub(crate) last_success: Option<Time>,
+}
+
+/// Keepalives and bare connections are the operations of a client only if it has no others, like `redis-cli ping` or `nc -z`.
+#[derive(Clone, Debug, Default)]
+struct Probes {
+    has_requests: bool,
+    /// The numbers of those that count so far.
+    counted: Vec<u64>,
 }
 
 impl Operations {
@@ -101,22 +112,50 @@ impl Operations {
     /// Records an event of the traffic. Its value is no [`ClientEvent`], which keeps it out of histories, and it is minor, because the
     /// shrinker cannot remove it.
     pub(crate) fn record_derived(&mut self, event: Derived, ctx: &mut Context<impl Process>) {
+        ctx.report_fact(event.clone());
         match event {
             Derived::Served if !self.prints => self.last_success = Some(ctx.true_time()),
+            Derived::Alive if !self.prints && !self.probes.has_requests => {
+                self.last_success = Some(ctx.true_time());
+                self.advance(&Contact::new(Reach::Answered, ""), ctx);
+            }
             Derived::Invoke(id, text) if self.derives && !self.prints => {
                 self.count += 1;
                 self.derived.insert(id, self.count);
                 ctx.invoke(self.count, Label::minor(text));
             }
+            Derived::Request(..) if !self.prints && !self.probes.has_requests => self.forget_probes(ctx),
+            Derived::Probe(id) if self.probes.has_requests => self.mark(id, Mark::Withdrawn, ctx),
+            Derived::Probe(id) => self.probes.counted.extend(self.derived.get(&id)),
+            Derived::Mark(id, mark) => self.mark(id, mark, ctx),
             Derived::Respond(id, is_ok, response) => {
                 let Some(operation) = self.derived.remove(&id) else { return };
                 let outcome = if is_ok { Outcome::Ok } else { Outcome::Failed };
                 ctx.respond(operation, outcome, Label::minor(response.to_string()));
-                if !is_ok {
+                if !self.withdrawn.remove(&operation) && !is_ok {
                     ctx.report_fact(FailedRequest { reason: response.text });
                 }
             }
-            Derived::Served | Derived::Invoke(..) => {}
+            _ => {}
+        }
+    }
+
+    fn mark(&mut self, id: Id, mark: Mark, ctx: &mut Context<impl Process>) {
+        let Some(&operation) = self.derived.get(&id) else { return };
+        ctx.mark(RequestId { client: ctx.id(), operation }, mark);
+        if mark == Mark::Withdrawn {
+            self.withdrawn.insert(operation);
+        }
+    }
+
+    /// Takes back all that probes have shown, at the first request.
+    fn forget_probes(&mut self, ctx: &mut Context<impl Process>) {
+        self.probes.has_requests = true;
+        (self.last_success, self.reach) = (None, self.reach.min(Reach::Connecting));
+
+        // The latest operation is the cheapest to withdraw.
+        for operation in self.probes.counted.drain(..).rev() {
+            ctx.mark(RequestId { client: ctx.id(), operation }, Mark::Withdrawn);
         }
     }
 }

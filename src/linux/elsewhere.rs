@@ -19,6 +19,10 @@ impl Machine {
 
     pub fn abort_endless_loops(&mut self) {}
 
+    pub fn buffering(&self) -> Vec<String> {
+        match *self {}
+    }
+
     pub fn export_files(&self, _: &Path) -> io::Result<Vec<String>> {
         match *self {}
     }

@@ -44,6 +44,11 @@ impl Machine {
         self.aborts_loops = true;
     }
 
+    /// Returns the programs of the last boot that may hold output in a buffer, or were killed with it.
+    pub fn buffering(&self) -> Vec<String> {
+        self.kernel.as_ref().map(|kernel| kernel.lock().buffers.programs()).unwrap_or_default()
+    }
+
     /// Copies the files that programs have created or changed to a new directory, and describes those that it leaves out. Call this
     /// last, after [`Running`] is dropped: the disk forgets which changes are unsynced.
     ///

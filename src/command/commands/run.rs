@@ -374,6 +374,15 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics) {
     say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(processing));
     say_under("waiting", longest_waits(metrics));
 
+    if metrics.is_estimated() {
+        say_under(
+            "available",
+            ["not measured: the traffic is not decoded; see `netsplit guide traffic`".to_string()],
+        );
+        let estimates =
+            availability(scenario, &measures).into_iter().map(|line| format!("{line} (estimate)"));
+        return say_under("answered", estimates);
+    }
     say_under("available", availability(scenario, &measures));
     say_under(
         "by side",

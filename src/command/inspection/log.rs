@@ -5,6 +5,7 @@ use netsplit::fault::Fault;
 use netsplit::node::{Names, NodeId};
 use netsplit::time::Time;
 use netsplit::world::World;
+use netsplit_host::colors::without_colors;
 use netsplit_host::inspection::Turn;
 use std::collections::BTreeMap;
 
@@ -89,17 +90,4 @@ impl Log {
         let lines = self.lines.iter().filter(|(of, _)| of.is_none_or(|of| of == node));
         lines.map(|(_, line)| format!("{}\n", printable(line))).collect()
     }
-}
-
-/// Removes the sequences that set colors. Other control characters are escaped when a line is printed.
-fn without_colors(text: &str) -> String {
-    let mut pieces = text.split("\x1b[");
-    let mut plain = pieces.next().unwrap_or_default().to_string();
-    for piece in pieces {
-        match piece.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
-            Some(rest) => plain += rest,
-            None => plain.extend(["\x1b[", piece]),
-        }
-    }
-    plain
 }

@@ -176,6 +176,12 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
     host = harness::with_templates(host, node);
     host = node.exit_status.into_iter().fold(host, Host::expect_exit_status);
+    if let Some(signal) = &node.stop_signal {
+        host = host.stop_signal(signal.parse().map_err(anyhow::Error::msg)?);
+    }
+    if node.never_prints.is_some() || node.prints.is_some() || node.history.is_some() {
+        host = host.with_checked_output();
+    }
     if node.may_fail {
         host = host.may_fail();
     }
@@ -241,6 +247,7 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
 
 fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
     let mut properties = vec![checks::no_program_fails()];
+    properties.extend(readiness::no_dependency_fails(&nodes));
     properties.extend(of_harness);
     for (role, node) in nodes {
         let role = role.to_string();

@@ -5,6 +5,7 @@ use netsplit::property::{Property, When};
 use netsplit::time::Time;
 use netsplit::world::Checkpoint;
 use netsplit_host::Host;
+use netsplit_host::colors::{shows, without_colors};
 use std::collections::BTreeMap;
 
 /// Returns the property that no node of `role` prints a line that contains `text`, finished or not.
@@ -22,8 +23,8 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
             };
             let first = read.insert(node, host.lines().len()).unwrap_or(0);
             let lines = host.lines().iter().skip(first).map(|line| line.text.as_str());
-            if let Some(line) = lines.chain(host.unfinished_lines()).find(|line| line.contains(&text)) {
-                return Err((node, format!("{} printed: {line}", world.name(node))));
+            if let Some(line) = lines.chain(host.unfinished_lines()).find(|line| shows(line, &text)) {
+                return Err((node, format!("{} printed: {}", world.name(node), without_colors(line))));
             }
         }
         Ok(())
@@ -48,7 +49,7 @@ pub(super) fn prints(role: String, text: String) -> Property<'static> {
                     Err(format!("{name} last printed it at {at}, before the last fault began at {fault}"))
                 }
                 (Some(_), ..) => Ok(()),
-                (None, ..) if host.unfinished_lines().any(|line| line.contains(&text)) => {
+                (None, ..) if host.unfinished_lines().any(|line| shows(line, &text)) => {
                     Err(format!("{name} printed it without a newline"))
                 }
                 (None, _, Some(restart)) => {
@@ -73,7 +74,7 @@ impl Search {
     /// Reads the new lines, and returns the true time of the latest line that contains `text`.
     fn latest(&mut self, host: &Host, text: &str) -> Option<Time> {
         let first = std::mem::replace(&mut self.read, host.lines().len());
-        let found = host.lines().iter().skip(first).rfind(|line| line.text.contains(text));
+        let found = host.lines().iter().skip(first).rfind(|line| shows(&line.text, text));
         self.latest = found.map(|line| line.true_time).or(self.latest);
         self.latest
     }

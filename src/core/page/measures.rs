@@ -16,6 +16,7 @@ pub(super) fn write(json: &mut Json, metrics: &Metrics) {
     json.object(&[
         ("invoked", &|json| json.plain(whole.invoked)),
         ("availability", &|json| or_null(json, whole.availability())),
+        ("isEstimated", &|json| json.plain(metrics.is_estimated())),
         ("isOfTime", &|json| json.plain(whole.closed_loops > 0)),
         ("refused", &|json| json.plain(whole.refused.part)),
         ("outage", &|json| json.plain(nanoseconds_of(whole.longest_outage))),

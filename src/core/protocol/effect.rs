@@ -45,6 +45,10 @@ pub enum Mark {
     Queued,
     /// A consumer has finished a [queued](Mark::Queued) operation. The first such mark counts.
     Processed,
+    /// The operation is a guess, as for encrypted traffic. Measures that include it are labelled as estimates.
+    Estimated,
+    /// It has turned out to be no operation of its own, such as a statement of a transaction. Measures leave it out.
+    Withdrawn,
 }
 
 impl Mark {
@@ -66,6 +70,8 @@ pub enum Caveat {
     MayDiffer,
     /// A process wrote a record for a check, such as an assertion, that cannot be read. It may have been a violation.
     Unreadable,
+    /// A check may have missed something that a process did, such as output that is still in a buffer.
+    NotChecked,
 }
 
 impl fmt::Display for Caveat {
@@ -74,6 +80,7 @@ impl fmt::Display for Caveat {
             Caveat::NotSimulated => "not simulated",
             Caveat::MayDiffer => "may differ between runs or machines",
             Caveat::Unreadable => "unreadable",
+            Caveat::NotChecked => "not checked",
         })
     }
 }

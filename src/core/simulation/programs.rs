@@ -1,13 +1,13 @@
 //! The hook by which real programs bring their checks and their account of a failure into any simulation that has one.
 
-use super::{Checks, Engine};
+use super::{Caveats, Checks, Engine};
 use crate::base::node::NodeId;
 use crate::judging::assertions::Assertions;
 use crate::judging::judge::Checked;
 use crate::judging::property::Property;
 use crate::observe::record::Observer;
 use crate::page::Entry;
-use crate::protocol::process::Style;
+use crate::protocol::process::{Caveat, Style};
 use crate::world::World;
 use std::any::Any;
 
@@ -17,6 +17,8 @@ pub struct Programs {
     pub checks: fn(&World) -> Vec<Property<'static>>,
     /// Returns the assertions that programs have reported so far.
     pub assertions: fn(&World) -> Assertions,
+    /// Returns what the checks would miss if the run ended now, for each node.
+    pub not_checked: fn(&World) -> Vec<(NodeId, String)>,
     /// Returns the observer that an account needs, or `None` if a diagram suits these nodes better.
     pub observer: fn(&World) -> Option<Box<dyn Observer>>,
     /// Returns the account of a violation, in the order of time.
@@ -83,6 +85,15 @@ impl Engine {
     #[doc(hidden)]
     pub fn assertions(&self) -> Assertions {
         Programs::of(self.world()).map(|programs| (programs.assertions)(self.world())).unwrap_or_default()
+    }
+
+    /// Returns the caveats of a run that ends now.
+    pub(crate) fn final_caveats(&self) -> Caveats {
+        let (world, mut caveats) = (self.world(), self.caveats().clone());
+        for (node, what) in Programs::of(world).map(|it| (it.not_checked)(world)).unwrap_or_default() {
+            caveats.add(Caveat::NotChecked, what, world.name(node));
+        }
+        caveats
     }
 
     /// Returns the checks of the parts, followed by the default checks of programs.

@@ -1,13 +1,16 @@
 //! A host as a node of the simulation: its state, its starts, and its handlers.
 
 mod account;
+mod buffered;
 #[doc(hidden)]
 pub mod checks;
+mod health;
 mod options;
 mod seen;
 mod turn;
 
 pub use account::last_lines;
+pub use health::no_dependency_fails;
 pub use seen::Line;
 
 use crate::harness::Member;
@@ -18,6 +21,7 @@ use crate::operations::Operations;
 use crate::packet::{Content, Packet, Segment};
 use crate::restart::Supervisor;
 use crate::shaper::Shaper;
+use crate::signal::Signal;
 use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
@@ -33,8 +37,6 @@ use std::process::Termination;
 use std::sync::Arc;
 use std::time::Duration;
 
-const SIGTERM: i32 = 15;
-
 /// A node that runs an unchanged program.
 pub struct Host {
     program: Arc<Program>,
@@ -48,10 +50,12 @@ pub struct Host {
     /// Its part in a harness of assertions and test commands.
     member: Option<Member>,
     aborts_loops: bool,
+    is_output_checked: bool,
     may_fail: bool,
     expected_status: Option<i32>,
     book: Arc<AddressBook>,
     supervisor: Supervisor,
+    stop_signal: Signal,
     seen: Seen,
     wire: Wire,
     operations: Operations,
@@ -95,10 +99,12 @@ impl Host {
             streams: None,
             member: None,
             aborts_loops: false,
+            is_output_checked: false,
             may_fail: false,
             expected_status: None,
             book: Arc::default(),
             supervisor: Supervisor::default(),
+            stop_signal: Signal::TERM,
             seen: Seen::default(),
             wire: Wire::default(),
             operations: Operations::default(),
@@ -127,6 +133,7 @@ impl Host {
             return ctx.set_timer(Runs, POLL);
         }
         let restarted = self.machine.is_some().then(|| ctx.true_time());
+        self.report_lost_buffers(ctx);
         if self.wipes != ctx.wipes() {
             (self.machine, self.wipes) = (None, ctx.wipes());
         }
@@ -238,7 +245,7 @@ impl Process for Host {
         match notice {
             Notice::Terminate if self.seen.ended.is_none() => {
                 self.seen.is_terminated = true;
-                self.turn(Event::Signal { process: None, signal: SIGTERM }, ctx);
+                self.turn(Event::Signal { process: None, signal: self.stop_signal.0 }, ctx);
             }
             Notice::Reset => self.turn(Event::Reset, ctx),
             Notice::Bandwidth { to, bytes_per_second } => {
@@ -270,6 +277,7 @@ impl Process for Host {
         Style::Program(&Programs {
             checks: checks::defaults,
             assertions: checks::assertions,
+            not_checked: buffered::remaining,
             observer: account::observer,
             account: account::account,
             is_cancelled,
@@ -292,10 +300,12 @@ impl Clone for Host {
             streams: self.streams.clone(),
             member: self.member.clone(),
             aborts_loops: self.aborts_loops,
+            is_output_checked: self.is_output_checked,
             may_fail: self.may_fail,
             expected_status: self.expected_status,
             book: self.book.clone(),
             supervisor: self.supervisor.clone(),
+            stop_signal: self.stop_signal,
             seen: self.seen.clone(),
             wire: Wire::default(),
             operations: self.operations.clone(),

@@ -1,6 +1,7 @@
 //! The output and the state of a program, for checks and reports.
 
 use super::Host;
+use crate::colors::shows;
 use crate::ending::{describe, describe_loop};
 use crate::harness::Harness;
 use crate::inspection::Snapshot;
@@ -23,7 +24,7 @@ pub(super) struct Seen {
     /// The limit on computing that it has exceeded, and the true time of that turn.
     pub(super) overrun: Option<(Overrun, Time)>,
     pub(super) guesses: u64,
-    /// It has got `SIGTERM` from a fault.
+    /// It has got its stop signal from a fault.
     pub(super) is_terminated: bool,
 }
 
@@ -55,7 +56,7 @@ impl Host {
     /// Returns whether the program has printed a line that contains `text`, finished or not.
     pub fn has_printed(&self, text: &str) -> bool {
         let lines = self.seen.lines.iter().map(|line| line.text.as_str());
-        lines.chain(self.unfinished_lines()).any(|line| line.contains(text))
+        lines.chain(self.unfinished_lines()).any(|line| shows(line, text))
     }
 
     /// Returns the true time at which the program last restarted, or `None` if it never has.

@@ -1,6 +1,6 @@
 //! A turn of a host: gives an event to its kernel, and passes on what the programs print and send.
 
-use super::{Host, Line, Runs, SIGTERM};
+use super::{Host, Line, Runs};
 use crate::message::receiver;
 use crate::notes::{Note, Printed};
 use crate::packet::Packet;
@@ -101,10 +101,9 @@ impl Host {
         if let Some(status) = exit_status {
             Note::Exits(status).record(ctx);
         }
-        // Any way of obeying SIGTERM is a part of the fault. Another fatal signal is not.
-        if let Some(status) =
-            exit_status.filter(|status| !self.seen.is_terminated || *status > 128 && *status != 128 + SIGTERM)
-        {
+        // Any way of obeying the stop signal is a part of the fault. Another fatal signal is not.
+        let obeys = |status: i32| status <= 128 || status == 128 + self.stop_signal.0;
+        if let Some(status) = exit_status.filter(|status| !self.seen.is_terminated || !obeys(*status)) {
             self.seen.ended = Some(status);
             self.supervisor.exited(status, now);
         }
@@ -133,7 +132,7 @@ impl Host {
     }
 
     fn record_line(&mut self, line: &str, is_error: bool, ctx: &mut Context<Self>) {
-        if let Some(event) = history::event(line).filter(|_| !is_error) {
+        if let Some(event) = history::event(line, self.operations.has_history).filter(|_| !is_error) {
             return self.operations.record_printed(event, ctx);
         }
 

@@ -33,7 +33,7 @@ impl Attempt {
                 let is_connected = self.contact.reach >= Reach::Connected;
                 self.reach(if is_connected { Reach::Failed } else { Reach::NotConnected }, &response.text);
             }
-            Derived::Respond(..) | Derived::Invoke(..) => {}
+            _ => {}
         }
     }
 

@@ -6,6 +6,7 @@ use super::label::Label;
 use super::postgres::{self, Postgres};
 use super::resp::{self, Resp};
 use super::text::{KEPT, first_line, size};
+use netsplit::process::Mark;
 
 /// A connection with more unanswered requests is no longer decoded.
 const MAX_WAITING: usize = 1 << 20;
@@ -92,8 +93,17 @@ impl Decoder {
         };
         match from {
             Side::Client if dialogue.is_waiting() || matches!(self, Decoder::Upgraded) => {}
-            Side::Client => dialogue.request(&text, if is_handshake { Role::Setup } else { Role::Operation }),
-            Side::Server => (0..dialogue.waiting()).for_each(|_| dialogue.respond(&text, true)),
+            Side::Client => {
+                dialogue.request(&text, if is_handshake { Role::Setup } else { Role::Operation });
+                // The protocol may have no responses.
+                dialogue.mark(Mark::Estimated);
+            }
+            Side::Server => {
+                while dialogue.is_waiting() {
+                    dialogue.mark(Mark::Estimated);
+                    dialogue.respond(&text, true);
+                }
+            }
         }
         dialogue.show(if is_handshake { Label::minor(text) } else { Label::new(text) });
     }

@@ -4,6 +4,8 @@
 //! has operations that fail at the right time, and the latency of `curl` includes its handshakes.
 
 use super::label::{Label, Topic};
+use super::transaction::{Open, Transaction};
+use netsplit::process::Mark;
 use netsplit::record::is_minor;
 use std::collections::VecDeque;
 use std::fmt;
@@ -31,20 +33,33 @@ pub(super) enum Role {
     Setup,
     /// It waits for others, as `BLPOP` does, so its duration is no latency.
     Blocking,
+    /// It only tests the connection, as `PING` does.
+    Keepalive,
 }
 
 /// An event of a client.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Derived {
+    /// A connection with this number is opened to the node with this name.
+    Connect(u64, String),
     Invoke(Id, String),
+    /// The operation is this request.
+    Request(Id, String),
+    /// The operation is a keepalive, or a connection without a request.
+    Probe(Id),
+    /// The operation goes on as a transaction.
+    Transaction(Id),
+    Mark(Id, Mark),
     /// The outcome, with whether it is a success.
     Respond(Id, bool, Response),
     /// A server has served a request. A connection that is only accepted proves nothing about the program behind it.
     Served,
+    /// A server has answered a keepalive.
+    Alive,
 }
 
 /// A response, or the reason why there is none.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Response {
     /// The request, if the operation began before it, with the SYN.
     request: Option<String>,
@@ -67,8 +82,11 @@ pub(super) struct Dialogue {
     last: Id,
     /// The operation that began with the SYN, until a request takes it over.
     connecting: Option<Id>,
-    /// The request that took it over.
-    first_request: Option<String>,
+    /// That operation, and the request that took it over.
+    first_request: Option<(Id, String)>,
+    transaction: Option<Transaction>,
+    /// The client only polls in its transaction, so each of its reads is an operation.
+    polls: bool,
     /// The error in response to the last request of the setup.
     refusal: Option<String>,
     /// The requests without a response, each with its operation and its text.
@@ -84,6 +102,8 @@ impl Dialogue {
             last: (connection, 0),
             connecting: None,
             first_request: None,
+            transaction: None,
+            polls: false,
             refusal: None,
             waiting: VecDeque::new(),
             label: None,
@@ -111,7 +131,8 @@ impl Dialogue {
         self.label.take()
     }
 
-    pub(super) fn connect(&mut self, text: String) {
+    pub(super) fn connect(&mut self, server: String, text: String) {
+        self.derived.push(Derived::Connect(self.last.0, server));
         self.connecting = self.invoke(text);
     }
 
@@ -125,9 +146,9 @@ impl Dialogue {
 
     pub(super) fn request(&mut self, text: &str, role: Role) {
         let id = match (role, self.connecting) {
-            (Role::Operation, None) => self.invoke(text.to_string()),
-            (Role::Operation, Some(_)) => {
-                self.first_request = Some(text.to_string());
+            (Role::Operation | Role::Keepalive, None) => self.invoke(text.to_string()),
+            (Role::Operation | Role::Keepalive, Some(id)) => {
+                self.first_request = Some((id, text.to_string()));
                 self.connecting.take()
             }
             (Role::Blocking, _) => {
@@ -136,21 +157,64 @@ impl Dialogue {
             }
             (Role::Setup, _) => None,
         };
+        self.derived.extend(id.map(|id| match role {
+            Role::Keepalive => Derived::Probe(id),
+            _ => Derived::Request(id, text.to_string()),
+        }));
         self.waiting.push_back((role, id, text.to_string()));
     }
 
-    /// Answers the oldest request, if there is one.
+    /// Marks the oldest request without a response.
+    pub(super) fn mark(&mut self, mark: Mark) {
+        self.derived.extend(self.waiting.front().and_then(|(_, id, _)| Some(Derived::Mark((*id)?, mark))));
+    }
+
+    /// Answers the oldest request, if there is one, and ends its transaction.
     pub(super) fn respond(&mut self, text: &str, is_ok: bool) {
+        self.respond_leaving(None, text, is_ok);
+    }
+
+    /// Answers the oldest request, if there is one. `open` is the state of a transaction that goes on.
+    pub(super) fn respond_leaving(&mut self, open: Option<Open>, text: &str, is_ok: bool) {
         let Some((role, id, _)) = self.waiting.pop_front() else { return };
-        if role == Role::Setup {
-            self.refusal = (!is_ok).then(|| text.to_string());
-        } else if is_ok && self.side == Side::Client {
-            self.derived.push(Derived::Served);
+        self.polls &= open == Some(Open::Reading);
+
+        match (&self.transaction, id) {
+            (Some(_), None) => {}
+            (Some(_), Some(statement)) => {
+                self.derived.push(Derived::Mark(statement, Mark::Withdrawn));
+                self.finish(statement, is_ok, text);
+            }
+            (None, Some(id)) if open.is_some() && !self.polls => {
+                self.derived.push(Derived::Transaction(id));
+                self.transaction = Some(Transaction::new(id));
+            }
+            (None, _) if role == Role::Setup => self.refusal = (!is_ok).then(|| text.to_string()),
+            (None, _) => {
+                if is_ok && self.side == Side::Client {
+                    self.derived.push(if role == Role::Keepalive { Derived::Alive } else { Derived::Served });
+                }
+                id.into_iter().for_each(|id| self.finish(id, is_ok, text));
+            }
         }
-        if let Some(id) = id {
-            let response = Response { request: self.first_request.take(), text: text.to_string() };
-            self.derived.push(Derived::Respond(id, is_ok, response));
+
+        match (&mut self.transaction, open) {
+            (Some(transaction), Some(open)) => transaction.follow(open, text),
+            _ => self.finish_transaction(is_ok, text),
         }
+    }
+
+    fn finish(&mut self, id: Id, is_ok: bool, text: &str) {
+        let request = self.first_request.take_if(|(first, _)| *first == id).map(|(_, request)| request);
+        self.derived.push(Derived::Respond(id, is_ok, Response { request, text: text.to_string() }));
+    }
+
+    /// A transaction that has failed ends with its first error, although its rollback succeeds.
+    fn finish_transaction(&mut self, is_ok: bool, text: &str) {
+        let Some(Transaction { id, error, .. }) = self.transaction.take() else { return };
+        let is_ok = is_ok && error.is_none();
+        self.derived.extend(is_ok.then_some(Derived::Served));
+        self.finish(id, is_ok, error.as_deref().unwrap_or(text));
     }
 
     /// Returns the number of requests without a response.
@@ -168,24 +232,29 @@ impl Dialogue {
     }
 
     pub(super) fn is_invocation_of_waiting(&self, derived: &Derived) -> bool {
-        let Derived::Invoke(id, _) = derived else { return false };
+        let (Derived::Invoke(id, _) | Derived::Request(id, _)) = derived else { return false };
         self.waiting.iter().find_map(|(_, id, _)| *id).is_some_and(|oldest| (oldest..=self.last).contains(id))
     }
 
-    /// Ends the operation of a connection that is established and has no request.
+    /// Notes that the client is idle. That ends the operation of a connection that has no request.
     pub(super) fn settle(&mut self) {
-        if self.waiting.is_empty() {
-            self.finish_connecting(true, "connected");
+        if self.is_waiting() {
+            return;
+        }
+        self.finish_connecting(true, "connected");
+
+        if let Some(Transaction { id, .. }) = self.transaction.take_if(Transaction::pause) {
+            self.polls = true;
+            self.derived.extend([Derived::Served, Derived::Mark(id, Mark::Withdrawn)]);
+            self.finish(id, true, "only reads");
         }
     }
 
+    /// A connection that fails may have been meant for a request, so it is no probe.
     fn finish_connecting(&mut self, is_ok: bool, text: &str) {
         if let Some(id) = self.connecting.take() {
-            self.derived.push(Derived::Respond(
-                id,
-                is_ok,
-                Response { request: None, text: text.to_string() },
-            ));
+            self.derived.extend(is_ok.then_some(Derived::Probe(id)));
+            self.finish(id, is_ok, text);
         }
     }
 
@@ -199,5 +268,11 @@ impl Dialogue {
         while self.is_waiting() {
             self.respond(reason, false);
         }
+
+        let has_only_read = self.transaction.as_ref().is_some_and(Transaction::has_only_read);
+        self.finish_transaction(
+            is_orderly && has_only_read,
+            if is_orderly { "closed without a commit" } else { reason },
+        );
     }
 }

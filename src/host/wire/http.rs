@@ -3,6 +3,7 @@
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
 use super::text::{Head, KEPT, advance, first_line, number, plain, size};
+use netsplit::process::Mark;
 use std::collections::VecDeque;
 
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "DELETE", "CONNECT", "OPTIONS", "TRACE", "PATCH"];
@@ -85,7 +86,8 @@ impl Http {
     }
 
     fn start(&mut self, from: Side, line: &[u8], dialogue: &mut Dialogue) -> Option<Part> {
-        let line = plain(line)?;
+        // A reason phrase may have any bytes above 127 (RFC 9112, 4).
+        let line = plain(String::from_utf8_lossy(line).as_bytes())?;
         let (first, rest) = line.split_once(' ')?;
         if from == Side::Server {
             let code = number(rest.as_bytes().get(..3)?).filter(|_| first.starts_with("HTTP/1."))?;
@@ -134,7 +136,12 @@ impl Http {
             (Part::Start, Side::Server) => {
                 let (code, text) = std::mem::take(&mut self.response).status;
                 self.methods.pop_front();
-                dialogue.respond(&text, is_served(code));
+                // The server works, but a client without credentials makes no progress.
+                let is_refused = matches!(code, 401 | 403 | 407);
+                if is_refused {
+                    dialogue.mark(Mark::Refused);
+                }
+                dialogue.respond(&text, is_served(code) && !is_refused);
             }
             (_, Side::Client) => self.request.part = part,
             (_, Side::Server) => self.response.part = part,

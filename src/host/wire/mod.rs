@@ -14,6 +14,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod text;
+mod transaction;
 
 pub(crate) use dialogue::{Derived, Id};
 pub(crate) use label::{Label, Topic};
@@ -83,8 +84,9 @@ impl Wire {
             self.opened += 1;
             let mut connection = Connection::new(self.opened, segment, key);
             if connection.side == Side::Client {
-                let peer = format!("{}:{}", name(), key.1.port());
-                connection.dialogue.connect(format!("connect {peer}"));
+                let server = name();
+                let peer = format!("{server}:{}", key.1.port());
+                connection.dialogue.connect(server, format!("connect {peer}"));
                 connection.attempt = Some(Attempt::new(peer));
             } else {
                 self.reach(Reach::Connected, "");

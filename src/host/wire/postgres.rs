@@ -3,12 +3,15 @@
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
 use super::text::{Head, shortened, shown};
+use super::transaction::Open;
 use std::collections::BTreeMap;
 
 /// The max number of prepared statements whose text is kept.
 const STATEMENTS: usize = 256;
 /// Stands for the type of the first messages of a client, which have none.
 const UNTYPED: u8 = 0;
+/// The first words of the results of statements that write nothing.
+const READS: [&str; 7] = ["BEGIN", "START", "SELECT", "SHOW", "SET", "DECLARE", "FETCH"];
 
 /// Returns whether these bytes begin a `StartupMessage`, or a request for encryption or for a cancellation.
 pub(super) fn begins(bytes: &[u8]) -> bool {
@@ -39,6 +42,9 @@ pub(super) struct Postgres {
     row: Option<String>,
     /// The last result or the error since the last `ReadyForQuery`, and whether it is a success.
     outcome: Option<(String, bool)>,
+    is_in_transaction: bool,
+    /// A statement of the current transaction has done more than read.
+    has_written: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -103,7 +109,7 @@ impl Postgres {
             }
             (b'Q' | b'F', _) => {
                 (self.statement, self.is_extended) = (shown(first), false);
-                (Label::new(format!("Query {}", self.statement)), Some(Role::Operation))
+                (Label::new(format!("Query {}", self.statement)), Some(self.role(dialogue)))
             }
             (b'P', _) => {
                 self.statement = shown(second);
@@ -120,7 +126,7 @@ impl Postgres {
             (b'E', _) => {
                 self.is_extended = true;
                 let is_first = !std::mem::replace(&mut self.has_executed, true);
-                (Label::new(format!("Execute {}", self.statement)), is_first.then_some(Role::Operation))
+                (Label::new(format!("Execute {}", self.statement)), is_first.then(|| self.role(dialogue)))
             }
             (b'S', _) if std::mem::take(&mut self.has_executed) => return,
             (b'S', _) => (Label::minor(format!("Prepare {}", self.statement)), Some(Role::Setup)),
@@ -130,6 +136,38 @@ impl Postgres {
         };
         dialogue.show(label);
         role.into_iter().for_each(|role| dialogue.request(&self.statement, role));
+    }
+
+    /// Returns the role of the current statement. Drivers and pools send some on their own.
+    fn role(&self, dialogue: &Dialogue) -> Role {
+        let statement = self.statement.to_ascii_uppercase();
+        let statement = statement.trim_end_matches([';', ' ']);
+        let first = statement.split(' ').next().filter(|_| !statement.contains(';'));
+
+        match (statement, first) {
+            ("" | "-- PING" | "SELECT 1", _) => Role::Keepalive,
+            ("COMMIT" | "ROLLBACK", _) if !self.is_in_transaction && !dialogue.is_waiting() => {
+                Role::Keepalive
+            }
+            (_, Some("SET" | "RESET" | "DISCARD" | "DEALLOCATE")) => Role::Setup,
+            _ => Role::Operation,
+        }
+    }
+
+    /// Handles a `ReadyForQuery`, whose body is the status of the transaction.
+    fn ready(&mut self, status: &[u8], dialogue: &mut Dialogue) {
+        let open = match status {
+            b"T" if self.has_written => Some(Open::Writing),
+            b"T" => Some(Open::Reading),
+            b"E" => Some(Open::Failed),
+            _ => None,
+        };
+        self.is_in_transaction = open.is_some();
+        self.has_written &= self.is_in_transaction;
+
+        let (text, is_ok) = self.outcome.take().unwrap_or(("ready".to_string(), true));
+        dialogue.show(Label::minor("Ready"));
+        dialogue.respond_leaving(open, &text, is_ok);
     }
 
     fn response(&mut self, kind: u8, body: &[u8], dialogue: &mut Dialogue) {
@@ -143,6 +181,7 @@ impl Postgres {
                 let row = self.row.take().map(|row| format!(": {row}")).unwrap_or_default();
                 let text = format!("{}{row}", shown(strings.next().unwrap_or_default()));
                 dialogue.show(Label::new(format!("Result {text}")));
+                self.has_written |= !READS.iter().any(|word| text.starts_with(word));
                 self.outcome = Some((text, true));
             }
             b'E' => {
@@ -162,11 +201,7 @@ impl Postgres {
             b'G' => self.has_executed |= self.is_extended,
             // The log that a primary streams to a replica, as opposed to its keepalives.
             b'd' if body.first() == Some(&b'w') => dialogue.show(Label::new("WAL")),
-            b'Z' | b'W' => {
-                let (text, is_ok) = self.outcome.take().unwrap_or(("ready".to_string(), true));
-                dialogue.show(Label::minor("Ready"));
-                dialogue.respond(&text, is_ok);
-            }
+            b'Z' | b'W' => self.ready(body, dialogue),
             _ => {}
         }
     }

@@ -3,6 +3,7 @@
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
 use super::text::{Head, KEPT, LONGEST, number, plain, shortened, shown, size};
+use super::transaction::Open;
 use std::collections::VecDeque;
 
 /// The ports of Redis and of its sentinel.
@@ -26,8 +27,10 @@ pub(super) fn begins(bytes: &[u8], port: u16) -> bool {
 pub(super) struct Resp {
     command: Parser,
     reply: Parser,
-    /// For each command without a reply, whether it subscribes or unsubscribes.
-    waiting: VecDeque<bool>,
+    /// The commands without a reply.
+    waiting: VecDeque<Command>,
+    /// The client has sent `MULTI`, and not yet its end.
+    is_queueing: bool,
     /// The client has subscribed in version 2, where pushes are arrays.
     is_subscribed: bool,
     /// The client is a replica: the server sends a snapshot and then commands.
@@ -36,12 +39,26 @@ pub(super) struct Resp {
     unanswered: u64,
 }
 
+/// Commands differ in what their reply means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Command {
+    /// It subscribes or unsubscribes.
+    Subscription,
+    /// `MULTI`, or a command after it.
+    Queued,
+    /// Its reply has those of the queued commands.
+    Exec,
+    Other,
+}
+
 /// A value without its nesting.
 #[derive(Clone, Debug, Default)]
 struct Value {
     /// The byte that gives its type.
     kind: u8,
     words: Vec<String>,
+    /// One of its elements is an error.
+    has_error: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -102,8 +119,16 @@ impl Resp {
             return;
         }
         self.is_replica = matches!(words[0], "PSYNC" | "SYNC");
-        self.waiting.push_back(words[0].ends_with("SUBSCRIBE"));
-        dialogue.request(&text, role(&words));
+
+        let command = match words[0] {
+            "EXEC" | "DISCARD" | "RESET" => Command::Exec,
+            name if name == "MULTI" || self.is_queueing => Command::Queued,
+            name if name.ends_with("SUBSCRIBE") => Command::Subscription,
+            _ => Command::Other,
+        };
+        let was_queueing = std::mem::replace(&mut self.is_queueing, command == Command::Queued);
+        self.waiting.push_back(command);
+        dialogue.request(&text, if was_queueing && self.is_queueing { Role::Setup } else { role(&words) });
     }
 
     fn reply(&mut self, value: Value, dialogue: &mut Dialogue) {
@@ -117,7 +142,8 @@ impl Resp {
                 Label::new(value.command())
             });
         }
-        let is_awaited = self.waiting.front() == Some(&true);
+        let command = self.waiting.front().copied();
+        let is_awaited = command == Some(Command::Subscription);
         let may_push = is_push || is_array && (self.is_subscribed || is_awaited);
         let confirms = may_push && first.ends_with("subscribe");
         if confirms && is_array {
@@ -129,12 +155,13 @@ impl Resp {
             let kind = if self.is_replica && value.kind == b'$' { "Snapshot" } else { "Push" };
             return dialogue.show(Label::new(format!("{kind} {text}")));
         }
-        let is_error = matches!(value.kind, b'-' | b'!');
+        let is_error = matches!(value.kind, b'-' | b'!') || value.has_error && command == Some(Command::Exec);
         // A client that gets one of these tries again in another way, as after a redirect of HTTP.
         let is_redirect = ["MOVED ", "ASK ", "NOSCRIPT "].iter().any(|code| first.starts_with(code));
         self.is_replica &= !is_error;
         dialogue.show(Label::new(format!("{} {text}", if is_error { "Error" } else { "Reply" })));
-        dialogue.respond(&text, !is_error || is_redirect);
+        let open = (command == Some(Command::Queued)).then_some(Open::Writing);
+        dialogue.respond_leaving(open, &text, !is_error || is_redirect);
     }
 }
 
@@ -143,7 +170,8 @@ fn role(words: &[&str]) -> Role {
         "HELLO" | "AUTH" | "SELECT" | "CLIENT" | "COMMAND" | "READONLY" | "ASKING" | "RESET" | "QUIT" => {
             Role::Setup
         }
-        "REPLCONF" | "PSYNC" | "SYNC" | "MONITOR" => Role::Setup,
+        "REPLCONF" | "PSYNC" | "SYNC" | "MONITOR" | "WATCH" | "UNWATCH" => Role::Setup,
+        "PING" => Role::Keepalive,
         name if name.ends_with("SUBSCRIBE") => Role::Setup,
         "BLPOP" | "BRPOP" | "BRPOPLPUSH" | "BLMOVE" | "BLMPOP" | "BZPOPMIN" | "BZPOPMAX" | "BZMPOP" => {
             Role::Blocking
@@ -207,6 +235,7 @@ impl Parser {
         if self.value.kind == 0 && self.skipped == 0 && kind != b'|' {
             self.value.kind = kind;
         }
+        self.value.has_error |= matches!(kind, b'-' | b'!');
         let is_snapshot = is_to_replica && is_outermost;
         let word = match (kind, rest) {
             (b'+' | b'-' | b':' | b',' | b'(' | b'#', _) => Some(shown(rest)),

@@ -2,6 +2,7 @@
 //!
 //! A read has two steps, so that data stays where it is if it cannot be copied to its destination.
 
+use super::output::Stream;
 use super::{FileId, Kernel, Object, Pid};
 use crate::Note;
 use crate::arch::layout::{Pod, bytes};
@@ -133,6 +134,9 @@ impl Kernel {
         let (data, is_stream, address) = (outgoing.data, self.is_stream(id), self.net.hosts.address());
         let count = match self.file(id).object {
             Object::Output(stream) => {
+                if stream == Stream::STDOUT {
+                    self.buffers.write(outgoing.pid, data);
+                }
                 self.print(stream, data);
                 data.len()
             }

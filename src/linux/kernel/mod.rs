@@ -1,6 +1,7 @@
 //! The state of a node's kernel. It never calls into a program: the handlers in [`syscall`](crate::syscall) work on it, and the
 //! [`tracer`](crate::tracer) runs the threads that it marks as ready.
 
+mod buffers;
 pub(crate) mod epoll;
 pub(crate) mod file;
 pub(crate) mod inotify;
@@ -142,6 +143,7 @@ pub(crate) struct Kernel {
     pub(crate) disk_state: DiskState,
 
     output: output::Output,
+    pub(crate) buffers: buffers::Buffers,
     noted: BTreeSet<Note>,
     /// The result of the current turn.
     pub(crate) turn: Turn,
@@ -203,6 +205,7 @@ impl Kernel {
             disk,
             disk_state: DiskState::default(),
             output: output::Output::default(),
+            buffers: buffers::Buffers::default(),
             noted: BTreeSet::new(),
             turn: Turn::default(),
             was_killed: false,

@@ -23,6 +23,11 @@ pub(crate) struct Stream {
     pub(crate) channel: Channel,
 }
 
+impl Stream {
+    /// That of the first process.
+    pub(crate) const STDOUT: Stream = Stream { process: None, channel: Channel::Stdout };
+}
+
 #[derive(Default)]
 pub(super) struct Output {
     /// The bytes after the last newline, for each stream that has any.

@@ -26,6 +26,8 @@ pub(crate) struct Process {
     pub(crate) user: crate::User,
     /// Root has set `PR_SET_KEEPCAPS`, so it can change its groups after its uid.
     pub(crate) keeps_privileges: bool,
+    /// The effective uid and gid that it gets if its last `execve` succeeds.
+    pub(crate) next_ids: Option<[u32; 2]>,
     pub(crate) is_dumpable: bool,
     /// The simulated time that has passed while its threads ran.
     pub(crate) cpu_time: u64,
@@ -42,6 +44,10 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    pub(crate) fn is_privileged(&self) -> bool {
+        self.user.effective()[0] == 0 || self.keeps_privileges
+    }
+
     fn new() -> Process {
         let mut limits = [[UNLIMITED; 2]; 16];
         for (resource, soft) in ENFORCED_LIMITS {
@@ -58,6 +64,7 @@ impl Process {
             nice: 0,
             user: crate::User::default(),
             keeps_privileges: false,
+            next_ids: None,
             is_dumpable: true,
             cpu_time: 0,
             stopped_by: None,
@@ -196,7 +203,14 @@ impl Kernel {
     }
 
     pub(crate) fn exec(&mut self, pid: Pid) {
-        self.process(pid).keeps_privileges = false;
+        self.buffers.release(pid);
+        let process = self.process(pid);
+        let next = process.next_ids.take().unwrap_or(process.user.effective());
+        for ([_, effective, saved], id) in process.user.ids.iter_mut().zip(next) {
+            (*effective, *saved) = (id, id);
+        }
+        process.keeps_privileges = false;
+
         let closing = self.process(pid).fds.iter().filter(|(_, descriptor)| descriptor.is_cloexec);
         closing.map(|(fd, _)| *fd).collect::<Vec<_>>().into_iter().for_each(|fd| self.close(pid, fd));
         let timers = self.process(pid).timers.keys().copied().filter(|id| *id != TimerId::Alarm);

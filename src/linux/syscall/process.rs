@@ -59,7 +59,8 @@ pub(super) fn exit(call: &mut Call<'_>, _status: i32) -> Result<Reply> {
 }
 
 /// This stops only so that a process ends at a time that the tracer has chosen.
-pub(super) fn exit_group(_: &mut Call<'_>, _status: i32) -> Result<Reply> {
+pub(super) fn exit_group(call: &mut Call<'_>, _status: i32) -> Result<Reply> {
+    call.kernel.buffers.release(call.pid);
     Ok(Reply::Native)
 }
 

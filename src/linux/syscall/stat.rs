@@ -4,7 +4,7 @@ use super::args::{PathPtr, Ptr};
 use super::path::{Found, Real, fd_of};
 use super::{Call, Reply};
 use crate::arch::layout::Pod;
-use crate::disk::Times;
+use crate::disk::{FileSystem, MountPoint, Times};
 use crate::errno::{EINVAL, Result, ensure};
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs;
@@ -12,8 +12,7 @@ use crate::{EPOCH, SECOND, limits};
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW};
 use std::path::Path;
 
-/// The devices of the node's disk, of the real files that it sees, and of everything else.
-pub(super) const DISK: u64 = libc::makedev(8, 1);
+/// The devices of the real files that a node sees, and of anonymous files.
 const SYSTEM: u64 = libc::makedev(8, 2);
 const VIRTUAL: u64 = libc::makedev(0, 3);
 const BLOCK: i64 = 4_096;
@@ -37,19 +36,27 @@ pub(super) fn identify(call: &Call<'_>, id: FileId) -> (u32, u64, String) {
     }
 }
 
+fn mount_of(call: &Call<'_>, real: &Real) -> Option<MountPoint> {
+    let mounts = &call.kernel.disk.mounts;
+    // Each device is a real mount of its own.
+    mounts.of(&real.file).or_else(|| (real.kind() == libc::S_IFCHR).then(|| mounts.around(Path::new("/dev"))))
+}
+
 fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
     let (mut stat, mut times, mut owner) =
         (libc::stat::zeroed(), Times::at(EPOCH), call.kernel.ids_of(call.pid));
     (stat.st_dev, stat.st_nlink, stat.st_blksize) = (VIRTUAL, 1, BLOCK as libc::blksize_t);
     match found {
-        Found::Simulated(id) => (stat.st_mode, stat.st_ino, _) = identify(call, *id),
+        Found::Simulated(id) => {
+            super::ioctl::asks_for_terminal(call, *id);
+            (stat.st_mode, stat.st_ino, _) = identify(call, *id);
+        }
         Found::Real(real) => {
             let ino = call.kernel.disk.ino(&real.stat);
             (stat.st_ino, stat.st_mode, stat.st_rdev) = (ino.0, real.stat.st_mode, real.stat.st_rdev);
             (stat.st_size, stat.st_blocks) = (real.stat.st_size, real.stat.st_blocks);
             if call.kernel.disk.holds(&real.stat) {
-                (stat.st_dev, stat.st_nlink, times) =
-                    (DISK, call.kernel.disk.links(&real.stat), *call.kernel.disk.times(ino));
+                (stat.st_nlink, times) = (call.kernel.disk.links(&real.stat), *call.kernel.disk.times(ino));
             } else if real.stat.st_nlink == 0 {
                 stat.st_nlink = 0;
             } else if matches!(real.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK)
@@ -61,8 +68,10 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
                 times = Times { accessed: modified, modified, changed: modified };
                 (stat.st_dev, stat.st_nlink, owner) = (SYSTEM, real.stat.st_nlink, [0; 2]);
             }
-            if call.kernel.disk.has_image() && stat.st_dev == DISK {
-                owner = call.kernel.disk.overlay.owners.get(&ino).copied().unwrap_or_default();
+            stat.st_dev = mount_of(call, real).map_or(stat.st_dev, MountPoint::device);
+            if let Some(ownership) = call.kernel.disk.ownership(&real.stat) {
+                owner = ownership.ids;
+                stat.st_mode &= !ownership.hidden_bits;
                 if real.kind() == libc::S_IFREG && call.kernel.disk.is_missing(&real.stat) {
                     stat.st_blocks = (stat.st_size + BLOCK - 1) / BLOCK * (BLOCK / 512);
                 }
@@ -136,19 +145,22 @@ pub(super) fn statx(
     to.write(call, &statx)
 }
 
-/// Every file system but `/proc` is an ext4 of 64 GiB, half of which is free. Some servers refuse to start with less than a few times
-/// [`limits::DISK`].
+/// A file system has 64 GiB, half of which is free. Some servers refuse to start with less than a few times [`limits::DISK`].
 fn describe_file_system(call: &mut Call<'_>, found: Found, to: Ptr<libc::statfs>) -> Result<()> {
     const BLOCKS: u64 = 16 * limits::DISK / BLOCK as u64;
     let Found::Real(real) = found else { return call.native().map(drop) };
+    let file_system = mount_of(call, &real).map_or(FileSystem::Disk, |mount| mount.file_system);
+    let (blocks, free) = match file_system {
+        FileSystem::Proc | FileSystem::Sys => (0, 0),
+        _ if call.kernel.disk_state.is_full && file_system != FileSystem::Memory => (BLOCKS, 0),
+        _ => (BLOCKS, BLOCKS / 2),
+    };
+
     let mut statfs = fs::statfs(&real.file)?;
     statfs.f_fsid = libc::statfs::zeroed().f_fsid;
-    if real.stat.st_dev != call.tracees.proc_device {
-        let free = if call.kernel.disk_state.is_full { 0 } else { BLOCKS / 2 };
-        (statfs.f_type, statfs.f_bsize, statfs.f_frsize) = (libc::EXT4_SUPER_MAGIC, BLOCK, BLOCK);
-        (statfs.f_blocks, statfs.f_bfree, statfs.f_bavail, statfs.f_files, statfs.f_ffree) =
-            (BLOCKS, free, free, BLOCKS, BLOCKS / 2);
-    }
+    (statfs.f_type, statfs.f_bsize, statfs.f_frsize) = (file_system.magic(), BLOCK, BLOCK);
+    (statfs.f_blocks, statfs.f_bfree, statfs.f_bavail) = (blocks, free, free);
+    (statfs.f_files, statfs.f_ffree) = (blocks, blocks / 2);
     to.write(call, &statfs)
 }
 
@@ -191,8 +203,8 @@ pub(super) fn readlinkat(
     buffer: Ptr<u8>,
     size: i32,
 ) -> Result<Reply> {
-    super::load::path_at(call, from, path)?;
     let path = path.read(call)?;
+    call.reach(from, &path, AT_SYMLINK_NOFOLLOW)?;
     let is_number =
         path.file_name().is_some_and(|name| name.as_encoded_bytes().iter().all(u8::is_ascii_digit));
     let is_namespace = path.parent().is_some_and(|parent| parent.ends_with("ns"));

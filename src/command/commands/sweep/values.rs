@@ -5,7 +5,7 @@ use crate::commands::run::rounded;
 use crate::results::operations::{percent, three_digits};
 use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
-use netsplit::plot::sweep::{OverSeeds, Runs, share_text};
+use netsplit::plot::sweep::{OverSeeds, Runs, Warning, share_text};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -37,6 +37,7 @@ impl Stated {
             Stated::new(label, measure, figure)
         };
 
+        let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
         let mut all = vec![
             new("ok per second", Measure::Throughput, "throughput"),
             new("invoked per second", Measure::Load, DETAIL),
@@ -44,7 +45,7 @@ impl Stated {
             new("p50", Measure::P50, "latency"),
             new("p90", Measure::P90, DETAIL),
             new("p99", Measure::P99, "latency"),
-            new(&format!("available{}", within(rows)), Measure::Availability, "availability"),
+            new(&format!("available{}{estimate}", within(rows)), Measure::Availability, "availability"),
             new("on smaller side", Measure::SmallerSide, "availability"),
             new("on larger side", Measure::LargerSide, "availability"),
             new("stale reads", Measure::StaleReads, "availability"),
@@ -154,6 +155,10 @@ fn within(rows: &[Row]) -> String {
     if rows.iter().all(|row| row.runner.scenario.content.within() == first) { first } else { String::new() }
 }
 
+fn is_estimated(rows: &[Row]) -> bool {
+    rows.iter().any(|row| row.measured.runs.warnings().contains(&Warning::Estimated))
+}
+
 /// Says what availability and latency measure in these rows, if they have operations.
 pub(super) fn method(rows: &[Row]) -> Option<String> {
     let all = || rows.iter().map(|row| &row.measured.runs).filter(|runs| runs.operations() > 0);
@@ -165,5 +170,7 @@ pub(super) fn method(rows: &[Row]) -> Option<String> {
         closed if closed == all().count() => "of the time",
         _ => "of the time for closed-loop clients, else of operations",
     };
-    (!latencies.is_empty()).then(|| format!("available: % {basis}; latency: {}", latencies.join(", or ")))
+    let estimate = if is_estimated(rows) { " with any answer, even an error" } else { "" };
+    (!latencies.is_empty())
+        .then(|| format!("available: % {basis}{estimate}; latency: {}", latencies.join(", or ")))
 }

@@ -44,7 +44,7 @@ impl Experiment<'_> {
         let checks = run.checks.iter().zip(evidence.inconclusive);
         let tally = Tally {
             requests: requests.map(|it| run.sim.observer(it).requests(run.sim.world())).unwrap_or_default(),
-            caveats: run.sim.caveats().clone(),
+            caveats: run.sim.final_caveats(),
             assertions: run.sim.assertions(),
             absent_types: evidence.absent_types,
             unfinished: unfinished.map(|node| (world.name(node).to_string(), (1, trial.seed))).collect(),

@@ -14,11 +14,14 @@ const MAX_PATIENCE: Duration = seconds(600);
 /// The facts about an operation that only measures need.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Details {
+    /// Its number at its client.
+    number: u64,
     /// The number of its type.
     pub kind: usize,
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
+    is_estimated: bool,
     pub processed: Option<Time>,
     pub times_processed: u32,
     /// `None` unless it is a read that has succeeded.
@@ -106,8 +109,8 @@ impl Metrics {
 
                 self.indices.insert(id, self.operations.len());
                 self.operations.push(Operation { client, invoked: record.time, responded: None });
-                let kind = self.types.number(value);
-                self.details.push(Details { kind, undelivered: self.undelivered, ..Details::default() });
+                let (kind, undelivered) = (self.types.number(value), self.undelivered);
+                self.details.push(Details { number: operation, kind, undelivered, ..Details::default() });
             }
             What::Responded { client, operation, outcome, .. } => {
                 let Some(&index) = self.indices.get(&RequestId { client, operation }) else { return };
@@ -135,7 +138,29 @@ impl Metrics {
                 details.processed = details.processed.or(Some(time));
                 details.times_processed += 1;
             }
+            Mark::Estimated => details.is_estimated = true,
+            Mark::Withdrawn => self.withdraw(operation, index),
         }
+    }
+
+    /// Takes time in proportion to the number of later operations.
+    fn withdraw(&mut self, id: RequestId, index: usize) {
+        self.indices.remove(&id);
+        self.operations.remove(index);
+        self.details.remove(index);
+
+        for later in index..self.operations.len() {
+            let id =
+                RequestId { client: self.operations[later].client, operation: self.details[later].number };
+            if let Some(place) = self.indices.get_mut(&id).filter(|place| **place == later + 1) {
+                *place = later;
+            }
+        }
+    }
+
+    /// Returns whether any operation is [estimated](Mark::Estimated).
+    pub fn is_estimated(&self) -> bool {
+        self.details.iter().any(|details| details.is_estimated)
     }
 
     /// Forgets the calls that servers made before the first client was added.
@@ -161,7 +186,8 @@ impl Metrics {
 
     /// Returns the index of the last unfinished one of the first `count` operations, and when a drain gives up on it.
     pub(crate) fn last_unfinished(&self, count: usize) -> Option<(usize, Time)> {
-        let index = (0..count).rfind(|index| {
+        // Some may have been withdrawn since they were counted.
+        let index = (0..count.min(self.operations.len())).rfind(|index| {
             let Details { is_queued, processed, .. } = self.details[*index];
             let is_waiting = |(_, outcome)| is_queued && processed.is_none() && outcome != Outcome::Failed;
             self.operations[*index].responded.is_none_or(is_waiting)

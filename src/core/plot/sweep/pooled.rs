@@ -36,6 +36,8 @@ pub(super) struct Pooled {
     /// One for each of the [`STAGES`].
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub is_estimated: bool,
     /// The message of a panic in a drain.
     pub panic: Option<String>,
 }
@@ -73,6 +75,7 @@ impl Pooled {
             faults: metrics.bands().len() as u64,
             trends: [trend(&timeline), processing.as_ref().map(trend).unwrap_or_default()],
             ignored_calls: metrics.ignored_calls,
+            is_estimated: metrics.is_estimated(),
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
             ..Pooled::default()
         };
@@ -98,6 +101,7 @@ impl Pooled {
         self.syncs.merge(&others.syncs);
         self.trends.iter_mut().zip(&others.trends).for_each(|(trend, others)| trend.merge(others));
         self.ignored_calls += others.ignored_calls;
+        self.is_estimated |= others.is_estimated;
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();
     }
 
@@ -145,6 +149,7 @@ impl Pooled {
         } else if self.trends.iter().zip([&self.all].into_iter().chain(self.processing())).any(is_biased) {
             warnings.push(Warning::StartBias);
         }
+        warnings.extend(self.is_estimated.then_some(Warning::Estimated));
         warnings.extend(self.panic.clone().map(Warning::PanicInDrain));
         match (self.all.whole.invoked, self.trends[0].operations, self.ignored_calls) {
             (0, 1.., _) => warnings.push(Warning::OnlyWarmUp),

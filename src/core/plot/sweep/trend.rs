@@ -23,6 +23,8 @@ pub enum Warning {
     OnlyWarmUp,
     /// An earlier version saved some of the runs, without the sums for most measures.
     EarlierVersion,
+    /// Some operations are [guesses](crate::process::Mark::Estimated).
+    Estimated,
 }
 
 impl Warning {
@@ -35,6 +37,7 @@ impl Warning {
             Warning::OnlyServerCalls => "only-server-calls",
             Warning::OnlyWarmUp => "only-warm-up",
             Warning::EarlierVersion => "earlier-version",
+            Warning::Estimated => "estimated",
         }
     }
 }
@@ -59,6 +62,9 @@ impl fmt::Display for Warning {
             }
             Warning::OnlyServerCalls => {
                 "no client has invoked an operation; server_calls measures the calls of other nodes"
+            }
+            Warning::Estimated => {
+                "estimates only: in traffic that is not decoded, such as TLS, an error counts as a success"
             }
             Warning::EarlierVersion => {
                 "an earlier version saved these runs, so pooled measures are missing; sweep again to get them"

@@ -50,13 +50,18 @@ impl Account<'_> {
         entries
     }
 
-    fn fault(&self, index: usize, at: Time, fault: &Fault) -> Row {
+    /// Returns when the fault with this index is repaired.
+    pub(super) fn repaired(&self, index: usize) -> Option<Time> {
+        let (_, fault) = &self.events.faults[index];
         let is_repair = |other: &Fault| {
             fault.repair().as_ref() == Some(other)
                 || *other == Fault::Heal && matches!(fault, Fault::Partition(_))
         };
-        let repaired =
-            self.events.faults[index..].iter().find(|(_, other)| is_repair(other)).map(|(at, _)| *at);
+        self.events.faults[index..].iter().find(|(_, other)| is_repair(other)).map(|(at, _)| *at)
+    }
+
+    fn fault(&self, index: usize, at: Time, fault: &Fault) -> Row {
+        let repaired = self.repaired(index);
         let until = repaired.unwrap_or(self.end);
         let lasting = |word: &str| match repaired {
             Some(end) => format!("{word} at {}, after {}", clock(end), clock(Time::ZERO + end.since(at))),
@@ -79,7 +84,9 @@ impl Account<'_> {
                 (text, self.disconnected(*node, at, until))
             }
             Fault::Terminate { node, .. } => {
-                (format!("SIGTERM; {}", lasting("restarts")), self.disconnected(*node, at, until))
+                let host = self.world.get::<crate::Host>(*node);
+                let signal = host.map_or("STOP SIGNAL".to_string(), |host| host.stop_signal.to_string());
+                (format!("{signal}; {}", lasting("restarts")), self.disconnected(*node, at, until))
             }
             Fault::Wipe(_) => ("WIPE: all that it has written is erased".to_string(), Vec::new()),
             Fault::Reset(_) => ("RESET of all its connections".to_string(), Vec::new()),

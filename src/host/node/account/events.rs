@@ -1,5 +1,7 @@
 //! The observer that keeps the events from which an account is chosen.
 
+use super::exchanges::Exchanges;
+use crate::colors::without_colors;
 use crate::notes::{Note, Printed};
 use crate::operations::FailedRequest;
 use crate::packet::{Packet, Purpose, Segment};
@@ -26,6 +28,7 @@ pub(super) struct Events {
     pub(super) operations: Vec<Line>,
     /// The reasons for which operations that are derived from traffic have failed.
     pub(super) failures: Vec<Line>,
+    pub(super) exchanges: Exchanges,
     pub(super) sent: Vec<Message>,
     pub(super) delivered: Vec<Message>,
     pub(super) dropped: Vec<(DropReason, Message)>,
@@ -108,7 +111,10 @@ impl Observer for Events {
     fn observe_fact(&mut self, at: Time, node: NodeId, fact: &dyn AnyValue) {
         let line = |text: String| Line { at, node, text };
         if let Some(Printed(text)) = fact.downcast_ref() {
-            self.lines.push(line(text.clone()));
+            self.lines.push(line(without_colors(text).into()));
+        }
+        if let Some(event) = fact.downcast_ref() {
+            self.exchanges.follow(at, node, event);
         }
         if let Some(FailedRequest { reason }) = fact.downcast_ref() {
             self.failures.push(line(super::shortened(reason, LONGEST)));

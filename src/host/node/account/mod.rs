@@ -2,6 +2,8 @@
 
 mod damage;
 mod events;
+mod exchanges;
+mod interrupted;
 mod output;
 
 use super::Host;
@@ -76,6 +78,13 @@ pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violat
     let room = |entries: &[Entry]| {
         (LINES - 1).saturating_sub(entries.iter().map(|entry| 1 + entry.details.len()).sum())
     };
+    for (index, request) in account.interrupted().into_iter().enumerate() {
+        // If a history is violated, its operations say more.
+        let is_needed = index == 0 && breach.moments.is_empty();
+        if is_needed || room(&entries) > request.details.len() + 2 * MIN_ROWS {
+            entries.push(request);
+        }
+    }
     entries.extend(account.requests(room(&entries).saturating_sub(MIN_ROWS).clamp(MIN_ROWS, MAX_REQUESTS)));
     entries.extend(account.new_lines(room(&entries).max(MIN_ROWS), last_line.map(|line| line.at)));
 

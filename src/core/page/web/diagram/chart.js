@@ -134,9 +134,10 @@ export function labelOperations({ pen, view, chart, chartHeight, left }) {
   const { run, colours } = view;
   const { measures } = run.json.recording;
   if (!chartHeight || left < NAMES || !measures || measures.availability === null) return;
-  const { availability, isOfTime, median, max } = measures;
+  const { availability, isOfTime, isEstimated, median, max } = measures;
   const percent = `${+(availability * 100).toFixed(1)} %`;
-  const basis = isOfTime ? "of the time available" : "of operations served";
+  const measured = isOfTime ? "of the time available" : "of operations served";
+  const basis = isEstimated ? "answered (estimate)" : measured;
   pen.text(percent, 29, chart + SHARE / 2, { color: colours.ink, size: 15, weight: 650 });
   pen.text(basis, 36 + pen.measure(percent, 15, 650), chart + SHARE / 2, { color: colours.soft });
   if (median === null || max === null || chartHeight < 2 * SHARE) return;

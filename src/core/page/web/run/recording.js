@@ -30,6 +30,7 @@ export const ROW = Object.freeze({
  * @property {number} invoked
  * @property {number | null} availability
  * @property {boolean} isOfTime whether availability is a fraction of time, and not of operations
+ * @property {boolean} isEstimated whether the traffic is not decoded, so that errors look like answers
  * @property {number} refused
  * @property {number} outage the longest outage
  * @property {string} latency what latency measures
