@@ -1,9 +1,8 @@
 //! The initial state of a node that runs in a container image.
 
 use super::{Container, Shown, c_string, copy, system};
-use crate::disk::{Content, Image, Kind};
+use crate::disk::{Content, FileSystem, Image, Kind};
 use crate::internal::Program;
-use crate::sys::start::Mount;
 use crate::{InImage, Source};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -21,13 +20,7 @@ impl Container {
             .extend(program.files.iter().map(|(name, content)| (directory.join(name), content.clone())));
         self.shown.extend(system::DEVICES.map(|device| (device.into(), Shown::File)));
         let mut image = self.first_image(settings)?;
-        for volume in settings.volumes.iter().filter(|volume| volume.is_read_only) {
-            let path = c_string(
-                Path::new(".")
-                    .join(image.canonical(&volume.target).strip_prefix("/").expect("it is absolute")),
-            )?;
-            self.start.mounts.push(Mount { source: Some(path.clone()), target: path, is_optional: false });
-        }
+        self.add_mounts(program, settings, &mut image);
         let mut variables = vec![("HOSTNAME", self.hosts.name())];
         for (name, value) in &program.environment {
             variables.retain(|(old, _)| old != name);
@@ -46,6 +39,28 @@ impl Container {
         (self.start.program, self.start.directory) = (c_string(file)?, c_string(directory)?);
         self.start.is_root = true;
         Ok(())
+    }
+
+    fn add_mounts(&mut self, program: &Program, settings: &InImage, image: &mut Image) {
+        self.mounts.insert("/", FileSystem::Overlay, false);
+        for volume in &settings.volumes {
+            let target = image.canonical(&volume.target);
+            let is_copied_in = |name: &String| settings.working_directory.join(name) == volume.target;
+            let file_system = match volume.source {
+                _ if target == Path::new("/") => FileSystem::Overlay,
+                // A program can replace the files of the key `files`, which it could not if they were mounts.
+                Source::Copy(..) if !volume.is_read_only && program.copied.iter().any(is_copied_in) => {
+                    continue;
+                }
+                Source::Copy(..) => FileSystem::Bind,
+                Source::Image => FileSystem::Disk,
+                Source::Memory => FileSystem::Memory,
+            };
+            // The simulator needs the real `/proc`.
+            if !target.starts_with("/proc") {
+                self.mounts.insert(target, file_system, volume.is_read_only);
+            }
+        }
     }
 
     /// Returns the files of the first boot.
@@ -89,6 +104,8 @@ pub(super) fn prepare(settings: &InImage, image: &mut Image) -> PathBuf {
     for volume in settings.volumes.iter().filter(|volume| matches!(volume.source, Source::Memory)) {
         let target = image.canonical(&volume.target);
         image.replace_with_directory(&target, 0o1777);
+        // This stands in for the options `uid` and `gid`.
+        image.own_from(image.find(&target).expect("it was just created"), settings.user.effective());
     }
     image.canonical(&settings.working_directory)
 }

@@ -9,7 +9,7 @@ mod shims;
 pub(crate) mod system;
 
 use crate::InImage;
-use crate::disk::{Content, Image, Kind, normalized};
+use crate::disk::{Content, FileSystem, Image, Kind, Mounts, normalized};
 use crate::internal::{Hosts, Program};
 use crate::sys::start::{Mount, Start};
 use installation::{OWN, PATH, find_executable, installations, named_interpreters};
@@ -30,6 +30,7 @@ pub(crate) struct Container {
     pub(crate) hosts: Hosts,
     pub(crate) call_time: u64,
     pub(crate) in_image: Option<InImage>,
+    pub(crate) mounts: Mounts,
     /// The real files that the node sees, by path.
     shown: BTreeMap<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.
@@ -55,6 +56,7 @@ impl Container {
             hosts,
             call_time: program.call_time,
             in_image: program.image.clone(),
+            mounts: Mounts::standard(),
             shown: BTreeMap::new(),
             copied: Vec::new(),
             programs: Vec::new(),
@@ -69,12 +71,27 @@ impl Container {
             system::REAL_FILES.iter().try_for_each(|path| container.show(path))?;
             container.set_program(program)?;
         }
-        container.start.mounts.push(Mount { source: None, target: c"proc".into(), is_optional: false });
+
+        for (path, mount) in container.mounts.iter() {
+            let target = c_string(Path::new("./").join(path.strip_prefix("/").expect("it is absolute")))?;
+            let source = (mount.file_system != FileSystem::Proc).then(|| target.clone());
+            container.start.mounts.push(Mount {
+                source,
+                target,
+                is_optional: false,
+                is_read_only: mount.is_read_only,
+            });
+        }
         for (path, _) in container.shown.iter().filter(|(_, shown)| !matches!(shown, Shown::Link(_))) {
             let target = c_string(path.strip_prefix("/").expect("it is absolute"))?;
             // A package manager that runs meanwhile has temporary files in `/etc`.
             let is_optional = path.starts_with("/etc");
-            container.start.mounts.push(Mount { source: Some(c_string(path)?), target, is_optional });
+            container.start.mounts.push(Mount {
+                source: Some(c_string(path)?),
+                target,
+                is_optional,
+                is_read_only: true,
+            });
         }
         Ok(container)
     }
@@ -111,9 +128,8 @@ impl Container {
     /// Adds the mount points and the working directory, which a program may have moved in an earlier boot.
     pub(crate) fn prepare(&self, image: &mut Image) {
         let home = self.in_image.as_ref().map_or(HOME.into(), |settings| in_image::prepare(settings, image));
-        for directory in [Path::new("/proc"), Path::new("/dev"), &home] {
-            image.insert(directory, Kind::directory(), 0o755);
-        }
+        image.insert(&home, Kind::directory(), 0o755);
+        self.mounts.iter().for_each(|(path, _)| image.restore_mount_point(path));
         for (path, shown) in &self.shown {
             match shown {
                 Shown::Directory => image.insert(path, Kind::directory(), 0o755),

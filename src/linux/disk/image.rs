@@ -32,7 +32,21 @@ pub(crate) struct Overlay {
     pub(super) originals: BTreeMap<Ino, usize>,
     /// The originals whose content is in the volume.
     pub(super) filled: BTreeSet<Ino>,
-    pub(crate) owners: BTreeMap<Ino, [u32; 2]>,
+    pub(super) owners: BTreeMap<Ino, Ownership>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Ownership {
+    /// The uid and the gid.
+    pub(crate) ids: [u32; 2],
+    /// The bits of the real mode that programs do not see. The simulator has no privileges, and must enter each directory for root.
+    pub(crate) hidden_bits: u32,
+}
+
+impl Ownership {
+    pub(crate) fn new(ids: [u32; 2], mode: u32, is_directory: bool) -> Ownership {
+        Ownership { ids, hidden_bits: if is_directory { 0o500 & !mode } else { 0 } }
+    }
 }
 
 #[derive(Clone)]
@@ -110,8 +124,16 @@ impl Image {
         self.insert(path, Kind::directory(), permissions);
     }
 
+    /// Restores a mount point if a program has moved a directory above it, or has put a link in its place.
+    pub(crate) fn restore_mount_point(&mut self, path: &Path) {
+        if self.find(path).is_none_or(|ino| matches!(self.inodes[&ino].kind, Kind::Link(_))) {
+            self.insert(path, Kind::directory(), 0o755);
+        }
+    }
+
     /// Gives `first` and all newer inodes to `owner`.
-    pub(crate) fn own_from(&mut self, first: Ino, owner: [u32; 2]) {
+    pub(crate) fn own_from(&mut self, first: Ino, ids: [u32; 2]) {
+        let owner = Ownership { ids, hidden_bits: 0 };
         self.overlay.owners.extend(self.inodes.range(first..).map(|(ino, _)| (*ino, owner)));
     }
 

@@ -1,8 +1,8 @@
 //! Describes the damage of a crash, for reports.
 
-use super::Ino;
 use super::content::Content;
 use super::image::{Image, Kind};
+use super::{Ino, Mounts};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -32,14 +32,18 @@ impl Losses {
     }
 
     /// Returns phrases such as `412 unsynced bytes of data/log`.
-    pub(super) fn describe(self, image: &Image) -> Vec<String> {
-        let after = paths(image);
+    pub(super) fn describe(mut self, image: &Image, mounts: &Mounts) -> Vec<String> {
+        let mut after = paths(image);
+        for paths in [&mut self.paths, &mut after] {
+            paths.retain(|path, _| !mounts.is_memory(path));
+        }
+
         let name = |path: &Path| path.strip_prefix("/home/user").unwrap_or(path).display().to_string();
         let is_gone = |path: &Path| self.paths.contains_key(path) && !after.contains_key(path);
-        let is_back = |path: &Path| !self.paths.contains_key(path);
+        let is_back = |path: &Path| !self.paths.contains_key(path) && after.contains_key(path);
         let changed = self.paths.iter().filter_map(|(path, ino)| match after.get(path) {
             // The entries of a lost directory are counted, not listed.
-            None if path.parent().is_some_and(is_gone) || path.starts_with(super::MEMORY) => None,
+            None if path.parent().is_some_and(is_gone) => None,
             None => {
                 let inside = self.paths.keys().filter(|other| other.starts_with(path)).count() - 1;
                 let inside = if inside > 0 { format!(" with {inside} entries in it") } else { String::new() };

@@ -9,12 +9,15 @@ mod export;
 mod image;
 mod journal;
 mod losses;
+mod mounts;
 mod names;
 mod overlay;
+mod owners;
 
 pub(crate) use changes::Seq;
 pub(crate) use content::Content;
-pub(crate) use image::{Image, Kind, normalized};
+pub(crate) use image::{Image, Kind, Ownership, normalized};
+pub(crate) use mounts::{FileSystem, MountPoint, Mounts};
 pub(crate) use names::{Entry, NameChange};
 
 use crate::errno::Result;
@@ -63,7 +66,7 @@ struct Tracked {
     shadow: Option<Content>,
     /// The volume has a link to it that programs do not know.
     is_kept: bool,
-    /// It is in `/dev/shm`, which has neither syncs nor faults.
+    /// It is in a tmpfs, which has neither syncs nor faults.
     is_memory: bool,
     /// The number of syncs that have failed, and of those that some program has learnt of.
     failed_syncs: u64,
@@ -129,7 +132,8 @@ pub(crate) struct Disk {
     seq: Seq,
     /// The bytes that were written since the usage was last checked.
     unchecked: u64,
-    pub(crate) overlay: image::Overlay,
+    overlay: image::Overlay,
+    pub(crate) mounts: Mounts,
 }
 
 /// The directory of the volume for deleted files that a crash can bring back.
@@ -140,11 +144,15 @@ const MEMORY: &str = "/dev/shm";
 
 impl Disk {
     /// Fills an empty volume.
-    pub(crate) fn new(volume: File, Stored { image, unsynced, .. }: Stored) -> io::Result<Disk> {
+    pub(crate) fn new(
+        volume: File,
+        Stored { image, unsynced, .. }: Stored,
+        mounts: Mounts,
+    ) -> io::Result<Disk> {
         let (mut inodes, journal, seq) = unsynced;
         let (mut created, mut numbers) = (BTreeMap::new(), BTreeMap::new());
         image.write(image::TOP, &path_of(&volume).join("."), &mut created)?;
-        let memory = image.find(Path::new(MEMORY)).and_then(|ino| created.get(&ino).cloned());
+        let root = path_of(&volume).join(image::root());
         let mut created = Vec::from_iter(created);
         // A directory gets its permissions last, since they may lock the simulator out.
         created.sort_by_key(|(_, path)| std::cmp::Reverse(path.as_os_str().len()));
@@ -152,7 +160,7 @@ impl Disk {
             let (metadata, inode) = (path.symlink_metadata()?, &image.inodes[&ino]);
             numbers.insert((metadata.dev(), metadata.ino()), ino);
             inodes.entry(ino).or_insert_with(|| Tracked::new(inode.times)).is_memory =
-                memory.as_ref().is_some_and(|memory| path.starts_with(memory));
+                path.strip_prefix(&root).is_ok_and(|path| mounts.is_memory(&Path::new("/").join(path)));
             if !metadata.is_symlink() {
                 fs::set_permissions(path, Permissions::from_mode(inode.permissions))?;
             }
@@ -170,6 +178,7 @@ impl Disk {
             seq,
             unchecked: 0,
             overlay: image.overlay,
+            mounts,
         })
     }
 
@@ -209,7 +218,7 @@ impl Disk {
         if let Some(entries) = image.find(Path::new(MEMORY)).and_then(|memory| image.entries(memory)) {
             entries.clear();
         }
-        Ok(Stored { losses: losses.describe(&image), ..image.into() })
+        Ok(Stored { losses: losses.describe(&image, &self.mounts), ..image.into() })
     }
 
     /// Creates the file of the clock page, where programs cannot reach it.
@@ -222,17 +231,18 @@ impl Disk {
     /// Calls `work` with a path at which the node finds the clock's file meanwhile. A program that could open it could truncate it,
     /// which would kill the simulator.
     pub(crate) fn with_clock<T>(&self, work: impl FnOnce(&str) -> T) -> io::Result<T> {
-        let free = (0..).map(|number| format!("/.clock-{number}"));
+        // The root may be read-only.
+        let free = (0..).map(|number| format!("/dev/.clock-{number}"));
         let mut free = free.filter(|name| self.real_path(Path::new(name)).symlink_metadata().is_err());
         let name = free.next().expect("there are endless names");
         let link = self.real_path(Path::new(&name));
-        let root = self.real_path(Path::new("/"));
-        let permissions = root.metadata()?.permissions();
-        fs::set_permissions(&root, Permissions::from_mode(0o755))?;
+        let directory = self.real_path(Path::new("/dev"));
+        let permissions = directory.metadata()?.permissions();
+        fs::set_permissions(&directory, Permissions::from_mode(0o755))?;
         fs::hard_link(path_of(&self.volume).join(CLOCK), &link)?;
         let result = work(&name);
         fs::remove_file(link)?;
-        fs::set_permissions(&root, permissions).map(|()| result)
+        fs::set_permissions(&directory, permissions).map(|()| result)
     }
 
     /// Returns the path for the simulator of a canonical path in the node.
@@ -427,13 +437,16 @@ impl Tracked {
 
 /// Opens a file of the volume for reading, even if its permissions forbid that.
 pub(crate) fn reader_of(file: &File) -> Result<File> {
-    let path = path_of(file);
-    if let Ok(reader) = File::open(&path) {
+    reader_at(&path_of(file))
+}
+
+fn reader_at(path: &Path) -> Result<File> {
+    if let Ok(reader) = File::open(path) {
         return Ok(reader);
     }
-    let permissions = file.metadata()?.permissions();
-    fs::set_permissions(&path, Permissions::from_mode(0o400))?;
-    let reader = File::open(&path);
-    fs::set_permissions(&path, permissions)?;
+    let permissions = path.metadata()?.permissions();
+    fs::set_permissions(path, Permissions::from_mode(0o400))?;
+    let reader = File::open(path);
+    fs::set_permissions(path, permissions)?;
     Ok(reader?)
 }

@@ -4,8 +4,8 @@
 //! ordinary durable files, so the crash model needs to know nothing about images. Linux's overlayfs would show the inodes and the order
 //! of the real file system, and cannot rename a directory of the image.
 
-use super::image::{Image, Inode, Kind, Overlay, TOP, normalized, root};
-use super::{Content, Disk, Ino, Times};
+use super::image::{Image, Inode, Kind, Overlay, Ownership, TOP, normalized, root};
+use super::{Content, Disk, Ino, Times, reader_at};
 use crate::sys::fs::{path_of, stat_at};
 use crate::{RootFile, RootFs, RootKind, SECOND};
 use std::ffi::{OsStr, OsString};
@@ -33,15 +33,15 @@ impl Overlay {
 
     fn adopt(&mut self, ino: Ino, index: usize, file: &RootFile) -> Inode {
         self.originals.insert(ino, index);
-        self.owners.insert(ino, file.owner);
         let kind = match &file.kind {
             RootKind::Directory(_) => Kind::directory(),
             RootKind::File(range) => Kind::File(Content::hole(range.end - range.start)),
             RootKind::Link(target) => Kind::Link(OsStr::from_bytes(target).into()),
             RootKind::Fifo => Kind::Special(libc::S_IFIFO),
         };
-        // The simulator resolves paths without the privileges of the node's root.
-        let permissions = file.permissions | if matches!(kind, Kind::Directory(_)) { 0o500 } else { 0 };
+        let ownership = Ownership::new(file.owner, file.permissions, matches!(kind, Kind::Directory(_)));
+        self.owners.insert(ino, ownership);
+        let permissions = file.permissions | ownership.hidden_bits;
         Inode { permissions, times: Times::at(file.modified.saturating_mul(SECOND)), kind }
     }
 }
@@ -71,7 +71,9 @@ impl Image {
         let mut image = Image::new();
         let ino = image.entries(TOP).expect("it is a directory")[root()];
         image.overlay.root = Some(files.clone());
-        image.inodes.insert(ino, image.overlay.adopt(ino, 0, &files.files[0]));
+        // The root of a container is that of its writable layer, not that of the image.
+        let top = RootFile { permissions: 0o755, owner: [0; 2], ..files.files[0].clone() };
+        image.inodes.insert(ino, image.overlay.adopt(ino, 0, &top));
         image
     }
 
@@ -176,7 +178,7 @@ impl Disk {
         let mut next = Some(program.to_path_buf());
         for _ in 0..MAX_FILES {
             let file = next.and_then(|path| self.load_path(&directory.join(path)));
-            next = file.and_then(|file| interpreter(&File::open(file).ok()?));
+            next = file.and_then(|file| interpreter(&reader_at(&file).ok()?));
         }
     }
 }

@@ -68,6 +68,7 @@ fn limit_resources() {
 fn mount_of(path: &Path) -> io::Result<Mount> {
     let bytes = path.as_os_str().as_bytes();
     Ok(Mount {
+        is_read_only: true,
         source: Some(CString::new(bytes)?),
         target: CString::new([b".", bytes].concat())?,
         is_optional: path.starts_with("/etc"),

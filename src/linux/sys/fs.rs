@@ -71,6 +71,16 @@ pub(crate) fn statfs(file: &File) -> Result<libc::statfs> {
     Ok(statfs)
 }
 
+/// Returns the id of the mount through which a file was opened.
+pub(crate) fn mount_id(file: &File) -> Result<u64> {
+    let (fd, mut statx) = (file.as_raw_fd(), libc::statx::zeroed());
+    // SAFETY: the name ends with a zero, and `statx` lives until the call returns.
+    checked(unsafe {
+        libc::syscall(libc::SYS_statx, fd, c"".as_ptr(), libc::AT_EMPTY_PATH, libc::STATX_MNT_ID, &mut statx)
+    })?;
+    Ok(statx.stx_mnt_id)
+}
+
 /// Returns the access mode and the status flags of an open file.
 pub(crate) fn flags(file: &File) -> Result<i32> {
     // SAFETY: the call takes numbers only.

@@ -33,7 +33,6 @@ pub(crate) const ENFORCED_LIMITS: [(u32, u64); 6] = [
 pub(super) const NAMESPACES: c_int =
     libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWPID | libc::CLONE_NEWUTS | libc::CLONE_NEWIPC;
 
-/// A read-only mount. Devices can still be written.
 #[derive(Debug)]
 pub(crate) struct Mount {
     /// `None` for a new `/proc`.
@@ -42,6 +41,8 @@ pub(crate) struct Mount {
     pub(crate) target: CString,
     /// Whether the source may have been removed. The target then stays empty.
     pub(crate) is_optional: bool,
+    /// Devices can still be written.
+    pub(crate) is_read_only: bool,
 }
 
 /// A program to start.
@@ -288,12 +289,18 @@ impl Mount {
                 let flags = libc::MS_RDONLY | libc::MS_NOSUID | libc::MS_NODEV | libc::MS_NOEXEC;
                 return libc::mount(c"proc".as_ptr(), target, c"proc".as_ptr(), flags, null()).into();
             };
-            if libc::mount(source.as_ptr(), target, null(), libc::MS_BIND | libc::MS_REC, null()) < 0 {
+            // The root is a mount already, and the working directory would stay below a second one.
+            let is_root = self.target.as_bytes() == b"./";
+            if !is_root
+                && libc::mount(source.as_ptr(), target, null(), libc::MS_BIND | libc::MS_REC, null()) < 0
+            {
                 let is_gone = *libc::__errno_location() == libc::ENOENT;
                 return if is_gone && self.is_optional { 0 } else { -1 };
             }
             // In a user namespace, a mount keeps its other flags, so `MS_REMOUNT` would have to repeat them.
-            let attributes = [libc::MOUNT_ATTR_RDONLY, 0, 0, 0];
+            let [set, clear] =
+                if self.is_read_only { [libc::MOUNT_ATTR_RDONLY, 0] } else { [0, libc::MOUNT_ATTR_RDONLY] };
+            let attributes = [set, clear, 0, 0];
             let size = size_of_val(&attributes);
             libc::syscall(
                 libc::SYS_mount_setattr,

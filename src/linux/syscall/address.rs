@@ -4,7 +4,7 @@ use super::Call;
 use super::args::Ptr;
 use super::path::Found;
 use crate::arch::layout::{Pod, bytes};
-use crate::errno::{EACCES, EAFNOSUPPORT, ECONNREFUSED, EINVAL, Result, ensure};
+use crate::errno::{EAFNOSUPPORT, ECONNREFUSED, EINVAL, Result, ensure};
 use crate::kernel::io::Address;
 use crate::kernel::unix::Key;
 use crate::kernel::{FileId, Object};
@@ -88,8 +88,10 @@ pub(super) fn resolve_unix(call: &mut Call<'_>, id: FileId, name: &[u8]) -> Resu
     let key = match name.first().ok_or(EINVAL)? {
         0 => Key::Abstract(call.kernel.unix(id).kind, name.into()),
         _ => match call.find(libc::AT_FDCWD, Path::new(OsStr::from_bytes(name)), 0)? {
-            Found::Real(file) if file.stat.st_mode & 0o200 == 0 => return Err(EACCES),
-            Found::Real(file) => Key::File(call.kernel.disk.ino(&file.stat)),
+            Found::Real(file) => {
+                call.check_special(&file, libc::W_OK)?;
+                Key::File(call.kernel.disk.ino(&file.stat))
+            }
             Found::Simulated(_) => return Err(ECONNREFUSED),
         },
     };

@@ -4,7 +4,7 @@ use super::args::{PathPtr, Ptr};
 use super::path::{Found, Real};
 use super::{Call, Reply};
 use crate::SECOND;
-use crate::errno::{EINVAL, ENOTDIR, Result, ensure};
+use crate::errno::{EACCES, EINVAL, ENOTDIR, EPERM, Result, ensure};
 use crate::kernel::inotify::Inotify;
 use crate::kernel::{Fd, Object};
 use crate::sys::fs::{path_of, stat};
@@ -32,19 +32,39 @@ pub(super) fn report(call: &mut Call<'_>, file: &Real, event: u32) {
     }
 }
 
-/// Executes a call that changes the attributes of a file, and sets the times of access and modification that are given.
-fn change_file(
-    call: &mut Call<'_>,
-    found: Result<Found>,
-    [accessed, modified]: [Option<i128>; 2],
-) -> Result<Reply> {
-    let Some(Found::Real(file)) =
-        found.ok().filter(|found| matches!(found, Found::Real(file) if call.kernel.disk.holds(&file.stat)))
-    else {
-        return Ok(Reply::Native);
+#[derive(Clone, Copy)]
+enum Change {
+    /// Without an image, also the owner.
+    Mode,
+    /// The times of access and modification that are given.
+    Times([Option<i128>; 2]),
+    /// Both times become the present, for which the permission to write is enough.
+    Touch,
+}
+
+/// Executes a call that changes the attributes of a file.
+fn change_file(call: &mut Call<'_>, found: Result<Found>, change: Change) -> Result<Reply> {
+    let file = match found {
+        Ok(Found::Real(file)) if call.kernel.disk.holds(&file.stat) => file,
+        Err(EACCES) if call.is_restricted() => return Err(EACCES),
+        _ => return Ok(Reply::Native),
     };
+    match (call.check_owner(&file), change) {
+        (Err(EPERM), Change::Touch) => call.check_access(&file, libc::W_OK)?,
+        (result, _) => result?,
+    }
+
     call.native()?;
+    if let (Change::Mode, Some(ownership)) = (change, call.kernel.disk.ownership(&file.stat)) {
+        call.kernel.disk.own(&path_of(&file.file), &stat(&file.file)?, ownership.ids)?;
+    }
+
     let (ino, now) = (call.kernel.disk.ino(&file.stat), call.kernel.wall_clock());
+    let [accessed, modified] = match change {
+        Change::Mode => [None; 2],
+        Change::Times(times) => times,
+        Change::Touch => [Some(now.into()); 2],
+    };
     let times = call.kernel.disk.times(ino);
     (times.accessed, times.modified, times.changed) =
         (accessed.unwrap_or(times.accessed), modified.unwrap_or(times.modified), now.into());
@@ -58,12 +78,12 @@ pub(super) fn change(call: &mut Call<'_>, path: PathPtr) -> Result<Reply> {
 
 pub(super) fn change_at(call: &mut Call<'_>, from: Fd, path: PathPtr) -> Result<Reply> {
     let found = call.find(from, &path.read(call)?, AT_EMPTY_PATH);
-    change_file(call, found, [None; 2])
+    change_file(call, found, Change::Mode)
 }
 
 pub(super) fn change_fd(call: &mut Call<'_>, fd: Fd) -> Result<Reply> {
     let found = call.find_fd(fd);
-    change_file(call, found, [None; 2])
+    change_file(call, found, Change::Mode)
 }
 
 /// `times` has seconds and nanoseconds.
@@ -75,13 +95,19 @@ fn set_times(
     flags: i32,
 ) -> Result<Reply> {
     let now = call.kernel.wall_clock().into();
-    let times = times.unwrap_or([(0, libc::UTIME_NOW); 2]).map(|(seconds, fraction)| match fraction {
+    let times = times.unwrap_or([(0, libc::UTIME_NOW); 2]);
+    let is_touch = times.iter().all(|(_, fraction)| *fraction == libc::UTIME_NOW);
+    let times = times.map(|(seconds, fraction)| match fraction {
         libc::UTIME_NOW => Some(now),
         libc::UTIME_OMIT => None,
         _ => Some(i128::from(seconds) * i128::from(SECOND) + i128::from(fraction)),
     });
     let found = if path.0 == 0 { call.find_fd(from) } else { call.find(from, &path.read(call)?, flags) };
-    if times == [None; 2] { Ok(Reply::Native) } else { change_file(call, found, times) }
+    match times {
+        [None, None] => Ok(Reply::Native),
+        _ if is_touch => change_file(call, found, Change::Touch),
+        _ => change_file(call, found, Change::Times(times)),
+    }
 }
 
 pub(super) fn utime(call: &mut Call<'_>, path: PathPtr, seconds: Ptr<[i64; 2]>) -> Result<Reply> {
@@ -138,6 +164,7 @@ pub(super) fn inotify_add_watch(call: &mut Call<'_>, fd: Fd, path: PathPtr, mask
     let flags = if mask & libc::IN_DONT_FOLLOW != 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
     let Found::Real(file) = call.find(AT_FDCWD, &path.read(call)?, flags)? else { return Err(EINVAL) };
     ensure(mask & libc::IN_ONLYDIR == 0 || file.kind() == libc::S_IFDIR, ENOTDIR)?;
+    call.check_access(&file, libc::R_OK)?;
     if mask & (libc::IN_ACCESS | libc::IN_OPEN | libc::IN_CLOSE_NOWRITE) != 0 {
         call.unsupported("inotify events for files that are only read", EINVAL);
     }

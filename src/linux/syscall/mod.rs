@@ -22,6 +22,7 @@ mod message;
 mod names;
 mod open;
 mod path;
+mod permissions;
 mod poll;
 mod process;
 mod procfs;

@@ -11,7 +11,9 @@ use crate::kernel::pipe::PipeId;
 use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs::{path_of, stat};
-use libc::{O_ACCMODE, O_CLOEXEC, O_CREAT, O_EXCL, O_NONBLOCK, O_RDONLY, O_TMPFILE, O_TRUNC, O_WRONLY};
+use libc::{
+    O_ACCMODE, O_CLOEXEC, O_CREAT, O_EXCL, O_NONBLOCK, O_RDONLY, O_TMPFILE, O_TRUNC, O_WRONLY, R_OK, W_OK,
+};
 use std::path::{Path, PathBuf};
 
 pub(super) fn open(call: &mut Call<'_>, path: PathPtr, flags: i32) -> Result<Reply> {
@@ -48,6 +50,7 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
     let is_exclusive = flags & (O_CREAT | O_EXCL) == O_CREAT | O_EXCL;
     let follows = flags & libc::O_NOFOLLOW == 0 && !is_exclusive;
     let real = match call.find(from, &path, if follows { 0 } else { libc::AT_SYMLINK_NOFOLLOW }) {
+        Err(EACCES) => return Err(EACCES),
         _ if flags & libc::O_PATH != 0 => return Ok(Reply::Native),
         Err(ENOENT) if flags & O_CREAT != 0 => return create(call, from, path, flags, open),
         Err(ENOENT) if path == Path::new("/dev/ptmx") => return Err(call.unsupported("terminals", ENOENT)),
@@ -56,6 +59,7 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         Ok(Found::Simulated(id)) => return reopen(call, id, flags),
         Ok(Found::Real(real)) => real,
     };
+    check_permissions(call, &real, flags)?;
     let (is_own, writes) =
         (call.kernel.disk.holds(&real.stat), flags & O_ACCMODE != O_RDONLY || flags & O_TRUNC != 0);
     if real.kind() == libc::S_IFREG {
@@ -69,8 +73,6 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         }
         (libc::S_IFIFO, _) => {
             ensure(flags & libc::O_DIRECTORY == 0, ENOTDIR)?;
-            let needed = [0o400, 0o200, 0o600, 0o600][(flags & O_ACCMODE) as usize];
-            ensure(real.stat.st_mode & needed == needed, EACCES)?;
             let ino = call.kernel.disk.ino(&real.stat);
             let pipe = call.kernel.pipe_of_fifo(ino);
             open_fifo(call, pipe, flags)
@@ -84,7 +86,8 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
             names::check_space(call, &real.file)?;
             let fd = open(call)?;
             let ino = track(call, fd, None, flags)?;
-            names::own(call, ino);
+            let file = Real::new(call.duplicate(fd)?)?;
+            names::own(call, &real.file, &path_of(&file.file), &file.stat)?;
             *call.kernel.disk.times(ino) = Times::at(call.kernel.wall_clock());
             Ok(fd.into())
         }
@@ -99,6 +102,22 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         }
         _ if real_flags != flags => open(call).map(Reply::from),
         _ => Ok(Reply::Native),
+    }
+}
+
+fn check_permissions(call: &mut Call<'_>, real: &Real, flags: i32) -> Result<()> {
+    let wanted = [R_OK, W_OK, R_OK | W_OK, R_OK | W_OK][(flags & O_ACCMODE) as usize];
+    match real.kind() {
+        libc::S_IFDIR if flags & O_TMPFILE == O_TMPFILE => call.check_directory(&real.file),
+        libc::S_IFDIR if wanted == R_OK => call.check_access(real, wanted),
+        _ if flags & libc::O_DIRECTORY != 0 => Ok(()),
+        libc::S_IFREG if flags & O_TRUNC != 0 => {
+            call.check_mount_is_writable(&real.file)?;
+            call.check_access(real, wanted | W_OK)
+        }
+        libc::S_IFREG => call.check_access(real, wanted),
+        libc::S_IFIFO => call.check_special(real, wanted),
+        _ => Ok(()),
     }
 }
 
@@ -123,10 +142,8 @@ fn create(
             Err(_) => break entry,
         }
     };
-    names::check_space(call, &entry.directory)?;
-    let entries = [entry];
-    let fd = names::change(call, &entries, open)?;
-    track(call, fd, Some(&entries[0]), flags).map(|_| fd.into())
+    let fd = names::create(call, &entry, open)?;
+    track(call, fd, Some(&entry), flags).map(|_| fd.into())
 }
 
 /// Has the writes to a new fd logged.

@@ -1,11 +1,12 @@
 //! Resolves the paths of a program in the simulator, which saves a stop. No path leads out of the node's root.
 
 use super::Call;
+use super::permissions::Ids;
 use crate::container::system::HIDDEN_SETTINGS;
 use crate::disk::Entry;
-use crate::errno::{ELOOP, ENOENT, ENOTDIR, EXDEV, Result, ensure};
+use crate::errno::{EACCES, ELOOP, ENOENT, ENOTDIR, EXDEV, Result, ensure};
 use crate::kernel::{Fd, FileId, Pid};
-use crate::sys::fs::{open_path, path_of, stat};
+use crate::sys::fs::{open_path, path_of, stat, stat_at};
 use crate::tracees::handle;
 use libc::{O_NOFOLLOW, RESOLVE_BENEATH, RESOLVE_IN_ROOT, RESOLVE_NO_MAGICLINKS, RESOLVE_NO_SYMLINKS};
 use std::ffi::{OsStr, OsString};
@@ -47,6 +48,15 @@ pub(super) fn fd_of(path: &Path) -> Option<(Pid, Fd)> {
     }
 }
 
+/// Describes the directories in which a path without links is looked up. Returns `None` for a path with `..`, or with `.` at its end.
+fn searched(start: &File, path: &Path) -> Option<Vec<libc::stat>> {
+    if path.iter().any(|name| name == "..") || path.as_os_str().as_bytes().ends_with(b"/.") {
+        return None;
+    }
+    let path = path.strip_prefix("/").unwrap_or(path);
+    path.ancestors().skip(1).map(|directory| stat_at(start, directory).ok()).collect()
+}
+
 impl Call<'_> {
     /// Returns the file of an fd, which may be `AT_FDCWD`.
     pub(super) fn find_fd(&mut self, fd: Fd) -> Result<Found> {
@@ -75,6 +85,16 @@ impl Call<'_> {
         found
     }
 
+    /// Prepares a path in an image for the real kernel: loads its directories, and checks that the caller may search them. Returns the
+    /// file if it exists, and leaves other errors to the real kernel.
+    pub(super) fn reach(&mut self, from: Fd, path: &Path, flags: i32) -> Result<Option<Real>> {
+        match self.kernel.disk.has_image().then(|| self.find(from, path, flags)) {
+            Some(Ok(Found::Real(real))) => Ok(Some(real)),
+            Some(Err(EACCES)) => Err(EACCES),
+            _ => Ok(None),
+        }
+    }
+
     /// Gives a directory of an image its entries.
     fn enter(&mut self, real: &Real) -> Result<()> {
         if real.kind() == libc::S_IFDIR {
@@ -101,24 +121,33 @@ impl Call<'_> {
         let open = |links| open_path(start, path, if follows { 0 } else { O_NOFOLLOW }, scope | links);
         // `/proc/self` is a link that means nothing to the simulator, so a failure after any link proves nothing.
         let file = match open(RESOLVE_NO_SYMLINKS) {
+            Err(ELOOP) if self.is_restricted() => None,
             Err(ELOOP) => open(RESOLVE_NO_MAGICLINKS).ok(),
             Err(EXDEV) => None,
             // A directory on the way may still lack its entries.
             Err(ENOENT) if self.kernel.disk.has_image() => None,
             result => Some(result?),
         };
-        match file.map(Real::new).transpose()? {
-            Some(real) if real.stat.st_dev != self.tracees.proc_device => Ok(Found::Real(real)),
-            _ if path.is_absolute() => self.walk(path, follows),
-            _ => {
-                let path = read_link(path_of(start))?.join(path);
-                self.walk(&path, follows)
-            }
+        let real =
+            file.map(Real::new).transpose()?.filter(|real| real.stat.st_dev != self.tracees.proc_device);
+        if let Some(real) = real
+            && let Some(searched) =
+                if self.is_restricted() { searched(start, path) } else { Some(Vec::new()) }
+            && searched.iter().all(|directory| self.mode_grants(directory, libc::X_OK, Ids::Effective))
+        {
+            return Ok(Found::Real(real));
         }
+
+        let start = match &opened {
+            _ if path.is_absolute() => "/".into(),
+            Some(directory) => read_link(path_of(directory))?,
+            None => read_link(path_of(self.tracees.directory(self.pid)))?,
+        };
+        self.walk(start, path, follows)
     }
 
-    /// Resolves an absolute path name by name, and knows the links of `/proc`.
-    fn walk(&mut self, path: &Path, follows: bool) -> Result<Found> {
+    /// Resolves a path name by name from the canonical path `start`, and knows the links of `/proc`.
+    fn walk(&mut self, start: PathBuf, path: &Path, follows: bool) -> Result<Found> {
         let names = |path: &Path| {
             let names = path.as_os_str().as_bytes().rsplit(|byte| *byte == b'/');
             names.map(|name| OsStr::from_bytes(name).to_owned()).collect::<Vec<OsString>>()
@@ -126,8 +155,15 @@ impl Call<'_> {
         let open = |call: &Self, path: &Path| {
             Real::new(open_path(&call.tracees.root, path, O_NOFOLLOW, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS)?)
         };
-        let (mut done, mut rest, mut links) = (PathBuf::from("/"), names(path), 0);
+        let (mut done, mut rest, mut links) = (start, names(path), 0);
+        let mut checks_search = self.is_restricted();
+        // The file at `done`, if the last step has opened it.
+        let mut current = None;
         while let Some(name) = rest.pop() {
+            let directory = current.take();
+            if checks_search && !name.is_empty() {
+                self.check_search(&directory.map_or_else(|| open(self, &done), Ok)?)?;
+            }
             if matches!(name.as_bytes(), b"" | b"." | b"..") {
                 ensure(open(self, &done)?.kind() == libc::S_IFDIR, ENOTDIR)?;
                 if name == ".." {
@@ -139,8 +175,11 @@ impl Call<'_> {
             let real = open(self, &done)?;
             self.enter(&real)?;
             if real.kind() != libc::S_IFLNK || rest.is_empty() && !follows {
+                current = Some(real);
                 continue;
             }
+            // A link such as `/proc/1/exe` leads to its file directly.
+            checks_search &= !done.starts_with("/proc");
             if let Some((pid, fd)) = fd_of(&done).filter(|_| rest.is_empty()) {
                 return match self.kernel.lookup(pid, fd).filter(|id| !self.kernel.object(*id).is_real()) {
                     Some(id) => Ok(Found::Simulated(id)),

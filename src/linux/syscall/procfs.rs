@@ -3,6 +3,7 @@
 use super::system::{RELEASE, RESIDENT, VERSION, VIRTUAL};
 use super::time::TICK;
 use super::{Call, Reply, address, stat};
+use crate::disk::Mounts;
 use crate::errno::{ENOENT, Result};
 use crate::kernel::Tid;
 use crate::kernel::process::Wait;
@@ -21,7 +22,7 @@ const CONSTANT: [(&str, &str); 28] = [
     ("cmdline", "\n"),
     ("cpuinfo", crate::arch::CPUINFO),
     ("diskstats", ""),
-    ("filesystems", "nodev\tproc\n\text4\n"),
+    ("filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\nnodev\toverlay\n"),
     ("loadavg", "0.00 0.00 0.00 1/10 1\n"),
     ("swaps", "Filename\tType\tSize\tUsed\tPriority\n"),
     ("vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n"),
@@ -137,7 +138,6 @@ fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
 }
 
 fn process(call: &Call<'_>, tid: Tid, name: &str) -> Option<String> {
-    let (major, minor) = (libc::major(stat::DISK), libc::minor(stat::DISK));
     Some(match name {
         "statm" => format!("{} {1} 1024 256 0 {1} 0\n", VIRTUAL / page_size(), RESIDENT / page_size()),
         // Redis checks there for a bug of ARM64 kernels, and exits unless a page that it has written before `fork` is dirty.
@@ -157,10 +157,8 @@ fn process(call: &Call<'_>, tid: Tid, name: &str) -> Option<String> {
         "loginuid" => u32::MAX.to_string(),
         "coredump_filter" => "00000033\n".into(),
         "attr/current" => "unconfined\n".into(),
-        "mounts" => "/dev/sda1 / ext4 rw,noatime 0 0\nproc /proc proc ro 0 0\n".into(),
-        "mountinfo" => format!(
-            "1 1 {major}:{minor} / / rw,noatime - ext4 /dev/sda1 rw\n2 1 0:3 / /proc ro - proc proc ro\n"
-        ),
+        "mounts" => mount_lines(&call.kernel.disk.mounts).map(|[line, _]| line).collect(),
+        "mountinfo" => mount_lines(&call.kernel.disk.mounts).map(|[_, line]| line).collect(),
         "limits" => {
             let limits = call.kernel.processes.get(&call.kernel.threads.get(&tid)?.pid)?.limits;
             let names = [
@@ -190,6 +188,24 @@ fn process(call: &Call<'_>, tid: Tid, name: &str) -> Option<String> {
             )
         }
         _ => return None,
+    })
+}
+
+/// Returns the lines of each mount in `mounts` and in `mountinfo`.
+fn mount_lines(mounts: &Mounts) -> impl Iterator<Item = [String; 2]> {
+    mounts.iter().map(|(path, mount)| {
+        let (id, parent) = (mount.id, mounts.around(path.parent().unwrap_or(path)).id);
+        let (major, minor) = (libc::major(mount.device()), libc::minor(mount.device()));
+        let [source, kind] = mount.file_system.names();
+        let access = if mount.is_read_only { "ro" } else { "rw" };
+        let escape = |c: char| if " \t\n\\".contains(c) { format!("\\{:03o}", c as u8) } else { c.into() };
+        let path: String = path.to_string_lossy().chars().map(escape).collect();
+        // Volumes are directories of one partition.
+        let root = if major == 0 { "/" } else { &path };
+        [
+            format!("{source} {path} {kind} {access},noatime 0 0\n"),
+            format!("{id} {parent} {major}:{minor} {root} {path} {access},noatime - {kind} {source} rw\n"),
+        ]
     })
 }
 

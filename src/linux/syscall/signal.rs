@@ -30,6 +30,7 @@ impl Call<'_> {
 
 /// Executes a call that sends `signal` to the process `target`, or to any.
 fn send(call: &mut Call<'_>, target: Option<Pid>, signal: i32) -> Result<i64> {
+    target.map_or(Ok(()), |target| call.check_signal(target, signal))?;
     call.progress.has_signalled = signal != 0;
     if (target, signal) == (Some(INIT), libc::SIGKILL) {
         // Linux protects the first process of a namespace from the others.

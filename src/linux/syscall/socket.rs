@@ -108,16 +108,19 @@ fn bind_unix(call: &mut Call<'_>, id: FileId, mut name: Vec<u8>) -> Result<()> {
     if name[0] == 0 {
         return call.kernel.bind_unix(id, name.clone(), Key::Abstract(kind, name));
     }
-    let entries = Vec::from_iter(call.entry(libc::AT_FDCWD, Path::new(OsStr::from_bytes(&name))));
+    let entry = names::entry_at(call, libc::AT_FDCWD, Path::new(OsStr::from_bytes(&name)))?;
     let create = |call: &mut Call<'_>| {
         let mode = u64::from(libc::S_IFSOCK | 0o777);
         call.with_scratch(&[&name[..], &[0]].concat(), |call, path| {
             call.syscall(libc::SYS_mknodat, [libc::AT_FDCWD as u64, path, mode])
         })
     };
-    names::change(call, &entries, create)
-        .map_err(|error| if error == EEXIST { EADDRINUSE } else { error })?;
-    let ino = call.kernel.disk.ino(&entries.first().and_then(|entry| entry.stat()).ok_or(EINVAL)?);
+    let created = match &entry {
+        Some(entry) => names::create(call, entry, create),
+        None => create(call),
+    };
+    created.map_err(|error| if error == EEXIST { EADDRINUSE } else { error })?;
+    let ino = call.kernel.disk.ino(&entry.and_then(|entry| entry.stat()).ok_or(EINVAL)?);
     call.kernel.bind_unix(id, name, Key::File(ino))
 }
 

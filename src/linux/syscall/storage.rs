@@ -242,6 +242,11 @@ fn truncate_to(call: &mut Call<'_>, found: Found, size: i64) -> Result<Reply> {
 
 pub(super) fn truncate(call: &mut Call<'_>, path: PathPtr, size: i64) -> Result<Reply> {
     let found = call.find(libc::AT_FDCWD, &path.read(call)?, 0)?;
+    if let Found::Real(real) = &found
+        && real.kind() == libc::S_IFREG
+    {
+        call.check_access(real, libc::W_OK)?;
+    }
     truncate_to(call, found, size)
 }
 

@@ -140,7 +140,7 @@ pub(super) static FAMILIES: [(&str, &[Syscall]); 11] = [
             SYS_mkdirat => names::mkdirat,
             SYS_mknod => names::mkdir,
             SYS_mknodat => names::mkdirat,
-            SYS_symlink => names::link,
+            SYS_symlink => names::symlink,
             SYS_symlinkat => names::symlinkat,
             SYS_link => names::link,
             SYS_linkat => names::linkat,
@@ -332,13 +332,13 @@ pub(super) static FAMILIES: [(&str, &[Syscall]); 11] = [
 
 /// The rows that replace those of [`FAMILIES`] for a node in an image.
 pub(super) static IN_IMAGES: &[Syscall] = family! {
-    SYS_access => load::path,
+    SYS_access => load::access,
     SYS_getxattr => load::path,
-    SYS_lgetxattr => load::path,
+    SYS_lgetxattr => load::link,
     SYS_listxattr => load::path,
-    SYS_llistxattr => load::path,
-    SYS_faccessat => load::path_at,
-    SYS_faccessat2 => load::path_at,
+    SYS_llistxattr => load::link,
+    SYS_faccessat => load::faccessat,
+    SYS_faccessat2 => load::faccessat2,
     SYS_execve => load::execve,
     SYS_execveat => load::execveat,
     SYS_getuid => users::real::<UID>,

@@ -1,10 +1,12 @@
-//! The users of a node in an image. All processes are root for the real kernel, so ids are kept and shown, but protect no file.
+//! The users of a node in an image. All processes are root for the real kernel, so the simulator keeps their ids.
 
 use super::args::{PathPtr, Ptr};
 use super::path::Found;
 use super::{Call, attributes};
+use crate::disk::Ownership;
 use crate::errno::{EINVAL, EPERM, Result, ensure};
 use crate::kernel::Fd;
+use crate::sys::fs::path_of;
 use libc::{AT_FDCWD, AT_SYMLINK_NOFOLLOW};
 
 /// The indices of [`User::ids`](crate::User::ids).
@@ -18,8 +20,7 @@ fn ids<const KIND: usize>(call: &mut Call<'_>) -> [u32; 3] {
 }
 
 fn is_root(call: &mut Call<'_>) -> bool {
-    let process = call.kernel.process(call.pid);
-    process.user.effective()[UID] == 0 || process.keeps_privileges
+    call.kernel.process(call.pid).is_privileged()
 }
 
 pub(super) fn real<const KIND: usize>(call: &mut Call<'_>) -> Result<u32> {
@@ -87,13 +88,20 @@ pub(super) fn setgroups(call: &mut Call<'_>, count: u32, from: Ptr<u32>) -> Resu
 
 fn set_owner(call: &mut Call<'_>, found: Found, new: [u32; 2]) -> Result<()> {
     let Found::Real(file) = found else { return Ok(()) };
-    if call.kernel.disk.holds(&file.stat) {
-        let (ino, now) = (call.kernel.disk.ino(&file.stat), call.kernel.wall_clock());
-        let owner = call.kernel.disk.overlay.owners.entry(ino).or_default();
-        *owner = std::array::from_fn(|index| if new[index] == SAME { owner[index] } else { new[index] });
-        call.kernel.disk.times(ino).changed = now.into();
-        attributes::report(call, &file, libc::IN_ATTRIB);
+    let Some(old) = call.kernel.disk.ownership(&file.stat) else { return Ok(()) };
+    let ids = std::array::from_fn(|index| if new[index] == SAME { old.ids[index] } else { new[index] });
+    if new != [SAME; 2] {
+        call.check_new_owner(&file, old.ids, ids)?;
     }
+    call.kernel.disk.set_ownership(&file.stat, Ownership { ids, ..old });
+    // The real kernel clears the set-user-ID and set-group-ID bits.
+    if file.kind() == libc::S_IFREG {
+        std::os::unix::fs::chown(path_of(&file.file), None, None)?;
+    }
+
+    let ino = call.kernel.disk.ino(&file.stat);
+    call.kernel.disk.times(ino).changed = call.kernel.wall_clock().into();
+    attributes::report(call, &file, libc::IN_ATTRIB);
     Ok(())
 }
 

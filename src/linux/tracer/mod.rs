@@ -154,9 +154,9 @@ impl Tracer {
             .map(|directory| create_log(Path::new(&directory), container.hosts.name()));
         let log = log.transpose()?;
         container.prepare(&mut remains.disk.image);
-        let (first, (disk, page)) =
+        let (first, (mut disk, page)) =
             container.start.run(&syscall::filter(container.in_image.is_some()), |volume| {
-                let mut disk = Disk::new(volume, remains.disk)?;
+                let mut disk = Disk::new(volume, remains.disk, container.mounts.clone())?;
                 let [directory, program] = container.start.paths();
                 disk.load_path(directory);
                 disk.load_program(directory, program);
@@ -177,6 +177,7 @@ impl Tracer {
             log,
             lists_calls: false,
         };
+        disk.mounts.identify(&tracer.tracees.root)?;
         sys::obey_file_permissions();
         let net = remains
             .net
