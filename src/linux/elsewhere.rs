@@ -23,6 +23,14 @@ impl Machine {
         match *self {}
     }
 
+    pub fn age_disk(&self, _: u64) -> io::Result<()> {
+        match *self {}
+    }
+
+    pub fn write_back_all(&self) -> io::Result<()> {
+        match *self {}
+    }
+
     pub fn export_files(&self, _: &Path) -> io::Result<Vec<String>> {
         match *self {}
     }
@@ -33,6 +41,10 @@ impl Machine {
 }
 
 impl Running {
+    pub fn is_server(&self) -> bool {
+        false
+    }
+
     pub fn is_listening(&self, _: u16) -> bool {
         false
     }

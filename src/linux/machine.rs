@@ -49,6 +49,22 @@ impl Machine {
         self.kernel.as_ref().map(|kernel| kernel.lock().buffers.programs()).unwrap_or_default()
     }
 
+    /// Makes the changes durable that Linux has written back by `now`, in nanoseconds. Call this before each turn and power failure.
+    ///
+    /// # Errors
+    /// Fails if a mapped file cannot be read.
+    pub fn age_disk(&self, now: u64) -> io::Result<()> {
+        Ok(self.kernel.iter().try_for_each(|kernel| kernel.lock().disk.age(now))?)
+    }
+
+    /// Makes all changes durable.
+    ///
+    /// # Errors
+    /// Fails if a mapped file cannot be read.
+    pub fn write_back_all(&self) -> io::Result<()> {
+        Ok(self.kernel.iter().try_for_each(|kernel| kernel.lock().disk.write_back_all())?)
+    }
+
     /// Copies the files that programs have created or changed to a new directory, and describes those that it leaves out. Call this
     /// last, after [`Running`] is dropped: the disk forgets which changes are unsynced.
     ///
@@ -84,6 +100,11 @@ impl Running {
     /// Returns whether other nodes can connect to a TCP port.
     pub fn is_listening(&self, port: u16) -> bool {
         self.kernel.lock().net.is_listening(port)
+    }
+
+    /// Returns whether other nodes can connect to any TCP port.
+    pub fn is_server(&self) -> bool {
+        self.kernel.lock().net.is_server()
     }
 
     /// Takes a snapshot of each process.

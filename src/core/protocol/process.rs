@@ -92,6 +92,10 @@ pub trait Process: Value {
         None
     }
 
+    /// Tells a process with files of its own the true time at which it crashes or is killed.
+    #[doc(hidden)]
+    fn stops_at(&self, _: Time) {}
+
     /// Returns whether a copy goes on like the original. Real programs cannot be copied while they run, so they can be neither searched
     /// exhaustively nor continued in several ways.
     fn is_copyable(&self) -> bool {

@@ -463,7 +463,8 @@ impl World {
     fn crash(&mut self, id: NodeId, kept: usize, torn: bool) {
         self.terminating.remove(&id);
         let node = &mut self.nodes[id.index()];
-        if let Some(successor) = node.process.as_ref().and_then(|process| process.get().after_crash()) {
+        if let Some(successor) = node.process.as_ref().and_then(|process| process.get().after_crash(self.now))
+        {
             self.successors.insert(id, CowProcess::Owned(successor));
         }
         node.crash(kept, torn);

@@ -2,6 +2,7 @@
 
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::base::time::Time;
 use crate::protocol::calls::{Calls, FIRST_SLOT};
 use crate::protocol::effect::{Core, Effect};
 use crate::protocol::mail::{AnyMail, Letter, Mail};
@@ -40,7 +41,7 @@ pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     fn waiting_tasks(&self) -> Vec<String>;
     fn unfinished(&self) -> Option<Unfinished>;
     fn servers_to_ask(&mut self) -> &mut [NodeId];
-    fn after_crash(&self) -> Option<Box<dyn AnyProcess>>;
+    fn after_crash(&self, now: Option<Time>) -> Option<Box<dyn AnyProcess>>;
     fn is_copyable(&self) -> bool;
     /// Returns the simulation's entry for the timer in `slot`.
     fn alarm(&mut self, slot: usize) -> &mut Option<Alarm>;
@@ -187,7 +188,10 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
         self.process.waiting_tasks()
     }
 
-    fn after_crash(&self) -> Option<Box<dyn AnyProcess>> {
+    fn after_crash(&self, now: Option<Time>) -> Option<Box<dyn AnyProcess>> {
+        if let Some(now) = now {
+            self.process.stops_at(now);
+        }
         Some(Box::new(TypedProcess::new(self.process.after_crash()?)))
     }
 

@@ -8,6 +8,7 @@ mod health;
 mod options;
 mod seen;
 mod turn;
+mod write_back;
 
 pub use account::last_lines;
 pub use health::no_dependency_fails;
@@ -28,6 +29,7 @@ use crate::wire::Wire;
 use netsplit::prelude::*;
 use netsplit::process::{Notice, Status, Style};
 use netsplit::simulation::programs::Programs;
+use netsplit::time::Time;
 use netsplit_linux::internal::{Event, Machine, Program, Running, is_cancelled};
 use netsplit_linux::variable_for;
 use seen::Seen;
@@ -36,6 +38,7 @@ use std::hash::{Hash, Hasher};
 use std::process::Termination;
 use std::sync::Arc;
 use std::time::Duration;
+use write_back::FirstStart;
 
 /// A node that runs an unchanged program.
 pub struct Host {
@@ -60,6 +63,7 @@ pub struct Host {
     wire: Wire,
     operations: Operations,
     readiness: Readiness,
+    first_start: FirstStart,
     shaper: Shaper,
 }
 
@@ -109,6 +113,7 @@ impl Host {
             wire: Wire::default(),
             operations: Operations::default(),
             readiness: Readiness::default(),
+            first_start: FirstStart::default(),
             shaper: Shaper::default(),
         }
     }
@@ -265,6 +270,11 @@ impl Process for Host {
         packet.refusal().filter(|_| !is_ack).and_then(Packet::from_kernel)
     }
 
+    fn stops_at(&self, now: Time) {
+        // The next boot reads the same files, and reports the error.
+        let _ = self.write_back(now);
+    }
+
     fn after_crash(&self) -> Option<Self> {
         Some(self.clone())
     }
@@ -310,6 +320,7 @@ impl Clone for Host {
             wire: Wire::default(),
             operations: self.operations.clone(),
             readiness: self.readiness.clone(),
+            first_start: self.first_start.clone(),
             shaper: Shaper::default(),
         }
     }

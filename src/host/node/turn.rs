@@ -42,6 +42,7 @@ impl Host {
             // A response comes before the lines that it causes.
             self.record_derived(ctx);
         }
+        self.write_back_before_turn(ctx.true_time()).unwrap_or_else(|error| self.fail(error, ctx));
         let is_killed = matches!(event, Event::Kill);
         let input = Input {
             now: now.as_nanoseconds(),
@@ -54,6 +55,7 @@ impl Host {
             self.machine.as_ref().zip(self.running.as_mut()).expect("a running program was not copied");
         let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
         let mut turn = turn.unwrap_or_else(|error| self.fail(error, ctx));
+        self.write_back_after_turn(&turn).unwrap_or_else(|error| self.fail(error, ctx));
         self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
         self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
         let Turn {

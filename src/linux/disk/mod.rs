@@ -13,6 +13,7 @@ mod mounts;
 mod names;
 mod overlay;
 mod owners;
+mod write_back;
 
 pub(crate) use changes::Seq;
 pub(crate) use content::Content;
@@ -32,6 +33,7 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use write_back::WriteBack;
 
 /// An inode number that programs see. A node's own files keep theirs across boots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -110,7 +112,7 @@ pub(crate) struct Stored {
     /// After a crash, the changes that it has discarded.
     pub(crate) losses: Vec<String>,
     /// After a kill, the changes that are still unsynced.
-    unsynced: (BTreeMap<Ino, Tracked>, Journal, Seq),
+    unsynced: (BTreeMap<Ino, Tracked>, Journal, Seq, WriteBack),
 }
 
 impl From<Image> for Stored {
@@ -130,6 +132,7 @@ pub(crate) struct Disk {
     mapped: BTreeMap<Ino, File>,
     journal: Journal,
     seq: Seq,
+    write_back: WriteBack,
     /// The bytes that were written since the usage was last checked.
     unchecked: u64,
     overlay: image::Overlay,
@@ -149,7 +152,7 @@ impl Disk {
         Stored { image, unsynced, .. }: Stored,
         mounts: Mounts,
     ) -> io::Result<Disk> {
-        let (mut inodes, journal, seq) = unsynced;
+        let (mut inodes, journal, seq, write_back) = unsynced;
         let (mut created, mut numbers) = (BTreeMap::new(), BTreeMap::new());
         image.write(image::TOP, &path_of(&volume).join("."), &mut created)?;
         let root = path_of(&volume).join(image::root());
@@ -176,6 +179,7 @@ impl Disk {
             mapped: BTreeMap::new(),
             journal,
             seq,
+            write_back,
             unchecked: 0,
             overlay: image.overlay,
             mounts,
@@ -202,7 +206,8 @@ impl Disk {
             }
         }
         let Some(random) = crash else {
-            return Ok(Stored { image, losses: Vec::new(), unsynced: (inodes, journal, self.seq + 1) });
+            let unsynced = (inodes, journal, self.seq + 1, std::mem::take(&mut self.write_back));
+            return Ok(Stored { image, losses: Vec::new(), unsynced });
         };
         let mut losses = Losses::before(&image);
         journal.crash(&mut image, random);

@@ -186,6 +186,10 @@ impl Network {
         sockets.any(|socket| socket.is_listening() && socket.covers(self.hosts.address().into()))
     }
 
+    pub(crate) fn is_server(&self) -> bool {
+        self.receivers.iter().any(|(port, _)| self.is_listening(*port))
+    }
+
     fn emit_segment(&mut self, id: SocketId, segment: Segment) {
         let socket = self.get(id);
         let (from, to) = (socket.local, socket.remote.expect("it is connected"));

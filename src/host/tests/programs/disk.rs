@@ -93,6 +93,43 @@ fn changes_before_a_kill_stay_at_risk() {
     assert_eq!(outcomes_of("mv a b", kill_then_crash), "a=old|b=old");
 }
 
+/// Returns the outcomes of a crash when `work` is `age` seconds old. The node then stays down for a long time, which must not count.
+fn outcomes_at_age(work: &str, age: u64) -> String {
+    outcomes_of(work, |sim, node| {
+        sim.run_for(seconds(1 + age));
+        sim.crash(node);
+        sim.run_for(seconds(60));
+        sim.restart(node);
+        sim.run_for(seconds(1));
+        sim[node].lines().iter().map(|line| line.text.as_str()).collect()
+    })
+}
+
+#[test]
+fn names_are_durable_after_5_seconds_and_data_after_35() {
+    need_namespaces!();
+    assert_eq!(outcomes_at_age("mv a b", 4), "a=old|b=old");
+    assert_eq!(outcomes_at_age("echo new >> a; sleep 23; mv a b", 29), "b=old|b=old new");
+    assert_eq!(outcomes_at_age("echo new >> a; sleep 20; echo late >> a", 35), "a=old new|a=old new late");
+}
+
+#[test]
+fn stores_are_written_back() {
+    need_python!();
+    let store = "python3 -Sc 'import mmap, os; m = mmap.mmap(os.open(\"a\", 2), 0); m[:3] = b\"new\"'";
+    assert_eq!(outcomes_at_age(store, 35), "a=new");
+}
+
+#[test]
+fn memory_is_another_file_system() {
+    need_namespaces!();
+    let mut sim = Simulation::<Packet>::new(1);
+    let script = "touch a; ln a /dev/shm || echo $(stat -f -c %T /dev/shm /proc) $(stat -c %d a /dev/shm /proc | sort -u | wc -l)";
+    let node = sim.add("node", shell(script));
+    sim.run_for(seconds(1));
+    assert!(sim[node].has_printed("tmpfs proc 3"), "{:?}", sim[node].lines());
+}
+
 /// Runs `work` while the disk has a fault, and returns what it prints.
 fn under(fault: DiskFault, work: &str) -> String {
     let mut sim = Simulation::<Packet>::new(1);
