@@ -7,7 +7,7 @@ const IMPLEMENTED: &str = "build command configs.*.source configs.*.target conta
     deploy.restart_policy.condition deploy.restart_policy.max_attempts entrypoint environment extends extra_hosts \
     healthcheck hostname image init links networks.*.aliases networks.*.ipv4_address profiles restart scale \
     secrets.*.source secrets.*.target tmpfs user volumes.*.read_only volumes.*.source volumes.*.target volumes.*.type \
-    working_dir";
+    group_add read_only stop_grace_period stop_signal working_dir";
 
 /// The keys that cannot change a run.
 const IGNORED: &str = "annotations attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota \
@@ -19,9 +19,9 @@ const IGNORED: &str = "annotations attach blkio_config cgroup cgroup_parent cpu_
 /// The keys that have no effect here although they have one in Docker, with the reason.
 const WARNED: [(&str, &str); 7] = [
     (
-        "cap_add cap_drop group_add privileged read_only security_opt configs.*.gid configs.*.mode configs.*.uid \
+        "cap_add cap_drop privileged security_opt configs.*.gid configs.*.mode configs.*.uid \
          secrets.*.gid secrets.*.mode secrets.*.uid volumes.*.tmpfs",
-        "permissions are not simulated",
+        "root has all capabilities, and mounts have fixed owners and modes",
     ),
     (
         "mem_limit memswap_limit pids_limit shm_size sysctls ulimits",
@@ -33,7 +33,7 @@ const WARNED: [(&str, &str); 7] = [
          networks.*.ipv6_address networks.*.link_local_ips networks.*.mac_address",
         "all nodes are in one IPv4 network with its own name server",
     ),
-    ("pre_stop stop_grace_period stop_signal", "the scenario's faults decide how a service is stopped"),
+    ("pre_stop", "hooks are not run"),
     ("deploy.restart_policy.delay deploy.restart_policy.window", "restarts have Docker's default delays"),
     ("volumes.*.volume.nocopy", "a new volume is filled from the image"),
 ];

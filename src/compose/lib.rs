@@ -1,6 +1,7 @@
 //! Container images and compose files, for the command `netsplit`. This crate is internal: its API may change in any release.
 
 mod harness;
+mod health;
 pub mod image;
 mod keys;
 mod mounts;
@@ -12,6 +13,7 @@ mod service;
 #[cfg(test)]
 mod tests;
 mod warnings;
+mod without;
 
 pub use scenario::read;
 pub use warnings::shared_in_failures;

@@ -1,44 +1,46 @@
 //! Translates the services of a resolved project into nodes.
 
+use crate::health;
 use crate::keys::Findings;
 use crate::mounts::add_mounts;
 use crate::service::{Service, set};
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Error, Result, anyhow, ensure};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::Path;
 use toml::Table;
 
-/// Returns the node of each service. `health_check` returns that of an image, or null.
+/// Returns the node of each service. `config` returns that of an image, or null. The error names all services that are refused.
 pub(crate) fn nodes(
     project: &Value,
     directory: &Path,
-    health_check: &dyn Fn(&str) -> Value,
+    config: &dyn Fn(&str) -> Value,
     warnings: &mut Vec<String>,
 ) -> Result<BTreeMap<String, Table>> {
     let services = project["services"].as_object().filter(|services| !services.is_empty());
     let services =
         services.context("there are no services; COMPOSE_PROFILES selects those with `profiles`")?;
-    check_keys(services, warnings)?;
-    let (mut nodes, mut networks) = (BTreeMap::new(), BTreeSet::new());
-    for name in services.keys() {
-        let (service, mut own) = (Service { name, project, directory }, Vec::new());
-        let mut translate = || -> Result<()> {
-            if service.replicas()? == 0 {
-                return Ok(());
-            }
-            let mut node = service.node(&mut own)?;
-            add_mounts(&service, &mut node, &mut own)?;
-            let ready = service.ready(&health_check(node["image"].as_str().unwrap_or_default()))?;
-            set(&mut node, "ready", ready);
-            networks.extend(service.all::<BTreeMap<String, Value>>("networks")?.into_keys());
-            nodes.insert(name.clone(), node);
-            Ok(())
-        };
-        translate().map_err(|error| anyhow!("service {name}: {error:#}"))?;
-        warnings.extend(own.iter().map(|warning| format!("service {name}: {warning}")));
+    let (absent, present): (Vec<_>, Vec<_>) =
+        (services.keys().map(|name| Service { name, project, directory }))
+            .partition(|service| service.replicas().is_ok_and(|count| count == 0));
+
+    let (mut nodes, mut refused, mut remarks) = (BTreeMap::new(), Vec::new(), Vec::new());
+    for service in &present {
+        let (name, mut own) = (service.name, Vec::new());
+        let keys = Findings::of(&services[name]).refused;
+        refused.extend(keys.iter().map(|(key, why)| (name, anyhow!("`{key}` is not supported: {why}"))));
+        match node(service, config, &mut own) {
+            Ok(node) => _ = nodes.insert(name.to_string(), node),
+            Err(error) => refused.push((name, error)),
+        }
+        remarks.extend(own.iter().map(|warning| format!("service {name}: {warning}")));
     }
+    ensure!(refused.is_empty(), refusal(&refused, &absent, services.len()));
+    warnings.extend(keys_without_effect(&present).chain(remarks).chain(health::missing_checks(&nodes)));
+
+    let joined = nodes.keys().filter_map(|name| services[name]["networks"].as_object());
+    let networks: BTreeSet<String> = joined.flat_map(|networks| networks.keys().cloned()).collect();
     if networks.len() > 1 {
         let names = networks.iter().cloned().collect::<Vec<_>>().join(", ");
         warnings.push(format!("the networks {names} are merged, so each service reaches all others"));
@@ -51,26 +53,38 @@ pub(crate) fn nodes(
     Ok(nodes)
 }
 
-/// Warns about the keys without effect, and names all that are refused in one error.
-fn check_keys(services: &serde_json::Map<String, Value>, warnings: &mut Vec<String>) -> Result<()> {
-    let (mut refused, mut warned) = (Vec::new(), BTreeMap::<_, BTreeSet<&str>>::new());
-    for (name, service) in services {
-        let findings = Findings::of(service);
-        refused.extend(
-            findings
-                .refused
-                .iter()
-                .map(|(key, why)| format!("service {name}: `{key}` is not supported: {why}")),
-        );
-        findings.warned.into_iter().for_each(|finding| _ = warned.entry(finding).or_default().insert(name));
+fn node(service: &Service<'_>, config: &dyn Fn(&str) -> Value, warnings: &mut Vec<String>) -> Result<Table> {
+    let mut node = service.node(warnings)?;
+    add_mounts(service, &mut node, warnings)?;
+    let ready = health::ready(service, &config(node["image"].as_str().unwrap_or_default()))?;
+    set(&mut node, "ready", ready);
+    Ok(node)
+}
+
+/// Lists the problems of all services, and offers to leave those out unless none of the `total` would remain.
+fn refusal(refused: &[(&str, Error)], absent: &[Service<'_>], total: usize) -> String {
+    let mut lines = Vec::from_iter(refused.iter().map(|(name, why)| format!("service {name}: {why:#}")));
+
+    // The flag replaces the scenario's list, so it repeats the services that are left out already.
+    let names = refused.iter().map(|(name, _)| *name).chain(absent.iter().map(|service| service.name));
+    let names = Vec::from_iter(BTreeSet::from_iter(names));
+    if names.len() < total {
+        lines.push(format!("to run the other services: --set without={}", names.join(",")));
     }
-    if !refused.is_empty() {
-        bail!("{}", refused.join("\n  "));
+    lines.join("\n  ")
+}
+
+/// Returns one warning for each key, with all services that have it.
+fn keys_without_effect(services: &[Service<'_>]) -> impl Iterator<Item = String> {
+    let mut warned = BTreeMap::<_, BTreeSet<&str>>::new();
+    for Service { name, project, .. } in services {
+        for finding in Findings::of(&project["services"][name]).warned {
+            warned.entry(finding).or_default().insert(name);
+        }
     }
-    for ((key, why), names) in warned {
-        warnings.push(format!("`{key}` of {} has no effect: {why}", Vec::from_iter(names).join(", ")));
-    }
-    Ok(())
+    warned.into_iter().map(|((key, why), names)| {
+        format!("`{key}` of {} has no effect: {why}", Vec::from_iter(names).join(", "))
+    })
 }
 
 /// Gives the nodes without a fixed address the free ones of a subnet, after that of Docker's gateway.

@@ -10,6 +10,21 @@ use std::process::{Command, Output, Stdio};
 /// The commands that can print a compose file as JSON. None of them needs a daemon for that.
 const TOOLS: [&[&str]; 3] = [&["docker", "compose"], &["docker-compose"], &["podman", "compose"]];
 
+/// The files that Compose looks for if none is named, and those that it merges into them. It takes the first of each list.
+const DEFAULTS: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+const OVERRIDES: [&str; 4] = [
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+];
+
+/// Returns the override file that `docker compose up` would merge into `file`.
+pub(crate) fn override_of(file: &Path) -> Option<PathBuf> {
+    let first = |names: [&str; 4]| names.iter().map(|name| file.with_file_name(name)).find(|it| it.is_file());
+    first(DEFAULTS).filter(|default| default == file).and_then(|_| first(OVERRIDES))
+}
+
 /// Returns the project that `files` describe with these variables. A single file may be Compose's output already.
 pub(crate) fn resolve(
     files: &[PathBuf],
@@ -37,14 +52,6 @@ pub(crate) fn resolve(
                 bail!(
                     "{shown}: cannot set {name}: it is neither a key of scenarios nor a variable in this file"
                 );
-            }
-            let other = files[0]
-                .with_extension(format!("override.{}", files[0].extension().unwrap_or_default().display()));
-            if other.is_file() && !files.contains(&other) {
-                warnings.push(format!(
-                    "{} is not used; a scenario can name both files in `compose`",
-                    other.display()
-                ));
             }
             call_compose(files, variables, &[], "", warnings)?
         }

@@ -2,14 +2,16 @@
 
 use crate::image;
 use crate::project::nodes;
-use crate::resolve::{is_json, resolve};
+use crate::resolve::{is_json, override_of, resolve};
 use crate::secrets::Environment;
 use crate::warnings::{blind_spots, unshared_binds};
+use crate::without;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::overrides::{Setting, Text};
-use netsplit_scenario::file::{LARGEST_SCENARIO, Scenario, read_text_up_to, shipped};
+use netsplit_scenario::file::{Scenario, read_scenario, shipped};
+use netsplit_scenario::shell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,7 +23,7 @@ const DURATION: Duration = Duration::from_secs(20);
 /// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
 pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
     let found = &shipped::resolve(path)?;
-    let (file, source) = (shipped::shown(found), read_text_up_to(LARGEST_SCENARIO, found, "the scenario")?);
+    let (file, source) = (shipped::shown(found), read_scenario(found)?);
     let own: Option<Table> = source.parse().ok();
     let is_yaml = found.extension().is_some_and(|it| it == "yaml" || it == "yml");
     let is_json = is_json(found, &source) && !source.contains("\"netsplit failure\"");
@@ -34,10 +36,10 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let name = found.file_name().unwrap_or_default().display().to_string();
     let source = if is_bare { format!("compose = {}\n", Value::from(name)) } else { source };
     let mut text = Scenario::text_with(&file, source, settings)?;
-    let own: Table =
+    let mut own: Table =
         text.text.parse().map_err(|error: toml::de::Error| anyhow!("{file}: {}", error.message()))?;
     let directory = found.parent().unwrap_or(Path::new(""));
-    let files = files(&own["compose"], directory).with_context(|| {
+    let files = files(&own["compose"], directory, warnings).with_context(|| {
         format!(
             "{}: expected the name of a compose file, or a list of names",
             place(&text, &file, &["compose"])
@@ -47,10 +49,11 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let variables: Vec<_> = parameters
         .map(|(name, it)| (name.clone(), it.as_str().map_or(it.to_string(), str::to_string)))
         .collect();
-    let project = resolve(&files, &variables, warnings)?;
+    let mut project = resolve(&files, &variables, warnings)?;
+    without::apply(&mut own, &mut project, warnings).with_context(|| place(&text, &file, &["without"]))?;
     let real = real_directory(directory)?;
     let shown = files[0].display().to_string();
-    let mut nodes = nodes(&project, &real, &health_check, warnings).with_context(|| shown.clone())?;
+    let mut nodes = nodes(&project, &real, &image_config, warnings).with_context(|| shown.clone())?;
     let environment = Environment::read(&files[0], directory);
     nodes.values_mut().for_each(|node| environment.locate(node));
     rewrite(&mut text, &file, &own, nodes, &shown)?;
@@ -66,13 +69,25 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     Ok(scenario)
 }
 
-/// Returns the health check of an image, or null. A missing image is reported when the scenario runs.
-fn health_check(name: &str) -> serde_json::Value {
-    image::find(name, None).map(|image| image.config["Healthcheck"].clone()).unwrap_or_default()
+/// Returns the config of an image, or null. A missing image is reported when the scenario runs.
+fn image_config(name: &str) -> serde_json::Value {
+    image::find(name, None).map(|image| image.config.clone()).unwrap_or_default()
 }
 
-fn files(named: &Value, directory: &Path) -> Option<Vec<PathBuf>> {
-    let names = named.as_array().map_or(std::slice::from_ref(named), Vec::as_slice);
+/// Returns the files of the key `compose`. A list names all of them, as `-f` does, and a single name brings its override file.
+fn files(named: &Value, directory: &Path, warnings: &mut Vec<String>) -> Option<Vec<PathBuf>> {
+    if let Some(name) = named.as_str() {
+        let file = directory.join(name);
+        let Some(other) = override_of(&file) else { return Some(vec![file]) };
+        let flag = shell::quoted(&format!("compose=[{named}]"));
+        warnings.push(format!(
+            "{} is merged, as by `docker compose up`; --set {flag} leaves it out",
+            other.display()
+        ));
+        return Some(vec![file, other]);
+    }
+
+    let names = named.as_array()?;
     let files: Option<Vec<_>> = names.iter().map(|name| Some(directory.join(name.as_str()?))).collect();
     files.filter(|files| !files.is_empty())
 }
@@ -122,7 +137,7 @@ fn rewrite(
             }
         }
     }
-    ["compose", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
+    ["compose", "without", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
     if !own.contains_key("duration") {
         // The second half of a run is quiet, and must have room for two health checks.
         let intervals =

@@ -40,6 +40,12 @@ impl<'p> Service<'p> {
         Ok(self.get(path)?.unwrap_or_default())
     }
 
+    pub(crate) fn duration(&self, path: &str) -> Result<Option<Duration>> {
+        let parse =
+            |text: String| go_duration(&text).with_context(|| format!("{path}: {text:?} is not a duration"));
+        self.get(path)?.map(parse).transpose()
+    }
+
     fn other(&self, name: &'p str) -> Service<'p> {
         Service { name, ..*self }
     }
@@ -67,10 +73,18 @@ impl<'p> Service<'p> {
         set(&mut node, "environment", Some(variables).filter(|variables| !variables.is_empty()));
         let has_placeholder = ["{name}", "{index}"].iter().any(|it| node.to_string().contains(it));
         set(&mut node, "verbatim", has_placeholder.then_some(true));
-        for key in ["user", "working_dir", "hostname"] {
+        for key in ["user", "working_dir", "hostname", "stop_signal"] {
             set(&mut node, key, self.get::<String>(key)?.filter(|text| !text.is_empty()));
         }
+        set(&mut node, "read_only", self.get::<bool>("read_only")?);
+        let name = |group: &Value| group.as_str().map_or_else(|| group.to_string(), str::to_string);
+        set(
+            &mut node,
+            "group_add",
+            nonempty(self.all::<Vec<Value>>("group_add")?.iter().map(name).collect()),
+        );
         set(&mut node, "init", self.get::<bool>("init")?);
+        set(&mut node, "stop_grace_period", self.duration("stop_grace_period")?.map(format_span));
         set(&mut node, "restart", Some(self.restart()?));
         set(&mut node, "after", Some(self.after(warnings)?).filter(|after| !after.is_empty()));
         self.add_names(&mut node, warnings)?;
@@ -102,12 +116,13 @@ impl<'p> Service<'p> {
             }
             let condition = match entry["condition"].as_str() {
                 Some("service_started") => "started",
+                Some("service_healthy") if is_optional => "settled",
                 Some("service_healthy") => "ready",
                 Some("service_completed_successfully") => "exited",
                 _ => bail!("depends_on: unknown condition {}", entry["condition"]),
             };
-            if is_optional && condition != "started" {
-                warnings.push(format!("depends_on: {name} is waited for, although it is not required"));
+            if is_optional && condition == "exited" {
+                warnings.push(format!("depends_on: {name} must succeed, although it is not required"));
             }
             after.insert(name.clone(), condition.into());
         }
@@ -145,41 +160,6 @@ impl<'p> Service<'p> {
         }
         set(node, "extra_hosts", Some(extra).filter(|extra| !extra.is_empty()));
         Ok(())
-    }
-
-    /// Returns the key `ready`. Each setting that the service lacks is that of `inherited`, the `Healthcheck` of its image.
-    pub(crate) fn ready(&self, inherited: &Value) -> Result<Option<Table>> {
-        let of_image = || serde_json::from_value(inherited["Test"].clone()).ok();
-        let test: Vec<String> = nonempty(self.all("healthcheck.test")?).or_else(of_image).unwrap_or_default();
-        let command = match test.split_first() {
-            _ if self.all("healthcheck.disable")? => return Ok(None),
-            Some((kind, rest)) if kind == "CMD" && !rest.is_empty() => rest.to_vec(),
-            Some((kind, rest)) if kind == "CMD-SHELL" => vec!["/bin/sh".into(), "-c".into(), rest.join(" ")],
-            Some((kind, _)) if kind != "NONE" => {
-                bail!("healthcheck.test: expected CMD or CMD-SHELL and a command, or NONE")
-            }
-            _ => return Ok(None),
-        };
-        let mut ready = Table::new();
-        set(&mut ready, "command", Some(command));
-        let spans = ["interval", "timeout", "start_period", "start_interval"];
-        for (key, field) in spans.into_iter().zip(["Interval", "Timeout", "StartPeriod", "StartInterval"]) {
-            let own = self.get::<String>(&format!("healthcheck.{key}"))?;
-            let own = own.map(|text| {
-                go_duration(&text).with_context(|| format!("healthcheck.{key}: {text:?} is not a duration"))
-            });
-            // Zero stands for the default.
-            let spans =
-                own.transpose()?.into_iter().chain(inherited[field].as_u64().map(Duration::from_nanos));
-            set(&mut ready, key, spans.into_iter().find(|span| !span.is_zero()).map(format_span));
-        }
-        let of_image = inherited["Retries"].as_u64().and_then(|retries| u32::try_from(retries).ok());
-        set(
-            &mut ready,
-            "retries",
-            self.get("healthcheck.retries")?.into_iter().chain(of_image).find(|it| *it > 0),
-        );
-        Ok(Some(ready))
     }
 }
 

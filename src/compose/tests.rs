@@ -10,7 +10,12 @@ use std::path::Path;
 /// Returns the nodes of a project as JSON, and the warnings. Each image has the health check `inherited`.
 fn translate(project: &Value, inherited: &Value) -> Result<(Value, String), String> {
     let mut warnings = Vec::new();
-    let nodes = project::nodes(project, Path::new("/home/a/shop"), &|_| inherited.clone(), &mut warnings);
+    let nodes = project::nodes(
+        project,
+        Path::new("/home/a/shop"),
+        &|_| json!({ "Healthcheck": inherited }),
+        &mut warnings,
+    );
     Ok((json!(nodes.map_err(|error| error.to_string())?), warnings.join("\n")))
 }
 
@@ -110,7 +115,10 @@ fn a_health_check_overrides_that_of_the_image_key_by_key() {
     let ready = |check| service(json!({ "healthcheck": check }), &image).expect("a node").0["ready"].clone();
     assert_eq!(
         ready(json!({ "timeout": "1m0.5s", "interval": "0s" })),
-        json!({ "command": ["/bin/sh", "-c", "ping"], "interval": "5s", "timeout": "60.5s", "retries": 7 })
+        json!({
+            "command": ["/bin/sh", "-c", "ping"], "interval": "5s", "timeout": "60.5s", "retries": 7,
+            "start_period": "0s", "start_interval": "5s", "strict": true,
+        })
     );
     assert_eq!(ready(json!({ "test": ["CMD", "a", "b"] }))["command"], json!(["a", "b"]));
     assert_eq!(

@@ -1,5 +1,6 @@
 //! Says why a program has ended, with the file and the line of its stack trace.
 
+use crate::signal::Signal;
 use netsplit_linux::limits::BUSY_SECONDS;
 
 /// Like [`describe`], for a program that was aborted in an endless loop, and has printed `dump` then.
@@ -13,8 +14,8 @@ pub(crate) fn describe_loop(dump: &[&str]) -> String {
 
 /// Returns the rest of a sentence that begins with the name of the node.
 pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
-    let status = match SIGNALS.iter().find(|(number, _)| status == 128 + number) {
-        Some((_, name)) => format!("{status} ({name})"),
+    let status = match SIGNALS.iter().find(|number| status == 128 + *number) {
+        Some(number) => format!("{status} ({})", Signal(*number)),
         None => status.to_string(),
     };
     match python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr)) {
@@ -31,16 +32,8 @@ pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
     }
 }
 
-const SIGNALS: [(i32, &str); 8] = [
-    (4, "SIGILL"),
-    (6, "SIGABRT"),
-    (7, "SIGBUS"),
-    (8, "SIGFPE"),
-    (9, "SIGKILL"),
-    (11, "SIGSEGV"),
-    (13, "SIGPIPE"),
-    (15, "SIGTERM"),
-];
+/// The signals that commonly end a program.
+const SIGNALS: [i32; 8] = [4, 6, 7, 8, 9, 11, 13, 15];
 /// Without a stack trace, the first of the last lines that has one of these words is quoted.
 const FATAL: [&str; 4] = ["fatal", "panic", "assertion", "crashed by"];
 

@@ -43,6 +43,8 @@ pub(crate) enum Note {
         message: String,
         circumstances: String,
     },
+    /// It has not become ready in time. With the outcome of the last probe.
+    Unhealthy(String),
 }
 
 impl Note {
@@ -60,6 +62,7 @@ impl Display for Note {
             Note::Exits(status) => write!(f, "exits with status {status}"),
             Note::Ready => f.write_str("is ready"),
             Note::NoLongerReady(outcome) => write!(f, "is no longer ready{outcome}"),
+            Note::Unhealthy(outcome) => write!(f, "is unhealthy{outcome}"),
             Note::NotSimulated(what) => write!(f, "not simulated: {what}"),
             Note::Preempted => f.write_str(
                 "the run may not repeat: a thread computed for seconds without a system call, and had to \

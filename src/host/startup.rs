@@ -1,20 +1,21 @@
 //! The order in which programs start, and how a node knows that its program is ready.
 
+use crate::colors::shows;
 use crate::notes::Note;
+use crate::signal::Signal;
 use netsplit::node::NodeId;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
 use netsplit_linux::internal::{Event, Running, Turn};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// The interval at which a waiting node looks at the others.
 pub(crate) const POLL: Duration = Duration::from_millis(10);
 /// Probes are further processes with ids from here on.
 pub(crate) const PROBES: u64 = 1 << 63;
-const SIGKILL: i32 = 9;
 
 /// A step in the life of a program, for which others can wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,11 +27,29 @@ pub enum Stage {
     Ready,
     /// It has exited with status 0.
     Exited,
+    /// It has become ready or unhealthy, or has exited with any status.
+    Settled,
+}
+
+/// The state of one start of a program, as `docker ps` shows it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Health {
+    /// It has not started, or has exited.
+    #[default]
+    Stopped,
+    Starting,
+    Healthy,
+    /// Its probe has failed `retries` times in a row, after its first success or its start period.
+    Unhealthy,
 }
 
 /// The stages that the nodes of one run have reached. Hosts share it outside the network, as containers share their daemon.
 #[derive(Clone, Debug, Default)]
-pub struct Startup(Arc<Mutex<BTreeSet<(NodeId, Stage)>>>);
+pub struct Startup(Arc<Mutex<Stages>>);
+
+/// Each stage that a node has reached, with the time for which its program had run then.
+type Stages = BTreeMap<(NodeId, Stage), Duration>;
 
 impl Startup {
     /// Returns whether a node has neither become ready nor exited.
@@ -41,11 +60,17 @@ impl Startup {
 
     /// Returns whether a node has ever reached a stage.
     pub fn has_reached(&self, node: NodeId, stage: Stage) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(&(node, stage))
+        self.stages().contains_key(&(node, stage))
     }
 
-    fn reach(&self, node: NodeId, stage: Stage) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert((node, stage));
+    /// Returns how long the program of a node had run when it first became ready.
+    #[doc(hidden)]
+    pub fn time_to_ready(&self, node: NodeId) -> Option<Duration> {
+        self.stages().get(&(node, Stage::Ready)).copied()
+    }
+
+    fn stages(&self) -> MutexGuard<'_, Stages> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -77,6 +102,9 @@ pub struct Probe {
     pub start_period: Duration,
     /// See `start_period`.
     pub start_interval: Duration,
+    /// Whether `start_period` is enforced as by Docker: a probe runs at its end, and an unhealthy program fails those that wait.
+    #[doc(hidden)]
+    pub is_strict: bool,
 }
 
 impl Probe {
@@ -90,6 +118,7 @@ impl Probe {
             retries: 3,
             start_period,
             start_interval,
+            is_strict: false,
         }
     }
 }
@@ -120,10 +149,13 @@ struct Life {
     started: Time,
     /// The true time of the last sign, while the program is ready.
     seen: Option<Time>,
-    was_ready: bool,
+    health: Health,
+    /// The true time of the last change of `health`.
+    changed: Time,
     /// When the next probe starts, or the running one is killed.
     due: Option<Time>,
-    is_probing: bool,
+    /// The start of the running probe.
+    probing: Option<Time>,
     probes: u64,
     failures: u32,
     /// The last line of the current probe, and how the one before it failed.
@@ -145,9 +177,22 @@ impl Readiness {
         })
     }
 
+    /// Returns the health, and the true time of its last change.
+    pub(crate) fn health(&self) -> (Health, Time) {
+        (self.life.health, self.life.changed)
+    }
+
+    pub(crate) fn failing_streak(&self) -> u32 {
+        self.life.failures
+    }
+
+    pub(crate) fn is_strict(&self) -> bool {
+        matches!(&self.sign, Some(Ready::Probe(probe)) if probe.is_strict)
+    }
+
     pub(crate) fn start(&mut self, ctx: &mut Context<impl Process>) {
         self.life = Life { started: ctx.monotonic(), ..Life::default() };
-        self.startup.reach(ctx.id(), Stage::Started);
+        self.change(Health::Starting, ctx);
         self.plan_probe(ctx.monotonic());
         if self.sign.is_none() {
             self.succeed(ctx);
@@ -159,11 +204,11 @@ impl Readiness {
         let Some(Ready::Probe(probe)) = &self.sign else { return None };
         self.life.due.take_if(|due| *due <= now)?;
         let id = PROBES + self.life.probes;
-        if std::mem::replace(&mut self.life.is_probing, true) {
+        if self.life.probing.is_some() {
             self.life.printed = "timeout".to_string();
-            return Some(Event::Signal { process: Some(id), signal: SIGKILL });
+            return Some(Event::Signal { process: Some(id), signal: Signal::KILL.0 });
         }
-        self.life.due = Some(now + probe.timeout);
+        (self.life.probing, self.life.due) = (Some(now), Some(now + probe.timeout));
         Some(Event::Spawn { id, command: probe.command.clone(), environment: Vec::new() })
     }
 
@@ -177,7 +222,7 @@ impl Readiness {
             _ if self.life.seen.is_some() => false,
             Some(Ready::Prints(text)) => {
                 let records = turn.records.iter().map(|(_, record)| record);
-                turn.lines.iter().map(|line| &line.text).chain(records).any(|line| line.contains(text))
+                turn.lines.iter().map(|line| &line.text).chain(records).any(|line| shows(line, text))
             }
             Some(Ready::Port(port)) => running.is_listening(*port),
             None => false,
@@ -189,10 +234,12 @@ impl Readiness {
             self.end_probe(status, ctx);
         }
         if let Some(status) = turn.exit_status {
-            self.life = Life { failure: format!(", and has exited with status {status}"), ..Life::default() };
+            self.change(Health::Stopped, ctx);
             if status == 0 {
-                self.startup.reach(ctx.id(), Stage::Exited);
+                self.reach(Stage::Exited, ctx);
             }
+            let failure = format!(", and has exited with status {status}");
+            self.life = Life { failure, changed: self.life.changed, ..Life::default() };
         }
         turn.wake = turn.wake.into_iter().chain(self.life.due.map(Time::as_nanoseconds)).min();
     }
@@ -201,25 +248,49 @@ impl Readiness {
         if self.life.seen.replace(ctx.true_time()).is_none() && self.sign.is_some() {
             Note::Ready.record(ctx);
         }
-        self.life.was_ready = true;
-        self.startup.reach(ctx.id(), Stage::Ready);
+        self.change(Health::Healthy, ctx);
+        self.reach(Stage::Ready, ctx);
     }
 
+    fn change(&mut self, health: Health, ctx: &mut Context<impl Process>) {
+        if self.life.health != health {
+            (self.life.health, self.life.changed) = (health, ctx.true_time());
+            self.reach(if health == Health::Starting { Stage::Started } else { Stage::Settled }, ctx);
+        }
+    }
+
+    fn reach(&self, stage: Stage, ctx: &mut Context<impl Process>) {
+        self.startup.stages().entry((ctx.id(), stage)).or_insert(ctx.monotonic().since(self.life.started));
+    }
+
+    /// Counts failures by the rules of Moby's `daemon/health.go`.
     fn end_probe(&mut self, status: i32, ctx: &mut Context<impl Process>) {
         let (Some(Ready::Probe(probe)), life) = (&self.sign, &mut self.life) else { return };
         let printed = std::mem::take(&mut life.printed);
-        (life.is_probing, life.probes) = (false, life.probes + 1);
-        life.failures = if status == 0 { 0 } else { life.failures + 1 };
         life.failure = format!(" (status {status}{}{printed})", if printed.is_empty() { "" } else { ": " });
-        if life.failures >= probe.retries.max(1) && life.seen.take().is_some() {
-            Note::NoLongerReady(life.failure.clone()).record(ctx);
+        life.probes += 1;
+
+        let is_early = life.probing.take().is_some_and(|start| start < life.started + probe.start_period);
+        let is_excused = is_early && life.health == Health::Starting;
+        life.failures = if status == 0 || is_excused { 0 } else { life.failures + 1 };
+        if life.failures == probe.retries.max(1) {
+            if life.seen.take().is_some() {
+                Note::NoLongerReady(life.failure.clone()).record(ctx);
+            } else if probe.is_strict {
+                Note::Unhealthy(life.failure.clone()).record(ctx);
+            }
+            self.change(Health::Unhealthy, ctx);
         }
         self.plan_probe(ctx.monotonic());
     }
 
     fn plan_probe(&mut self, now: Time) {
         let Some(Ready::Probe(probe)) = &self.sign else { return };
-        let is_starting = !self.life.was_ready && now < self.life.started + probe.start_period;
-        self.life.due = Some(now + if is_starting { probe.start_interval } else { probe.interval });
+        let end = self.life.started + probe.start_period;
+        self.life.due = Some(match self.life.health == Health::Starting && now < end {
+            true if probe.is_strict => end.min(now + probe.start_interval),
+            true => now + probe.start_interval,
+            false => now + probe.interval,
+        });
     }
 }

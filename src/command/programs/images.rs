@@ -24,7 +24,12 @@ pub(super) fn host(
     let image = image::find(name, scenario.saved_images.get(name).map(String::as_str))?;
     let node = NodeEntry { command: node.command.iter().map(filled).collect(), ..node.clone() };
     let Launch { command, environment, settings } = image.launch(scenario, &node)?;
-    let host = Host::program(&command[0]).args(&command[1..]).in_image(settings);
+    let mut host = Host::program(&command[0]).args(&command[1..]).in_image(settings);
+
+    let signal = image.config["StopSignal"].as_str();
+    if let Some(signal) = signal.filter(|signal| !signal.is_empty() && node.stop_signal.is_none()) {
+        host = host.stop_signal(signal.parse().map_err(|error| anyhow::anyhow!("image {name}: {error}"))?);
+    }
     Ok(environment.into_iter().fold(host, |host, (name, value)| host.env(name, value)))
 }
 

@@ -15,11 +15,15 @@ use std::time::Duration;
 /// The values of `call_time` that the default nemesis takes in turn, in microseconds. Their number shares no factor with that of its kinds.
 const CALL_TIMES: [u64; 5] = [100, 30, 0, 200, 60];
 
+/// The max time that one health check adds to the limit of the start-up. Some files ask for thousands of retries.
+const MAX_WAIT: Duration = Duration::from_secs(3_600);
+
 /// The parts of a scenario that a run needs to order the starts of its nodes.
 pub(super) struct Starts {
     /// The nodes of each role. They are numbered in the order of the file.
     roles: BTreeMap<String, Vec<NodeId>>,
     has_start_up: bool,
+    declared_waits: Duration,
     draws_call_time: bool,
 }
 
@@ -32,6 +36,7 @@ impl Starts {
         Starts {
             roles: nodes.iter().map(role).collect(),
             has_start_up: nodes.iter().any(|(_, node)| node.ready.is_some() || !node.after.is_empty()),
+            declared_waits: nodes.iter().filter_map(|(_, node)| declared_wait(node)).sum(),
             draws_call_time: scenario.content.nemesis.as_ref().is_some_and(|it| it.get_ref().has_default()),
         }
     }
@@ -42,6 +47,7 @@ impl Starts {
             (Startup::default(), self.roles.values().flatten().copied().collect());
         let shared = startup.clone();
         if self.has_start_up {
+            sim.extend_start_up(self.declared_waits);
             sim.set_ready_when(move |world| all_are_ready(world, &nodes, &shared));
         }
         startup
@@ -54,12 +60,16 @@ impl Starts {
                 Awaited::Started => Stage::Started,
                 Awaited::Ready => Stage::Ready,
                 Awaited::Exited => Stage::Exited,
+                Awaited::Settled => Stage::Settled,
             };
             self.roles[role].iter().map(move |other| (*other, stage))
         });
         let drawn = Duration::from_micros(CALL_TIMES[(seed % CALL_TIMES.len() as u64) as usize]);
         let call_time = node.call_time.or(self.draws_call_time.then_some(drawn)).unwrap_or_default();
-        let host = host.after(startup, stages.collect()).call_time(call_time);
+        let mut host = host.after(startup, stages.collect()).call_time(call_time);
+        if self.has_start_up {
+            host = host.durable_when_ready(self.roles.values().flatten().copied().collect());
+        }
         node.ready.iter().map(sign).fold(host, Host::ready)
     }
 }
@@ -76,7 +86,21 @@ fn sign(entry: &ReadyEntry) -> Ready {
     probe.retries = entry.retries.unwrap_or(probe.retries);
     probe.start_period = entry.start_period.unwrap_or(probe.start_period);
     probe.start_interval = entry.start_interval.unwrap_or(probe.start_interval);
+    probe.is_strict = entry.strict;
     Ready::Probe(probe)
+}
+
+/// Returns how long Docker would wait for a strict health check to pass.
+fn declared_wait(node: &NodeEntry) -> Option<Duration> {
+    let Ready::Probe(probe) = sign(node.ready.as_ref().filter(|ready| ready.strict)?) else { return None };
+    Some(probe.interval.saturating_mul(probe.retries).saturating_add(probe.start_period).min(MAX_WAIT))
+}
+
+/// Returns the check of dependencies, if a node waits for a strict health check.
+pub(super) fn no_dependency_fails(nodes: &[(&str, &NodeEntry)]) -> Option<Property<'static>> {
+    let is_awaited = |role: &str| nodes.iter().any(|(_, node)| node.after.get(role) == Some(&Awaited::Ready));
+    let mut strict = nodes.iter().filter(|(_, node)| node.ready.as_ref().is_some_and(|ready| ready.strict));
+    strict.any(|(role, _)| is_awaited(role)).then(netsplit_host::no_dependency_fails)
 }
 
 /// Names a node that is not ready and waits for no other, or else one that waits.

@@ -1,18 +1,20 @@
 //! The cache of unpacked images. Each is one file, named by its id: the contents of its files, a table, and the offset of that.
 
 use super::Image;
-use super::archive::{ARCHITECTURE, Hashed, Listed, Store, decompressed, texts};
+use super::archive::{ARCHITECTURE, Hashed, Listed, digits, texts};
+use super::compression::decompressed;
 use super::layers::Tree;
+use super::store::{Store, is_compressed_file};
 use anyhow::{Context, Result, ensure};
 use netsplit_linux::RootFs;
 use sha2::{Digest, Sha256};
 use std::fs::{self, File};
-use std::io::{BufWriter, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufWriter, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-pub(super) fn directory() -> Result<PathBuf> {
+fn directory() -> Result<PathBuf> {
     // Environment: `XDG_CACHE_HOME` replaces `~/.cache` as the place of unpacked images.
     let base = std::env::var_os("XDG_CACHE_HOME").filter(|base| !base.is_empty()).map(PathBuf::from);
     let base = base.or_else(|| Some(std::env::home_dir()?.join(".cache")));
@@ -34,9 +36,72 @@ pub(super) fn lock() -> Result<File> {
     let directory = directory()?;
     let file = fs::create_dir_all(&directory).and_then(|()| File::create(directory.join("lock")));
     let locked = file.and_then(|file| file.lock().map(|()| file));
-    locked.with_context(|| {
-        format!("cannot write to {}; set XDG_CACHE_HOME to another directory", directory.display())
-    })
+    Ok(locked.map_err(|error| unwritable(&directory.join("lock"), &error))?)
+}
+
+/// A temporary file of the cache, which is removed when it is dropped. Its owner has the [`lock`].
+///
+/// A killed process leaves it, and the next one overwrites it.
+pub(super) struct Scratch {
+    pub(super) path: PathBuf,
+    pub(super) file: File,
+}
+
+impl Scratch {
+    pub(super) fn new(name: &str) -> Result<Scratch> {
+        let path = directory()?.join(name);
+        Ok(Scratch { file: File::create(&path).map_err(|error| unwritable(&path, &error))?, path })
+    }
+}
+
+impl Write for Scratch {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.file.write(bytes).map_err(|error| unwritable(&self.path, &error))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.sync_all().map_err(|error| unwritable(&self.path, &error))
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        // It may have been renamed.
+        _ = fs::remove_file(&self.path);
+    }
+}
+
+fn unwritable(file: &Path, error: &io::Error) -> io::Error {
+    let cache = file.parent().unwrap_or(file).display();
+    let text = format!("cannot write to the cache {cache}: {error}; set XDG_CACHE_HOME to another directory");
+    io::Error::new(error.kind(), text)
+}
+
+/// Returns the images of an archive or a layout. The list of a compressed archive takes a whole pass, so it is cached.
+pub(super) fn list(store: &Path) -> Result<Vec<Listed>> {
+    let cached = is_compressed_file(store).then(|| path_of_list(store)).flatten();
+    if let Some(images) = cached.as_ref().and_then(|path| serde_json::from_slice(&fs::read(path).ok()?).ok())
+    {
+        return Ok(images);
+    }
+
+    let images = Store::open(store)?.images()?;
+    if let Some(path) = cached {
+        // A list that is missing or incomplete only costs another pass.
+        let text = serde_json::to_vec(&images)?;
+        _ = lock().map(|_lock| fs::write(path, text));
+    }
+    Ok(images)
+}
+
+/// Reproducible builds give each archive the same time, so the name also depends on its end, where the checksum is.
+fn path_of_list(archive: &Path) -> Option<PathBuf> {
+    let file = File::open(archive).ok()?;
+    let metadata = file.metadata().ok()?;
+    let identity = format!("{:?} {} {:?}", archive.file_name()?, metadata.len(), metadata.modified().ok()?);
+    let end = read(&file, metadata.len().saturating_sub(1 << 16)..metadata.len())?;
+    let name = digits(Sha256::new().chain_update(identity).chain_update(end));
+    Some(directory().ok()?.join(name).with_extension("list"))
 }
 
 fn read(mut file: &File, range: Range<u64>) -> Option<Vec<u8>> {
@@ -62,11 +127,22 @@ pub(super) fn load(id: &str) -> Option<Image> {
 }
 
 /// Unpacks an image, unless another process has just done so. The caller has the [`lock`].
-pub(super) fn unpack(store: &Store, image: &Listed) -> Result<Image> {
-    let id = image.id();
-    if let Some(image) = load(&id) {
+pub(super) fn unpack(store: &Path, image: &Listed) -> Result<Image> {
+    if let Some(image) = load(&image.id()) {
         return Ok(image);
     }
+    if !is_compressed_file(store) {
+        return flatten(&Store::open(store)?, image);
+    }
+
+    // The layers are not stored in the order in which they apply.
+    let mut plain = Scratch::new("decompressed")?;
+    io::copy(&mut decompressed(File::open(store)?)?, &mut plain)?;
+    flatten(&Store::open(&plain.path)?, image)
+}
+
+fn flatten(store: &Store, image: &Listed) -> Result<Image> {
+    let id = image.id();
     let (target, config) = (path(&id)?, store.json(&image.config, Some(&id))?);
     ensure!(config.is_object(), "its config {} is missing", image.config);
     let [os, architecture] = ["os", "architecture"].map(|key| config[key].as_str().unwrap_or("unknown"));
@@ -79,23 +155,18 @@ pub(super) fn unpack(store: &Store, image: &Listed) -> Result<Image> {
         digests.len() == image.layers.len(),
         "its config and its manifest have different numbers of layers"
     );
-    // An interrupted run leaves this file, and the next one overwrites it.
-    let partial = target.with_file_name("partial");
-    let (mut tree, mut data) = (Tree::new(), BufWriter::with_capacity(1 << 18, File::create(&partial)?));
+
+    let (mut tree, mut data) = (Tree::new(), BufWriter::with_capacity(1 << 18, Scratch::new("partial")?));
     for (name, digest) in image.layers.iter().zip(&digests) {
-        // A layer that is repeated is a link to its first copy.
-        let name =
-            digests.iter().position(|first| first == digest).map_or(name, |first| &image.layers[first]);
-        let is_there = store.read(name, &mut |layer| {
-            let mut layer = Hashed(decompressed(layer)?, Sha256::new());
-            let applied = tree.apply(&mut layer, &mut data);
-            layer.verify(digest).and(applied)
-        });
-        ensure!(is_there.with_context(|| format!("the layer {name}"))?, "the layer {name} is missing");
+        let layer = store.file(name)?.with_context(|| format!("the layer {name} is missing"))?;
+        let mut layer = Hashed(decompressed(layer)?, Sha256::new());
+        let applied = tree.apply(&mut layer, &mut data);
+        layer.verify(digest).and(applied).with_context(|| format!("the layer {name}"))?;
     }
+
     data.write_all(&postcard::to_allocvec(&(config["config"].to_string(), &tree.0))?)?;
     data.write_all(&tree.1.to_le_bytes())?;
-    data.into_inner()?.sync_all()?;
-    fs::rename(partial, target)?;
+    data.flush()?;
+    fs::rename(&data.get_ref().path, target)?;
     load(&id).context("cannot read it from the cache")
 }

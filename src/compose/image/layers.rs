@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use tar::EntryType;
 
-const MAX_LINKS: usize = 40;
+pub(super) const MAX_LINKS: usize = 40;
 
 /// The files of an image, as in [`RootFs`](netsplit_linux::RootFs), and the length of their data.
 pub(super) struct Tree(pub(super) Vec<RootFile>, pub(super) u64);
@@ -16,7 +16,7 @@ fn directory() -> RootFile {
 }
 
 /// Returns the names of a path, without `.` and `..`. Every path starts at the root, whose `..` is the root.
-fn names(path: &[u8]) -> Vec<&[u8]> {
+pub(super) fn names(path: &[u8]) -> Vec<&[u8]> {
     let mut names = Vec::new();
     for name in path.split(|byte| *byte == b'/') {
         match name {

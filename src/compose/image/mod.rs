@@ -2,18 +2,19 @@
 
 mod archive;
 mod cache;
+mod compression;
+mod engine;
 mod layers;
 mod node;
+mod store;
 
 pub use node::Launch;
 
 use anyhow::{Context, Result, bail, ensure};
-use archive::Store;
 use netsplit_linux::RootFs;
-use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// An unpacked image.
@@ -60,7 +61,7 @@ pub fn find(name: &str, saved: Option<&str>) -> Result<Arc<Image>> {
     if let Some(image) = found.get(&key) {
         return Ok(image.clone());
     }
-    let mut seen = Vec::new();
+    let mut misses = Misses::default();
     for wanted in saved.into_iter().chain([name]) {
         // Both can come from somebody else's failure file, and become arguments of the engine.
         let is_name = wanted.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -69,29 +70,50 @@ pub fn find(name: &str, saved: Option<&str>) -> Result<Arc<Image>> {
 
         let image = match cache::load(wanted) {
             Some(image) => Some(image),
-            None if places().is_empty() => of_engine(wanted)?,
-            None => in_places(wanted, &mut seen)?,
+            None if places().is_empty() => engine::find(wanted, &mut misses.errors)?,
+            None => in_places(wanted, &mut misses)?,
         };
         if let Some(image) = image {
             return Ok(found.entry(key).or_insert(Arc::new(image)).clone());
         }
     }
-    let saved = saved.map(|id| format!(" (the failure was saved with {id})")).unwrap_or_default();
-    let get =
-        format!("netsplit never pulls or builds: run `docker pull {name}` or `docker build -t {name} .`");
-    let Some(place) = places().first() else {
-        bail!(
-            "neither docker nor podman has the image {name}{saved}\n{get}, or name a directory of archives with --images DIR"
+    bail!(misses.explain(name, saved))
+}
+
+/// The reasons why a search has found no image.
+#[derive(Default)]
+struct Misses {
+    /// The names of the other images.
+    others: BTreeSet<String>,
+    /// The errors of the engines or archives that could not be searched.
+    errors: BTreeSet<String>,
+}
+
+impl Misses {
+    fn explain(self, name: &str, saved: Option<&str>) -> String {
+        let saved = saved.map(|id| format!(" (the failure was saved with {id})")).unwrap_or_default();
+        let errors: String = self.errors.iter().map(|error| format!("\n{error}")).collect();
+        let get =
+            format!("netsplit never pulls or builds: run `docker pull {name}` or `docker build -t {name} .`");
+
+        let Some(place) = places().first() else {
+            let other = "name a directory of archives with --images DIR";
+            return match errors.is_empty() {
+                true => format!("neither docker nor podman has the image {name}{saved}\n{get}, or {other}"),
+                false => format!(
+                    "cannot look for the image {name}{saved}{errors}\nto do without an engine, {other}"
+                ),
+            };
+        };
+
+        let others =
+            if self.others.is_empty() { "none".into() } else { Vec::from_iter(self.others).join(", ") };
+        let file = place.join(name.replace(['/', ':', '@'], "_") + ".tar");
+        format!(
+            "--images has no image {name}{saved}; it has {others}{errors}\n{get}, then `docker save -o {} {name}`",
+            file.display()
         )
-    };
-    seen.sort();
-    seen.dedup();
-    let seen = if seen.is_empty() { "none".into() } else { seen.join(", ") };
-    let file = place.join(name.replace(['/', ':', '@'], "_") + ".tar");
-    bail!(
-        "--images has no image {name}{saved}; it has {seen}\n{get}, then `docker save -o {} {name}`",
-        file.display()
-    )
+    }
 }
 
 /// Returns a name without the parts that engines add by default, or its digest if it has one.
@@ -103,8 +125,8 @@ fn short(name: &str) -> &str {
     name.strip_suffix(":latest").unwrap_or(name)
 }
 
-/// Looks in the paths of `--images`, and adds the names of other images to `seen`.
-fn in_places(wanted: &str, seen: &mut Vec<String>) -> Result<Option<Image>> {
+/// Looks in the paths of `--images`.
+fn in_places(wanted: &str, misses: &mut Misses) -> Result<Option<Image>> {
     let is_store = |path: &Path| {
         let is_archive =
             |name: &str| [".tar", ".tgz", ".tar.gz", ".tar.zst"].iter().any(|end| name.ends_with(end));
@@ -122,51 +144,34 @@ fn in_places(wanted: &str, seen: &mut Vec<String>) -> Result<Option<Image>> {
         paths.sort();
         stores.extend(paths);
     }
-    for store in stores.into_iter().map(Store) {
-        let place = || store.0.display().to_string();
-        for image in store.images().with_context(place)? {
+
+    for store in stores {
+        let place = || store.display().to_string();
+        let images = match images_in(&store).with_context(place) {
+            // A directory may have other archives, too.
+            Err(error) if !places().contains(&store) => {
+                misses.errors.insert(format!("skipped {error:#}"));
+                continue;
+            }
+            images => images?,
+        };
+
+        for image in images {
             if image.id() == wanted || image.names.iter().any(|name| short(name) == short(wanted)) {
                 let unpack = || cache::lock().and_then(|_lock| cache::unpack(&store, &image));
                 return cache::load(&image.id()).map_or_else(unpack, Ok).map(Some).with_context(place);
             }
-            seen.extend(image.names.first().map(|name| short(name).to_string()));
+            misses.others.extend(image.names.first().map(|name| short(name).to_string()));
         }
     }
     Ok(None)
 }
 
-/// Asks Docker, then Podman.
-fn of_engine(wanted: &str) -> Result<Option<Image>> {
-    for engine in ["docker", "podman"] {
-        let answer =
-            Command::new(engine).args(["image", "inspect", "--format", "{{.Id}}", "--", wanted]).output();
-        let Some(answer) = answer.ok().filter(|answer| answer.status.success()) else { continue };
-        // With containerd, the engine's id is that of a manifest, so a file maps it to ours.
-        let alias = cache::path(String::from_utf8_lossy(&answer.stdout).trim())?.with_extension("id");
-        let known = || cache::load(&fs::read_to_string(&alias).ok()?);
-        if let Some(image) = known() {
-            return Ok(Some(image));
-        }
-        let (_lock, store) = (cache::lock()?, Store(cache::directory()?.join("saved")));
-        // Another process may have had the lock for this image.
-        if let Some(image) = known() {
-            return Ok(Some(image));
-        }
-        let mut save = Command::new(engine);
-        let saved = save
-            .args(["save", "--", wanted])
-            .stdout(File::create(&store.0)?)
-            .stderr(Stdio::piped())
-            .output()?;
-        let unpack = || {
-            ensure!(saved.status.success(), "{}", String::from_utf8_lossy(&saved.stderr).trim());
-            cache::unpack(&store, store.images()?.first().context("it wrote no image")?)
-        };
-        let image = unpack().with_context(|| format!("`{engine} save {wanted}`"));
-        fs::remove_file(&store.0)?;
-        let image = image?;
-        fs::write(alias, &image.id)?;
-        return Ok(Some(image));
-    }
-    Ok(None)
+fn images_in(store: &Path) -> Result<Vec<archive::Listed>> {
+    let images = cache::list(store)?;
+    ensure!(
+        !images.is_empty(),
+        "expected images in manifest.json or index.json, as `docker save` writes them"
+    );
+    Ok(images)
 }

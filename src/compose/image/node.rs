@@ -33,8 +33,10 @@ impl Image {
     /// Names the key that does not fit the image.
     pub fn launch(&self, scenario: &Scenario, node: &NodeEntry) -> Result<Launch> {
         let mut command = node.entrypoint.clone().unwrap_or_else(|| texts(&self.config["Entrypoint"]));
-        command.retain(|word| node.entrypoint.is_none() || !word.is_empty());
-        match node.command.is_empty() && node.entrypoint.is_none() {
+        if command == [""] {
+            command.clear();
+        }
+        match node.command.is_empty() && node.entrypoint.as_ref().is_none_or(Vec::is_empty) {
             true => command.extend(texts(&self.config["Cmd"])),
             false => command.extend(node.command.iter().cloned()),
         }
@@ -42,7 +44,7 @@ impl Image {
         let setting = |own: &Option<String>, key: &str| {
             own.clone().or_else(|| self.config[key].as_str().map(str::to_string)).unwrap_or_default()
         };
-        let (user, home) = self.user(&setting(&node.user, "User"))?;
+        let (user, home) = self.user(&setting(&node.user, "User"), &node.group_add)?;
         let variables = DEFAULTS.map(str::to_string).into_iter().chain([format!("HOME={home}")]);
         let pair = |text: String| text.split_once('=').map(|(name, value)| (name.into(), value.into()));
         let environment = variables.chain(texts(&self.config["Env"])).filter_map(pair).collect();
@@ -55,40 +57,27 @@ impl Image {
     }
 
     fn volumes(&self, scenario: &Scenario, node: &NodeEntry, directory: &Path) -> Result<Vec<Volume>> {
-        let copy = |name: &str| {
-            let below = |file: &str| Some(Path::new(file).strip_prefix(name).ok()?.to_path_buf());
-            let files: Vec<_> = (scenario.content.files.iter())
-                .filter_map(|file| {
-                    Some((below(&file.name)?, file.permissions.unwrap_or(0o644), file.text.clone().into()))
-                })
-                .collect();
-            let real = scenario.directory.join(name);
-            ensure!(
-                real.is_file() || real.is_dir() || !files.is_empty(),
-                "{}: no such file or directory",
-                real.display()
-            );
-            Ok(Source::Copy(real, files))
-        };
         let writable = |target: PathBuf, source| Volume { target, source, is_read_only: false };
         let declared = self.config["Volumes"].as_object().into_iter().flat_map(|volumes| volumes.keys());
         let mut volumes: Vec<Volume> =
             declared.map(|path| writable(Path::new("/").join(path), Source::Image)).collect();
         volumes.extend(node.tmpfs.iter().map(|path| writable(path.into(), Source::Memory)));
         for name in &node.files {
-            volumes.push(writable(directory.join(name), copy(name)?));
+            volumes.push(writable(directory.join(name), copy(scenario, name)?));
         }
         for text in &node.volumes {
-            let Mount { origin, target, is_read_only } = Mount::parse(text)?;
-            let source = if let Origin::Path(name) = origin { copy(name)? } else { Source::Image };
-            volumes.retain(|declared| declared.target != Path::new(target));
-            volumes.push(Volume { target: target.into(), source, is_read_only });
+            let volume = volume(scenario, &Mount::parse(text)?)?;
+            volumes.retain(|declared| declared.target != volume.target);
+            volumes.push(volume);
+        }
+        if node.read_only {
+            volumes.push(Volume { target: "/".into(), source: Source::Image, is_read_only: true });
         }
         Ok(volumes)
     }
 
     /// Returns the user that `NAME` or `NAME:GROUP` stands for, and its home directory. Both can be numbers.
-    fn user(&self, text: &str) -> Result<(User, String)> {
+    fn user(&self, text: &str, added_groups: &[String]) -> Result<(User, String)> {
         let rows = |table: &'_ str| -> Vec<Vec<String>> {
             let rows = table.lines().map(|line| line.split(':').map(str::to_string).collect::<Vec<_>>());
             rows.filter(|row| row.len() > 3).collect()
@@ -108,6 +97,36 @@ impl Image {
             group.is_empty() && row.is_some_and(|row| of[3].split(',').any(|it| it == row[0]))
         };
         user.groups = groups.iter().filter(is_member).filter_map(|group| group[2].parse().ok()).collect();
+        for name in added_groups {
+            user.groups.push(id(&groups, name, "group")?);
+        }
+        user.groups.sort_unstable();
         Ok((user, row.and_then(|row| row.get(5).cloned()).unwrap_or_else(|| "/".into())))
     }
+}
+
+pub(super) fn volume(scenario: &Scenario, mount: &Mount<'_>) -> Result<Volume> {
+    let source = match mount.origin {
+        _ if !mount.is_filled => Source::Copy(PathBuf::new(), Vec::new()),
+        Origin::Path(name) => copy(scenario, name)?,
+        _ => Source::Image,
+    };
+    Ok(Volume { target: mount.target.into(), source, is_read_only: mount.is_read_only })
+}
+
+/// Returns a real file or directory, with those of its files that the scenario contains.
+fn copy(scenario: &Scenario, name: &str) -> Result<Source> {
+    let below = |file: &str| Some(Path::new(file).strip_prefix(name).ok()?.to_path_buf());
+    let files: Vec<_> = (scenario.content.files.iter())
+        .filter_map(|file| {
+            Some((below(&file.name)?, file.permissions.unwrap_or(0o644), file.text.clone().into()))
+        })
+        .collect();
+    let real = scenario.directory.join(name);
+    ensure!(
+        real.is_file() || real.is_dir() || !files.is_empty(),
+        "{}: no such file or directory",
+        real.display()
+    );
+    Ok(Source::Copy(real, files))
 }

@@ -132,8 +132,6 @@ pub(crate) struct Judgement {
 pub const NO_PANIC: &str = "nothing panics";
 /// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
 pub const BECOMES_READY: &str = "all nodes become ready";
-/// The max duration of a start-up without faults.
-const START_UP: Duration = Duration::from_secs(300);
 /// Appended to the name of a property that panics. The result names a check in failure files and kept failures, so it cannot change.
 pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
@@ -343,7 +341,7 @@ impl Experiment<'_> {
             self.run_on_copies(sim, trial, &mut judge);
         }
 
-        let (now, world, is_late) = (sim.now(), sim.world(), sim.now() >= healed + START_UP);
+        let (now, world, is_late) = (sim.now(), sim.world(), sim.now() >= healed + sim.start_up_limit());
         let (is_starting, healed) = (world.ready_at().is_none(), sim.quiet_from(healed));
         let healed = if is_starting { now } else { healed.max(self.last_cued(sim).unwrap_or(healed)) };
         let is_cut =
@@ -394,7 +392,7 @@ impl Experiment<'_> {
     ) {
         self.prepare_overtime(sim);
         if !sim.become_ready() {
-            let end = (healed + START_UP).min(limit);
+            let end = (healed + sim.start_up_limit()).min(limit);
             *judge = judge.healed_at(Time::MAX);
             while !sim.become_ready() {
                 if !sim.step_before(end) {

@@ -6,12 +6,17 @@ use crate::faults::fault::FaultPlan;
 use crate::judging::property::{Answer, Property};
 use crate::world::World;
 use std::sync::Arc;
+use std::time::Duration;
+
+/// The max duration of a start-up without faults, unless it is extended.
+const LIMIT: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Default)]
 pub(super) struct StartUp {
     conditions: Vec<Arc<Property<'static>>>,
     /// Faults whose times count from the end of the start-up.
     postponed: FaultPlan,
+    extension: Duration,
 }
 
 impl Engine {
@@ -22,6 +27,17 @@ impl Engine {
     pub fn set_ready_when<A: Answer>(&mut self, condition: impl Fn(&World) -> A + Send + Sync + 'static) {
         self.start_up.conditions.push(Arc::new(Property::always("ready", condition)));
         self.world.ready = None;
+    }
+
+    /// Gives the start-up more than five minutes, for a system that declares long waits.
+    #[doc(hidden)]
+    pub fn extend_start_up(&mut self, by: Duration) {
+        self.start_up.extension += by;
+    }
+
+    /// Returns the max duration of the start-up after its last fault.
+    pub(crate) fn start_up_limit(&self) -> Duration {
+        LIMIT + self.start_up.extension
     }
 
     /// Returns why the system is not ready, or `None` if it is.

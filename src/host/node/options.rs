@@ -4,6 +4,7 @@ use super::Host;
 use crate::harness::{Harness, Member};
 use crate::names::AddressBook;
 use crate::restart::Restart;
+use crate::signal::Signal;
 use crate::startup::{Ready, Stage, Startup};
 use netsplit::prelude::*;
 use netsplit_linux::find_executable;
@@ -199,6 +200,13 @@ impl Host {
     #[must_use]
     pub fn expect_exit_status(self, status: i32) -> Host {
         Host { expected_status: Some(status), ..self }
+    }
+
+    /// Sets the signal that a termination sends. The default is `SIGTERM`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stop_signal(self, stop_signal: Signal) -> Host {
+        Host { stop_signal, ..self }
     }
 
     /// Sets when the program starts again after it has exited. By default, it starts only with its node.

@@ -119,6 +119,8 @@ section! {
         pub nemesis: Option<Spanned<NemesisEntry>>,
         /// A compose file whose services become `nodes`, or a list of files that Compose merges.
         pub compose: Option<Spanned<toml::Value>>,
+        /// The services of `compose` that are left out: `["proxy", "agent"]`, or `"proxy,agent"`.
+        pub(super) without: Option<Spanned<toml::Value>>,
         /// Unchanged programs, in the place of a model.
         #[serde(default)]
         pub nodes: BTreeMap<Spanned<String>, NodeEntry>,

@@ -28,9 +28,9 @@ section! {
         /// `true` also erases the disks of the nodes of `crash` or `kill`.
         #[serde(default, deserialize_with = "wipe_flag")]
         pub wipe: bool,
-        /// Programs that get `SIGTERM`. They are killed after `grace`, or at their restart.
+        /// Programs that get their `stop_signal`. They are killed after `grace`, or at their restart.
         terminate: Option<Names>,
-        /// The grace period of `terminate`. Default: `"10s"`.
+        /// The grace period of `terminate`. Default: the node's `stop_grace_period`.
         pub grace: Option<Spanned<String>>,
         /// Programs whose TCP connections are reset.
         reset: Option<Names>,

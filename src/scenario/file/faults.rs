@@ -198,9 +198,10 @@ impl Scenario {
             }
             Action::Clock(clock) => each(find(&clock.node)?, self.clock_faults(clock)?),
             Action::Terminate(names) => {
-                let grace =
-                    entry.get_ref().grace.as_ref().map_or(Ok(Fault::GRACE), |grace| self.span(grace))?;
-                each(find(names)?, move |node| vec![Fault::Terminate { node, grace }])
+                let own = entry.get_ref().grace.as_ref().map(|grace| self.span(grace)).transpose()?;
+                let of_nodes = self.graces(world);
+                let grace = move |node| own.or(of_nodes.get(&node).copied()).unwrap_or(Fault::GRACE);
+                each(find(names)?, move |node| vec![Fault::Terminate { node, grace: grace(node) }])
             }
             Action::Slow(SlowEntry { node, between, by }) => {
                 let (by, span) = (self.span(by)?, by.span());

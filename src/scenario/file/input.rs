@@ -22,6 +22,11 @@ pub fn read_text(path: &Path, what: &str) -> Result<String> {
     read_text_up_to(LARGEST, path, what)
 }
 
+/// Reads a scenario. The line ends of Windows must not reach the scripts in its multi-line strings.
+pub fn read_scenario(path: &Path) -> Result<String> {
+    Ok(read_text_up_to(LARGEST_SCENARIO, path, "the scenario")?.replace("\r\n", "\n"))
+}
+
 /// Reads a text file or a pipe of at most this many MB.
 pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String> {
     if let Some(text) = shipped::text(path).filter(|_| !path.exists()) {

@@ -28,7 +28,7 @@ pub mod volumes;
 pub use content::{Content, SECTIONS};
 pub use fault_line::FaultLine;
 pub use figures::Plots;
-pub use input::{LARGEST_SCENARIO, read_text, read_text_up_to};
+pub use input::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
 
 use crate::did_you_mean::{unknown, unknown_for};
 use crate::model::Setup;
@@ -100,7 +100,7 @@ impl Scenario {
         let path = &shipped::resolve(path)?;
         let file = shipped::shown(path);
         let name = path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
-        let text = read_text_up_to(LARGEST_SCENARIO, path, "the scenario")?;
+        let text = read_scenario(path)?;
         if text.trim_start().starts_with('{') {
             match text.contains("\"netsplit failure\"") {
                 true => bail!("{file}: this is a saved failure; run it with `netsplit replay`"),
@@ -186,6 +186,10 @@ impl Scenario {
         if let Some(compose) = &content.compose {
             let place = text.place(&file, compose.span().start);
             bail!("{place}: compose files cannot be used here; `netsplit run` and `sweep` take them");
+        }
+        if let Some(without) = &content.without {
+            let place = text.place(&file, without.span().start);
+            bail!("{place}: `without` names services of a compose file; `nemesis.without` names faults");
         }
         if content.nodes.is_empty() && content.model.span().is_empty() {
             bail!("{file}:1: missing key \"model\"");
@@ -506,8 +510,8 @@ mod tests {
         let parsed = Scenario::parse("template.toml".to_string(), String::new(), text.clone(), &[], matrix);
         parsed.map(|_| ()).expect("a valid scenario");
         let table: toml::Table = text.parse().expect("valid TOML");
-        // The first three take the place of a model, and the last one is for tests of programs.
-        let others = ["nodes", "files", "compose", "grade"];
+        // The first four take the place of a model, and the last one is for tests of programs.
+        let others = ["nodes", "files", "compose", "without", "grade"];
         assert!(
             Content::names().iter().filter(|key| !others.contains(key)).all(|key| table.contains_key(*key)),
             "{table:?}"

@@ -69,7 +69,7 @@ impl Scenario {
             }
             nemesis = nemesis.max_drift(*drift.get_ref());
         }
-        Ok(Some(nemesis))
+        Ok(Some(nemesis.with_graces(&self.graces(world))))
     }
 
     /// Returns the nemesis of one entry of `kinds`. After `@`, a target of the model comes before a role or a node.

@@ -4,10 +4,12 @@ use super::Scenario;
 use super::keys::{one_or_more, section, variables};
 use super::readiness::{Awaited, Progress, ReadyEntry, awaited};
 use super::secrets::Secret;
-use super::volumes::{Mount, Origin, check_target, copied};
+use super::volumes::{Mount, check_target, copied};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::checker::files::SPECIFICATIONS;
+use netsplit::node::NodeId;
+use netsplit::world::World;
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
@@ -31,6 +33,12 @@ section! {
         pub entrypoint: Option<Vec<String>>,
         /// Replaces the image's `USER`: `"redis"` or `"1000:1000"`.
         pub user: Option<String>,
+        /// More groups of the image's user, by name or number: `["staff", "50"]`.
+        #[serde(default)]
+        pub group_add: Vec<String>,
+        /// `true` makes the image's files read-only, except in `volumes` and `tmpfs`.
+        #[serde(default)]
+        pub read_only: bool,
         /// Replaces the image's `WORKDIR`.
         pub working_dir: Option<String>,
         /// `true` lets the signals that the image's program does not handle end it, as under an init process.
@@ -67,6 +75,11 @@ section! {
         pub verbatim: bool,
         /// When the program starts again after it has exited: `"no"`, `"always"`, `"on-failure"` or `"on-failure:3"`.
         pub restart: Option<Spanned<String>>,
+        /// The signal of the fault `terminate`. Default: the image's `STOPSIGNAL`, or `"SIGTERM"`.
+        pub stop_signal: Option<String>,
+        /// The time from `stop_signal` to the kill. Default: `"10s"`.
+        #[serde(default, deserialize_with = "super::keys::some_span")]
+        pub stop_grace_period: Option<Duration>,
         /// `true` exempts the node from the check "no program fails".
         #[serde(default)]
         pub may_fail: bool,
@@ -86,6 +99,7 @@ section! {
         /// The sign that the program is ready, such as `{ port = 6379 }`. Faults and `duration` count from when all nodes are.
         pub ready: Option<ReadyEntry>,
         /// The nodes that must be ready before it starts, or a table such as `{ web = "started", migrate = "exited" }`.
+        /// `"settled"` is ready, unhealthy or exited.
         #[serde(default, deserialize_with = "awaited")]
         pub after: BTreeMap<String, Awaited>,
         /// A check: each node still makes progress after the faults. `true`, or the text of a line that shows progress.
@@ -185,6 +199,12 @@ impl Scenario {
         nodes.into_iter().map(|(name, node)| (name.get_ref().as_str(), node)).collect()
     }
 
+    /// Returns the `stop_grace_period` of each node that has one.
+    pub(super) fn graces(&self, world: &World) -> BTreeMap<NodeId, Duration> {
+        let roles = self.nodes().into_iter().filter_map(|(role, node)| Some((role, node.stop_grace_period?)));
+        roles.flat_map(|(role, grace)| world.role(role).map(move |node| (node, grace))).collect()
+    }
+
     /// Checks that the scenario has either a model or nodes.
     pub(super) fn check_nodes(&self) -> Result<()> {
         let Some((name, _)) = self.content.nodes.iter().next() else { return Ok(()) };
@@ -225,14 +245,15 @@ impl Scenario {
         Ok(())
     }
 
-    /// Refuses the keys that need an image, those that cannot have one, and shared volumes.
+    /// Refuses the keys that need an image, and those that cannot have one.
     pub(super) fn check_images(&self) -> Result<()> {
-        let mut named = BTreeMap::new();
         for (role, node) in self.nodes() {
             let error = |key: &str, problem: String| self.setting_error(&["nodes", role, key], &problem);
             let keys = [
                 ("entrypoint", node.entrypoint.is_some(), true),
                 ("user", node.user.is_some(), true),
+                ("group_add", !node.group_add.is_empty(), true),
+                ("read_only", node.read_only, true),
                 ("working_dir", node.working_dir.is_some(), true),
                 ("init", node.init, true),
                 ("volumes", !node.volumes.is_empty(), true),
@@ -252,17 +273,7 @@ impl Scenario {
                 .try_for_each(|path| check_target(path))
                 .map_err(|it| error("tmpfs", it.to_string()))?;
             for text in &node.volumes {
-                let mount = Mount::parse(text).map_err(|problem| error("volumes", problem.to_string()))?;
-                let Origin::Named(name) = mount.origin else { continue };
-                let (users, is_written) = named.entry(name).or_insert((0, false));
-                *users += node.count.unwrap_or(1);
-                *is_written |= !mount.is_read_only;
-                if *users > 1 && *is_written {
-                    let problem = format!(
-                        "volumes: {name} is mounted more than once, and netsplit cannot share a writable volume; give each node its own"
-                    );
-                    return Err(error("volumes", problem));
-                }
+                Mount::parse(text).map_err(|problem| error("volumes", problem.to_string()))?;
             }
         }
         Ok(())

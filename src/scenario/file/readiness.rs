@@ -32,6 +32,10 @@ section! {
         /// The time between two runs in `start_period`. Default: `"100ms"`.
         #[serde(default, deserialize_with = "some_span")]
         pub start_interval: Option<Duration>,
+        /// `true` enforces `start_period` as Docker does: `command` runs at its end, and `retries` failures from then on
+        /// violate "no dependency fails" if another node waits.
+        #[serde(default)]
+        pub strict: bool,
     }
 }
 
@@ -42,6 +46,7 @@ pub enum Awaited {
     Started,
     Ready,
     Exited,
+    Settled,
 }
 
 /// The progress that the check `recovers` demands.
@@ -59,7 +64,7 @@ pub(super) fn awaited<'de, D: Deserializer<'de>>(
     #[derive(Deserialize)]
     #[serde(
         untagged,
-        expecting = r#"expected names of nodes, or a table of names and "started", "ready" or "exited""#
+        expecting = r#"expected names of nodes, or a table of names and "started", "ready", "settled" or "exited""#
     )]
     enum After {
         One(String),
@@ -85,6 +90,8 @@ impl ReadyEntry {
             Some("ready: expected a program in `command`")
         } else if self.command.is_none() && has_timing {
             Some("ready: intervals, `timeout` and `retries` need a `command`")
+        } else if self.command.is_none() && self.strict {
+            Some("ready: `strict` needs a `command`")
         } else {
             intervals
                 .contains(&Some(Duration::ZERO))

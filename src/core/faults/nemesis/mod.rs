@@ -30,7 +30,7 @@ use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
 use kind::{AnyKind, DRIFTS, one_of};
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -62,6 +62,8 @@ struct Action {
     weight: Option<u64>,
     /// The nodes that it hits, if they are not those other than clients.
     victims: Option<Victims>,
+    /// The grace periods of the nodes that do not have [`Fault::GRACE`].
+    graces: BTreeMap<NodeId, Duration>,
 }
 
 /// The nodes to which a kind of fault is limited.
@@ -296,6 +298,7 @@ impl Nemesis {
             timeout: None,
             weight: None,
             victims: None,
+            graces: BTreeMap::new(),
         };
         Nemesis { actions: vec![action], until: seconds(10), has_end: false }
     }
@@ -430,6 +433,14 @@ impl Nemesis {
     pub fn among(mut self, name: &str, nodes: &[NodeId], all: &[NodeId]) -> Self {
         let victims = Victims { name: name.to_string(), nodes: nodes.to_vec(), all: all.to_vec() };
         self.actions.iter_mut().for_each(|action| action.victims = Some(victims.clone()));
+        self
+    }
+
+    /// Gives the [`terminations`] of these nodes their own grace periods.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_graces(mut self, graces: &BTreeMap<NodeId, Duration>) -> Self {
+        self.actions.iter_mut().for_each(|action| action.graces = graces.clone());
         self
     }
 
@@ -593,6 +604,9 @@ impl Action {
                 faults.iter().map(|fault| fault.swapped(fault.nodes()[0], victim)).collect()
             }
         };
+        if let [Fault::Terminate { node, grace }] = &mut faults[..] {
+            *grace = self.graces.get(node).copied().unwrap_or(*grace);
+        }
         if let [Fault::SlowLinks { by, .. }] = &mut faults[..]
             && self.beyond_timeout() > SLOWEST
         {

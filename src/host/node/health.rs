@@ -1,0 +1,69 @@
+//! The health of a program, and the check that those for which others wait become healthy in time.
+
+use super::Host;
+use super::checks::hosts;
+use crate::startup::{Health, Stage};
+use netsplit::node::NodeId;
+use netsplit::property::{Property, When};
+use netsplit::time::Time;
+use netsplit::world::World;
+
+impl Host {
+    /// Returns the health of the current start of the program.
+    #[doc(hidden)]
+    pub fn health(&self) -> Health {
+        self.readiness.health().0
+    }
+
+    /// Returns the true time of the last change of its [health](Self::health).
+    #[doc(hidden)]
+    pub fn health_since(&self) -> Time {
+        self.readiness.health().1
+    }
+
+    /// Returns the number of probes that have failed in a row, except for those that the start period excuses.
+    #[doc(hidden)]
+    pub fn failing_streak(&self) -> u32 {
+        self.readiness.failing_streak()
+    }
+
+    /// Returns whether it waits for a node to become ready. Like Compose, it looks only once all its dependencies have started.
+    fn watches(&self, dependency: NodeId) -> bool {
+        let (after, startup) = (&self.readiness.after, &self.readiness.startup);
+        after.contains(&(dependency, Stage::Ready))
+            && !startup.has_reached(dependency, Stage::Ready)
+            && after.iter().all(|(node, _)| startup.has_reached(*node, Stage::Started))
+    }
+}
+
+/// Returns the check that `docker compose up` would not give up on a dependency.
+///
+/// A fault or a slow machine can make any start late. After one, nodes go on waiting, as if the command were repeated.
+pub fn no_dependency_fails() -> Property<'static> {
+    Property::blaming(When::Always, "no dependency fails", false, |is_disturbed, world| {
+        *is_disturbed = *is_disturbed || !world.is_whole();
+        if *is_disturbed || world.ready_at().is_some() {
+            return Ok(());
+        }
+        hosts(world)
+            .find_map(|(node, host)| Some((node, why_given_up(world, node, host)?)))
+            .map_or(Ok(()), Err)
+    })
+}
+
+fn why_given_up(world: &World, node: NodeId, host: &Host) -> Option<String> {
+    let state = match host.health() {
+        _ if !host.readiness.is_strict() || host.program.call_time > 0 => return None,
+        Health::Unhealthy => "is unhealthy",
+        Health::Stopped if host.supervisor.is_finished => "has stopped",
+        _ => return None,
+    };
+
+    let (waiting, _) = hosts(world).find(|(_, other)| other.watches(node))?;
+    let missing = host.last_ready().err()?;
+    Some(format!(
+        "{} {state}, so Compose would not start {}: it {missing}",
+        world.name(node),
+        world.name(waiting)
+    ))
+}
