@@ -15,7 +15,6 @@ pub(crate) fn add_keys(nodes: &mut BTreeMap<String, Table>) {
         node.insert("assertions".into(), true.into());
         if has_templates(node) {
             node.insert("test_commands".into(), TEMPLATES.into());
-            node.insert("client".into(), true.into());
         }
     }
 }

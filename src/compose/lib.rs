@@ -1,5 +1,6 @@
 //! Container images and compose files, for the command `netsplit`. This crate is internal: its API may change in any release.
 
+mod defaults;
 mod harness;
 mod health;
 pub mod image;

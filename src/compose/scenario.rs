@@ -1,24 +1,20 @@
 //! Makes an ordinary scenario of a compose file, or of a scenario that names one.
 
-use crate::image;
 use crate::project::nodes;
 use crate::resolve::{is_json, override_of, resolve};
 use crate::secrets::Environment;
 use crate::warnings::{blind_spots, unshared_binds};
 use crate::without;
+use crate::{defaults, image};
 use anyhow::{Context, Result, anyhow, bail};
-use netsplit::time::{format_span, parse_span};
-use netsplit_scenario::did_you_mean::unknown;
+use netsplit::time::format_span;
+use netsplit_scenario::did_you_mean::{closest, unknown};
 use netsplit_scenario::file::overrides::{Setting, Text};
 use netsplit_scenario::file::{Scenario, read_scenario, shipped};
 use netsplit_scenario::shell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use toml::{Table, Value};
-
-/// The default of `duration`. A busy system costs CPU time for each second, and a first verdict should take minutes.
-const DURATION: Duration = Duration::from_secs(20);
 
 /// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
 pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
@@ -121,8 +117,13 @@ fn rewrite(
         let keys = keys.as_table().with_context(|| not_table(&["nodes", name]))?;
         if !services.contains(name) {
             let place = place(text, file, &["nodes", name]);
-            if !keys.contains_key("command") && !keys.contains_key("image") {
+            // A misspelt service must not become a node with the programs of this machine.
+            let is_tester = defaults::is_idle(keys) && closest(name, &services).is_none();
+            if !keys.contains_key("command") && !keys.contains_key("image") && !is_tester {
                 bail!("{place}: {}", unknown("service", name, &services));
+            }
+            if defaults::is_idle(keys) && keys.contains_key("image") {
+                nodes.entry(name.clone()).or_default().insert("entrypoint".into(), Value::Array(Vec::new()));
             }
             places.insert((name.as_str(), ""), place);
         }
@@ -139,29 +140,18 @@ fn rewrite(
     }
     ["compose", "without", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
     if !own.contains_key("duration") {
-        // The second half of a run is quiet, and must have room for two health checks.
-        let intervals =
-            nodes.values().filter_map(|node| parse_span(node.get("ready")?.get("interval")?.as_str()?).ok());
-        let duration = intervals.map(|interval| 4 * interval).fold(DURATION, Duration::max);
-        text.prepend(&format!("duration = \"{}\"", format_span(duration)), compose);
+        text.prepend(&format!("duration = \"{}\"", format_span(defaults::duration(own))), compose);
     }
     if !["nemesis", "faults", "failures"].iter().any(|key| own.contains_key(*key)) {
         text.append("[nemesis]", compose);
     }
-    // A job that others wait for has ended when the faults begin, so it cannot be healthy after them.
-    let is_job = |name: &String| {
-        nodes.values().any(|it| it.get("after").and_then(|after| after.get(name)?.as_str()) == Some("exited"))
-    };
     for (name, node) in &nodes {
         let of_service = format!("{compose}: service {name}");
         let place = |key: &str| places.get(&(name.as_str(), key)).unwrap_or(&of_service).clone();
         text.append(&format!("\n[nodes.{}]", toml_key(name)), &place(""));
         node.iter()
             .for_each(|(key, value)| text.append(&format!("{} = {value}", toml_key(key)), &place(key)));
-        let is_client = node.get("client") == Some(&Value::Boolean(true));
-        if node.contains_key("ready") && !is_client && !node.contains_key("recovers") && !is_job(name) {
-            text.append("recovers = true", &of_service);
-        }
+        defaults::check(name, &nodes, own).into_iter().for_each(|line| text.append(line, &of_service));
     }
     Ok(())
 }

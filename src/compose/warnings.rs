@@ -14,9 +14,11 @@ const LISTED: usize = 10;
 /// Says what a verdict of "holds" would not cover.
 pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
     let nodes = scenario.nodes();
-    let is_client = |node: &NodeEntry| node.client || node.test_commands.is_some();
-    let servers =
-        nodes.iter().filter(|(_, node)| !is_client(node) && node.ready.is_none() && node.recovers.is_none());
+    let is_client = |name: &str, node: &NodeEntry| node.client || scenario.is_implied_client(name, node);
+    let is_checked = |node: &NodeEntry| node.ready.is_some() || node.recovers.is_some();
+    let servers = nodes
+        .iter()
+        .filter(|(name, node)| !(is_client(name, node) || is_checked(node) || scenario.is_job(name)));
     let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
     let mut spots = Vec::new();
     if !unchecked.is_empty() {
@@ -25,12 +27,33 @@ pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
             unchecked.join(", ")
         ));
     }
-    if !nodes.iter().any(|(_, node)| is_client(node)) {
+    if !nodes.iter().any(|(_, node)| {
+        node.client && !node.is_idle() || node.load.is_some() || node.test_commands.is_some()
+    }) {
         spots.push(
             "no service is a client, so there are no figures, and the system may be idle under the faults; \
-             name one that sends requests: --set nodes.SERVICE.client=true"
+             give it requests: --set nodes.SERVICE.load=COMMAND"
                 .to_string(),
         );
+    }
+
+    for (name, node) in nodes {
+        if scenario.is_implied_client(name, node) {
+            spots.push(format!(
+                "{name} is never killed, since it has test commands, no health check and no dependents; \
+                 if it is a server: --set nodes.{name}.client=false"
+            ));
+        }
+        let is_once = node.restart.as_ref().is_some_and(|policy| policy.get_ref() == "no");
+        let is_decided = node.ends.is_some()
+            || node.exit_status.is_some()
+            || node.prints.is_some()
+            || node.recovers.is_some();
+        if node.client && is_once && !(is_decided || node.is_idle() || node.test_commands.is_some()) {
+            spots.push(format!(
+                "{name} is cut off if it outlasts `duration`; set nodes.{name}.ends to true for a test, or to false"
+            ));
+        }
     }
     spots
 }

@@ -5,6 +5,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 const FIRST_DELAY: Duration = Duration::from_millis(100);
+/// Docker counts a start as successful once the program has run for this long.
+pub(crate) const STABLE: Duration = Duration::from_secs(10);
 
 /// When a program starts again after it has exited. Its files stay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +48,11 @@ pub(crate) struct Supervisor {
     pub(crate) due: Option<Time>,
     /// Whether the program has exited for good.
     pub(crate) is_finished: bool,
+    /// For how long the program had run at its last exit.
+    pub(crate) last_life: Duration,
+    /// The true times of the failures in a row that were followed by a restart, and the description of the last one.
+    pub(crate) failures: Vec<Time>,
+    pub(crate) last_failure: String,
 }
 
 impl Supervisor {
@@ -54,6 +61,7 @@ impl Supervisor {
     }
 
     pub(crate) fn exited(&mut self, status: i32, now: Time) {
+        self.last_life = now.since(self.started);
         self.is_finished = match self.policy {
             None => return,
             Some(Restart::No) => true,
@@ -63,7 +71,7 @@ impl Supervisor {
         if self.is_finished {
             return;
         }
-        let was_stable = now >= self.started + seconds(10);
+        let was_stable = now >= self.started + STABLE;
         self.delay = if was_stable { FIRST_DELAY } else { (self.delay * 2).clamp(FIRST_DELAY, seconds(60)) };
         self.restarts += 1;
         self.due = Some(now + self.delay);

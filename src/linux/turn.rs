@@ -44,7 +44,7 @@ pub enum Event {
         /// More variables.
         environment: Vec<(String, String)>,
     },
-    /// Fills [`Turn::listed`] with the entries of the directories in this directory.
+    /// Fills [`Turn::listed`] with the entries of the directories in this directory, and with its files.
     List(String),
     /// A signal comes from outside.
     Signal {

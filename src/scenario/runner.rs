@@ -21,6 +21,7 @@ use netsplit::node::{Names, NodeId};
 use netsplit::page::{Entry, Recording};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
+use netsplit::simulation::programs::NO_CRASH_LOOP;
 use netsplit::simulation::{Engine, Observed};
 use netsplit::time::Time;
 use netsplit::world::World;
@@ -235,8 +236,10 @@ impl Runner {
     pub fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
         let content = &self.scenario.content;
         // The user has asked for the checks that `checks` names, and for those that the keys of programs add. A compose file cannot
-        // tell whether its programs have assertions.
-        let is_guessed = |check: &str| self.scenario.is_from_compose && check == assertions::CHECK;
+        // tell whether its programs have assertions, and a restart policy asks for no check.
+        let is_guessed = |check: &str| {
+            check == NO_CRASH_LOOP || self.scenario.is_from_compose && check == assertions::CHECK
+        };
         let is_required =
             |check: &str| content.checks.is_some() || !content.nodes.is_empty() && !is_guessed(check);
 

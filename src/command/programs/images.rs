@@ -22,7 +22,10 @@ pub(super) fn host(
     filled: &dyn Fn(&String) -> String,
 ) -> Result<Host> {
     let image = image::find(name, scenario.saved_images.get(name).map(String::as_str))?;
-    let node = NodeEntry { command: node.command.iter().map(filled).collect(), ..node.clone() };
+    let mut node = NodeEntry { command: node.command.iter().map(filled).collect(), ..node.clone() };
+    let needed = super::harness::files(&node, &scenario.directory).filter(|path| !node.files.contains(path));
+    node.files.extend(Vec::from_iter(needed));
+
     let Launch { command, environment, settings } = image.launch(scenario, &node)?;
     let mut host = Host::program(&command[0]).args(&command[1..]).in_image(settings);
 

@@ -5,6 +5,7 @@ mod images;
 mod names;
 mod printed;
 mod readiness;
+mod recovery;
 
 use anyhow::{Context, Result};
 use netsplit::node::NodeId;
@@ -15,7 +16,7 @@ use netsplit::simulation::{Engine, Simulation};
 use netsplit::world::World;
 use netsplit_course::executable::{check_platform, reads};
 use netsplit_course::maelstrom::Maelstrom;
-use netsplit_host::harness::{Harness, TestCommands};
+use netsplit_host::harness::Harness;
 use netsplit_host::{Host, KERNEL, Packet, Restart, checks};
 use netsplit_scenario::did_you_mean::{closest, unknown};
 use netsplit_scenario::executables::Executables;
@@ -64,13 +65,7 @@ impl AnyModel for Programs {
         check(scenario).and_then(|()| simulation(scenario))
     }
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>> {
-        let (nodes, duration) = scenario.map(|it| (it.nodes(), it.content.duration)).unwrap_or_default();
-        let recovers: Vec<_> =
-            nodes.iter().filter_map(|(role, node)| readiness::recovers(role, node, duration)).collect();
-        properties(nodes, scenario.map(harness::properties).unwrap_or_default())
-            .into_iter()
-            .chain(recovers)
-            .collect()
+        scenario.map_or_else(|| vec![checks::no_program_fails()], properties)
     }
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
         let nodes = scenario.into_iter().flat_map(Scenario::nodes);
@@ -174,7 +169,7 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     }
     host = node.files.iter().fold(host, |host, path| host.copy_in(path));
     host = node.libraries.iter().fold(host, |host, path| host.libraries(directory.join(path)));
-    host = harness::with_templates(host, node);
+    host = harness::files(node, directory).fold(host, Host::copy_in);
     host = node.exit_status.into_iter().fold(host, Host::expect_exit_status);
     if let Some(signal) = &node.stop_signal {
         host = host.stop_signal(signal.parse().map_err(anyhow::Error::msg)?);
@@ -185,7 +180,8 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     if node.may_fail {
         host = host.may_fail();
     }
-    if node.client && node.history.is_none() {
+    let only_checks = node.final_check.is_some() && node.load.is_none() && node.is_idle();
+    if node.client && node.history.is_none() && !only_checks {
         host = host.derive_operations();
     }
     Ok(node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path))))
@@ -211,20 +207,22 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
             let host = secrets.iter().fold(host, |host, (path, content)| host.file(*path, content.clone()));
             policy.into_iter().fold(host.address_book(book.clone()), Host::restart)
         };
-        let hosts: Vec<Host> = hosts(scenario, node, role)?.into_iter().map(placed).collect();
-        groups.push((role.to_string(), node.clone(), hosts));
+        let node =
+            NodeEntry { client: node.client || scenario.is_implied_client(role, node), ..node.clone() };
+        let hosts: Vec<Host> = hosts(scenario, &node, role)?.into_iter().map(placed).collect();
+        groups.push((role.to_string(), node, hosts));
     }
     scenario.refuse(&["topology", "nearest"], "nearest has no effect: programs choose their own servers")?;
-    let (setup, quiet) = (scenario.setup.clone(), harness::quiet(scenario)?);
-    let (starts, duration) = (readiness::Starts::of(scenario), scenario.content.duration);
+    let (setup, schedule) = (scenario.setup.clone(), harness::Schedule::of(scenario)?);
+    let starts = readiness::Starts::of(scenario);
     Ok(Box::new(move |seed| {
         let mut sim: Simulation<Packet> = setup.simulation(seed);
         let (startup, shared) = (starts.begin(&mut sim), Harness::default());
         for (role, node, hosts) in &groups {
             let join =
-                |host: &Host| harness::join(starts.join(host.clone(), node, &startup, seed), node, &shared);
+                |host: &Host| schedule.join(starts.join(host.clone(), node, &startup, seed), node, &shared);
             let hosts: Vec<Host> = hosts.iter().map(join).collect();
-            let (is_client, is_single) = (node.client || node.test_commands.is_some(), node.count.is_none());
+            let (is_client, is_single) = (node.client, node.count.is_none());
             let mut each = hosts.iter().cloned();
             let next = |_, _: &[NodeId]| each.next().expect("there is one for each node");
             match (is_client, is_single) {
@@ -234,26 +232,27 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
                 (true, false) => drop(sim.add_clients(role, hosts.len(), next)),
             }
         }
-        if let Some(quiet) = quiet {
-            sim.add_client_running(
-                harness::COMMANDS,
-                TestCommands::new(shared.clone(), quiet).lasting(duration),
-            );
-            sim.set_ready_when(move |_| shared.end_start_up());
-        }
+        schedule.begin(&mut sim, shared);
         Ok(Engine::from(sim))
     }))
 }
 
-fn properties(nodes: Vec<(&str, &NodeEntry)>, of_harness: Vec<Property<'static>>) -> Vec<Property<'static>> {
-    let mut properties = vec![checks::no_program_fails()];
+fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
+    let (nodes, mut no_program_fails) = (scenario.nodes(), checks::no_program_fails());
+    // Elsewhere, short programs may be the test itself.
+    if scenario.is_from_compose && nodes.iter().all(|(_, node)| !node.client) {
+        no_program_fails = no_program_fails.exercised_if(checks::some_program_runs);
+    }
+
+    let mut properties = vec![no_program_fails];
     properties.extend(readiness::no_dependency_fails(&nodes));
-    properties.extend(of_harness);
-    for (role, node) in nodes {
+    properties.extend(harness::properties(scenario));
+    for (role, node) in &nodes {
         let role = role.to_string();
         properties.extend(node.never_prints.clone().map(|text| never_prints(role.clone(), text)));
         properties.extend(node.prints.clone().map(|text| prints(role.clone(), text)));
         properties.extend(node.exit_status.map(|status| checks::ends_with_status(&role, status)));
     }
+    properties.extend(recovery::properties(&nodes));
     properties
 }

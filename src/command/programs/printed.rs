@@ -64,7 +64,7 @@ pub(super) fn prints(role: String, text: String) -> Property<'static> {
 
 /// A search for a text in the lines of one start of a program.
 #[derive(Clone, Debug, Default, Hash)]
-struct Search {
+pub(super) struct Search {
     /// The number of lines that were read.
     read: usize,
     latest: Option<Time>,
@@ -72,7 +72,7 @@ struct Search {
 
 impl Search {
     /// Reads the new lines, and returns the true time of the latest line that contains `text`.
-    fn latest(&mut self, host: &Host, text: &str) -> Option<Time> {
+    pub(super) fn latest(&mut self, host: &Host, text: &str) -> Option<Time> {
         let first = std::mem::replace(&mut self.read, host.lines().len());
         let found = host.lines().iter().skip(first).rfind(|line| shows(&line.text, text));
         self.latest = found.map(|line| line.true_time).or(self.latest);

@@ -1,14 +1,13 @@
-//! The start-up of programs, and the check `recovers`.
+//! The start-up of programs.
 
 use netsplit::node::NodeId;
-use netsplit::property::{Property, When};
+use netsplit::property::Property;
 use netsplit::simulation::Engine;
-use netsplit::time::Time;
 use netsplit::world::World;
 use netsplit_host::{Host, Probe, Ready, Stage, Startup};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::NodeEntry;
-use netsplit_scenario::file::readiness::{Awaited, Progress, ReadyEntry};
+use netsplit_scenario::file::readiness::{Awaited, ReadyEntry};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -24,6 +23,7 @@ pub(super) struct Starts {
     roles: BTreeMap<String, Vec<NodeId>>,
     has_start_up: bool,
     declared_waits: Duration,
+    spares_start_up: bool,
     draws_call_time: bool,
 }
 
@@ -37,6 +37,7 @@ impl Starts {
             roles: nodes.iter().map(role).collect(),
             has_start_up: nodes.iter().any(|(_, node)| node.ready.is_some() || !node.after.is_empty()),
             declared_waits: nodes.iter().filter_map(|(_, node)| declared_wait(node)).sum(),
+            spares_start_up: !strikes_start_up(scenario),
             draws_call_time: scenario.content.nemesis.as_ref().is_some_and(|it| it.get_ref().has_default()),
         }
     }
@@ -49,6 +50,9 @@ impl Starts {
         if self.has_start_up {
             sim.extend_start_up(self.declared_waits);
             sim.set_ready_when(move |world| all_are_ready(world, &nodes, &shared));
+        }
+        if self.spares_start_up {
+            sim.spare_start_up();
         }
         startup
     }
@@ -72,6 +76,12 @@ impl Starts {
         }
         node.ready.iter().map(sign).fold(host, Host::ready)
     }
+}
+
+/// The entry scripts of common images take a half-initialized volume for a complete one, and Compose does not repeat a failed job.
+fn strikes_start_up(scenario: &Scenario) -> bool {
+    let chosen = scenario.content.nemesis.as_ref().and_then(|nemesis| nemesis.get_ref().start_up);
+    chosen.unwrap_or_else(|| scenario.content.nodes.values().all(|node| node.image.is_none()))
 }
 
 fn sign(entry: &ReadyEntry) -> Ready {
@@ -115,44 +125,4 @@ fn all_are_ready(world: &World, nodes: &[NodeId], startup: &Startup) -> Result<(
         Some((other, _)) => Err(format!("{name} waits for {} to exit with status 0", world.name(other))),
         None => Err(format!("{name} {}", host.last_ready().err().unwrap_or_default())),
     }
-}
-
-/// Returns the check `recovers` of a role, if it has one, for a run that lasts for `duration` after its start-up.
-///
-/// Work that was under way may finish soon after the last repair although the node is stuck, so only the second half of the quiet phase
-/// counts.
-pub(super) fn recovers(role: &str, node: &NodeEntry, duration: Duration) -> Option<Property<'static>> {
-    let progress = node.recovers.clone().filter(|progress| !matches!(progress, Progress::Any(false)))?;
-    let (name, role, ready) =
-        (format!("{role} recovers"), role.to_string(), node.ready.clone().filter(|_| !node.client));
-    Some(Property::blaming(When::EventuallyAfterHeal, &name, None, move |quiet: &mut Option<Time>, world| {
-        let quiet = *quiet.get_or_insert(world.now());
-        let end = world.ready_at().unwrap_or(quiet) + duration;
-        let late = quiet + end.since(quiet) / 2;
-        let has_recovered = |node: NodeId| {
-            let name = world.name(node);
-            let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
-            let (last, from, what) = match (&progress, &ready) {
-                (Progress::Line(text), _) => {
-                    let line = host.lines().iter().rfind(|line| line.text.contains(text));
-                    (line.map(|line| line.true_time), late, format!("printed {text:?}"))
-                }
-                (_, None) => (host.last_success(), late, "completed an operation".to_string()),
-                (_, Some(ready)) => {
-                    let last = host.last_ready().map_err(|missing| format!("{name} {missing}"))?;
-                    (
-                        Some(last),
-                        ready.command.as_ref().map_or(Time::ZERO, |_| quiet),
-                        "passed its health check".to_string(),
-                    )
-                }
-            };
-            match last {
-                Some(last) if last >= from => Ok(()),
-                Some(last) => Err(format!("{name} last {what} at {last}")),
-                None => Err(format!("{name} never {what}")),
-            }
-        };
-        world.role(&role).try_for_each(|node| has_recovered(node).map_err(|reason| (node, reason)))
-    }))
 }

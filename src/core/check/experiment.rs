@@ -1,7 +1,7 @@
 //! Running and judging a scenario. Sweeps, the command line and the shrinker all call [`Experiment::run`].
 
 use super::faults::{Aimed, FaultSchedule};
-use super::overtime::{CLIENTS_FINISH, IsOver, STAGES, finish_clients, run_on};
+use super::overtime::{CLIENTS_FINISH, IsOver, STAGES, ending, finish_clients, run_on};
 use super::shrink::{Case, Failure};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
@@ -428,10 +428,12 @@ impl Experiment<'_> {
         }
         sim.run_for(end - sim.now());
 
-        if let End::Settled { within, .. } = self.end
-            && healed <= limit
-        {
-            self.settle(sim, within, judge, &mut |sim, judge| is_over(sim, judge) || sim.now() > limit);
+        match self.end {
+            _ if limit < self.end_of_faults(sim, healed) => {}
+            End::At(_) => _ = ending::run(sim, judge, limit, is_over),
+            End::Settled { within, .. } => {
+                self.settle(sim, within, judge, &mut |sim, judge| is_over(sim, judge) || sim.now() > limit);
+            }
         }
     }
 
@@ -463,7 +465,9 @@ impl Experiment<'_> {
         if !judge.is_settled() && sim.world().is_whole() {
             return;
         }
-        if STAGES.iter().all(|phases| run_on(sim, judge, phases, is_over)) {
+        if ending::run(sim, judge, Time::MAX, is_over)
+            && STAGES.iter().all(|phases| run_on(sim, judge, phases, is_over))
+        {
             finish_clients(sim, within, judge, is_over);
         }
     }

@@ -104,7 +104,7 @@ impl FaultSchedule {
         plan.extend(&sim.sample_failures(seed));
         if sim.world().ready_at().is_none() && from == Time::ZERO {
             sim.postpone(&std::mem::take(&mut plan));
-            if !drawn.strike_start_up(seed) {
+            if sim.spares_start_up() || !drawn.strike_start_up(seed) {
                 sim.postpone(&std::mem::take(&mut drawn.plan));
             }
         }

@@ -244,9 +244,11 @@ impl<'j> Judge<'j> {
 
     /// Returns the indices of the liveness properties of these phases that have no verdict yet.
     pub(crate) fn undecided(&self, phases: &[Phase]) -> Vec<usize> {
-        let is_wanted = |Judged { property, decision, .. }: &Judged<'_>| {
-            decision.is_none() && property.phase().is_some_and(|phase| phases.contains(&phase))
-        };
+        self.undecided_among(|it| !it.is_at_end() && it.phase().is_some_and(|phase| phases.contains(&phase)))
+    }
+
+    pub(crate) fn undecided_among(&self, is_meant: impl Fn(&Property<'_>) -> bool) -> Vec<usize> {
+        let is_wanted = |it: &Judged<'_>| it.decision.is_none() && is_meant(it.property);
         (0..self.judged.len()).filter(|index| is_wanted(&self.judged[*index])).collect()
     }
 

@@ -1,5 +1,7 @@
 //! Properties: named conditions on the state of a simulation.
 
+#[doc(hidden)]
+pub mod ending;
 mod leads_to;
 pub(crate) mod liveness;
 

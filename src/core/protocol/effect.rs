@@ -70,6 +70,8 @@ pub enum Caveat {
     MayDiffer,
     /// A process wrote a record for a check, such as an assertion, that cannot be read. It may have been a violation.
     Unreadable,
+    /// A program has failed, which is no violation because its restart policy starts it again.
+    Restarted,
     /// A check may have missed something that a process did, such as output that is still in a buffer.
     NotChecked,
 }
@@ -80,6 +82,7 @@ impl fmt::Display for Caveat {
             Caveat::NotSimulated => "not simulated",
             Caveat::MayDiffer => "may differ between runs or machines",
             Caveat::Unreadable => "unreadable",
+            Caveat::Restarted => "restarted by policy",
             Caveat::NotChecked => "not checked",
         })
     }

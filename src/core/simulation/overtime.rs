@@ -34,6 +34,11 @@ impl Engine {
         self.network.end_random_faults();
     }
 
+    /// Keeps later events from causing faults.
+    pub(crate) fn close_cues(&mut self) {
+        self.cues.close();
+    }
+
     /// Returns a copy for running on, if the simulation can be copied. No later event causes a fault, in either of them.
     pub(crate) fn fork_at_end(&mut self) -> Option<Engine> {
         self.cues.close();

@@ -11,6 +11,9 @@ use crate::protocol::process::{Caveat, Style};
 use crate::world::World;
 use std::any::Any;
 
+/// The name of the check that comes with a restart policy.
+pub const NO_CRASH_LOOP: &str = "no program is in a crash loop";
+
 /// The hooks of a type of process that runs real programs.
 pub struct Programs {
     /// Returns the default checks for the nodes of a new simulation.

@@ -17,6 +17,7 @@ pub(super) struct StartUp {
     /// Faults whose times count from the end of the start-up.
     postponed: FaultPlan,
     extension: Duration,
+    is_spared: bool,
 }
 
 impl Engine {
@@ -38,6 +39,16 @@ impl Engine {
     /// Returns the max duration of the start-up after its last fault.
     pub(crate) fn start_up_limit(&self) -> Duration {
         LIMIT + self.start_up.extension
+    }
+
+    /// Makes the nemesis wait for the end of the start-up in all seeds.
+    #[doc(hidden)]
+    pub fn spare_start_up(&mut self) {
+        self.start_up.is_spared = true;
+    }
+
+    pub(crate) fn spares_start_up(&self) -> bool {
+        self.start_up.is_spared
     }
 
     /// Returns why the system is not ready, or `None` if it is.

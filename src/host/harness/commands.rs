@@ -19,6 +19,9 @@ const FIRST_ID: u64 = 1 << 48;
 /// The id of a `first_` command, and of the last one. Neither is an operation.
 const FIRST: u64 = FIRST_ID - 2;
 const LAST: u64 = FIRST_ID - 1;
+/// The ids of the commands that are in no template.
+pub(super) const LOAD: u64 = FIRST_ID - 3;
+pub(super) const FINAL_CHECK: u64 = FIRST_ID - 4;
 /// The most commands that run at once.
 const MOST_PARALLEL: usize = 4;
 /// The longest pauses between two starts, in milliseconds. Each run uses one of them.
@@ -44,6 +47,10 @@ const PREFIXES: [(&str, Role); 7] = [
     ("eventually_", Role::Eventually),
     ("finally_", Role::Finally),
 ];
+
+fn role_of(name: &str) -> Option<Role> {
+    PREFIXES.iter().find(|(prefix, _)| name.starts_with(prefix)).map(|(_, role)| *role)
+}
 
 #[derive(Clone)]
 struct Command {
@@ -84,13 +91,25 @@ enum Phase {
     Over,
 }
 
+/// The reason why the test commands of a run have no result.
+pub(crate) enum Ending<'c> {
+    /// The last command runs, on this node and with this path.
+    Last(NodeId, &'c str),
+    /// A singleton runs, or a command for which the last one waits.
+    Driver(&'c str),
+    /// The last command is about to start.
+    Due,
+    /// The last command was killed with its node, or has failed under a fault.
+    Lost(&'c str),
+}
+
 /// A client that starts the test commands of the nodes of a [`Harness`]. It needs no network.
 #[derive(Clone)]
 pub struct TestCommands {
     harness: Harness,
     /// For how long drivers start.
     driving: Duration,
-    /// The duration of the run after its start-up, until a command has been reported as unfinished.
+    /// The duration of the run after its start-up.
     duration: Option<Duration>,
     phase: Phase,
     seed: u64,
@@ -101,6 +120,8 @@ pub struct TestCommands {
     last: (u64, Time),
     has_driven: bool,
     has_lost_command: bool,
+    /// The path of the last command, if it has ended without a result.
+    lost_last: Option<String>,
 }
 
 impl TestCommands {
@@ -119,13 +140,32 @@ impl TestCommands {
             last,
             has_driven: false,
             has_lost_command: false,
+            lost_last: None,
         }
     }
 
-    /// Sets how long the run lasts after its start-up, so that it reports a last command that has no time to end.
+    /// Sets how long the run lasts after its start-up. No driver starts later, even if the run goes on for its checks.
     #[must_use]
     pub fn lasting(self, duration: Duration) -> TestCommands {
         TestCommands { duration: Some(duration), ..self }
+    }
+
+    /// Returns `None` once the last command and the singleton have their results, if the run has such commands.
+    pub(crate) fn unfinished(&self) -> Option<Ending<'_>> {
+        if let Some(last) = self.running.get(&LAST) {
+            return Some(Ending::Last(last.node, &last.path));
+        }
+
+        let is_due = self.has_ending() && self.phase != Phase::Over;
+        match self.running.values().find(|command| is_due || command.role == Role::Singleton) {
+            Some(command) => Some(Ending::Driver(&command.path)),
+            None if is_due => Some(Ending::Due),
+            None => self.lost_last.as_deref().map(Ending::Lost),
+        }
+    }
+
+    fn has_ending(&self) -> bool {
+        self.commands.iter().any(|command| matches!(command.role, Role::Eventually | Role::Finally))
     }
 
     /// Returns the random numbers of one decision, which do not depend on any other.
@@ -146,18 +186,23 @@ impl TestCommands {
         for (node, path) in
             found.iter().flat_map(|(node, paths)| paths.iter().flatten().map(move |path| (*node, path)))
         {
-            let Some((template, name)) = path.split_once('/') else { continue };
-            match PREFIXES.iter().find(|(prefix, _)| name.starts_with(prefix)) {
-                Some(&(_, role)) => {
-                    state.record(Kind::Command, path, None, None);
-                    templates.entry(template).or_default().push(Command { node, path: path.clone(), role });
-                }
-                None if name.starts_with("helper_") => {}
-                None => ctx.caveat(
-                    Caveat::NotSimulated,
-                    format_args!("{path}, which has no prefix of a test command"),
-                ),
+            let (template, name) = path.split_once('/').unwrap_or(("", path));
+            // A misspelt or misplaced command is declared, too, so that a sweep misses it.
+            let is_meant = role_of(&(name.to_lowercase().replace(['-', '.'], "_") + "_")).is_some();
+            if is_meant {
+                state.record(Kind::Command, path, None, None);
             }
+
+            let flaw = match role_of(name) {
+                _ if template.is_empty() && is_meant => "is not in the directory of a template",
+                _ if template.is_empty() || name.starts_with("helper_") => continue,
+                None => "has no prefix of a test command",
+                Some(role) => {
+                    templates.entry(template).or_default().push(Command { node, path: path.clone(), role });
+                    continue;
+                }
+            };
+            ctx.caveat(Caveat::NotSimulated, format_args!("{path}, which {flaw}"));
         }
         templates.retain(|name, commands| {
             let has_work = commands
@@ -208,6 +253,9 @@ impl TestCommands {
             match id.checked_sub(FIRST_ID) {
                 Some(operation) => ctx.respond(operation, outcome, Named(command.path)),
                 None if outcome == Outcome::Ok => {}
+                None if id == LAST && (status.is_none() || state.disturbed.contains(&id)) => {
+                    self.lost_last = Some(command.path);
+                }
                 None => self.phase = Phase::Over,
             }
         }
@@ -257,7 +305,6 @@ impl TestCommands {
 
     fn step(&mut self, state: &mut State, ctx: &mut Context<Self>) {
         self.collect(state, ctx);
-        let has_ending = self.pick(LAST, &[Role::Eventually, Role::Finally]).is_some();
         match self.phase {
             Phase::SetUp if state.is_set_up && state.found.values().all(Option::is_some) => {
                 self.choose_template(state, ctx);
@@ -266,8 +313,11 @@ impl TestCommands {
                     .for_each(|first| self.start(FIRST, first, state, ctx));
                 self.phase = if self.commands.is_empty() { Phase::Over } else { Phase::First };
             }
-            Phase::First if state.has_begun => self.phase = Phase::Drivers(ctx.true_time() + self.driving),
-            Phase::Drivers(end) if has_ending && ctx.true_time() >= end => self.end(state),
+            Phase::First if state.has_begun => {
+                let driving = if self.has_ending() { Some(self.driving) } else { self.duration };
+                self.phase = Phase::Drivers(driving.map_or(Time::MAX, |span| ctx.true_time() + span));
+            }
+            Phase::Drivers(end) if ctx.true_time() >= end => self.end(state),
             Phase::Drivers(_) => self.drive(state, ctx),
             Phase::Ending(last) if self.running.is_empty() => {
                 let is_allowed =
@@ -276,15 +326,6 @@ impl TestCommands {
                 self.phase = Phase::Over;
             }
             _ => {}
-        }
-        let is_last_tick =
-            |span: &mut Duration| state.ready_at.is_some_and(|at| ctx.true_time() + TICK >= at + *span);
-        let is_unfinished = has_ending && self.phase != Phase::Over || self.running.contains_key(&LAST);
-        if is_unfinished && self.duration.take_if(is_last_tick).is_some() {
-            ctx.caveat(
-                Caveat::NotSimulated,
-                "the end of the last test command, for which `duration` is too short",
-            );
         }
         state.is_prepared = self.phase != Phase::SetUp && !self.running.contains_key(&FIRST);
     }

@@ -1,29 +1,73 @@
 //! The part of a host that reads its assertions, and runs its test commands.
 
 use super::assertion::{Assertion, Kind, Record};
+use super::commands::{FINAL_CHECK, LOAD};
 use super::state::{Harness, Order, State, TICK};
+use super::{FinalCheck, Load};
+use crate::colors::without_colors;
 use crate::message::shortened;
 use crate::notes::Note;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
+use netsplit::time::Time;
 use netsplit_linux::RECORDS;
 use netsplit_linux::internal::{Event, Program, Turn};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
+
+/// The number of last lines that the failure of a command quotes.
+const QUOTED_LINES: usize = 8;
 
 #[derive(Clone)]
 pub(crate) struct Member {
     pub(crate) harness: Harness,
     /// The directory of its test templates.
     templates: Option<String>,
-    /// The commands that run, each with its path and its last line.
-    running: BTreeMap<u64, (String, String)>,
+    pub(crate) load: Option<Load>,
+    pub(crate) final_check: Option<FinalCheck>,
+    running: BTreeMap<u64, Started>,
     has_ended: bool,
+}
+
+/// A command that runs.
+#[derive(Clone, Default)]
+struct Started {
+    /// `TEMPLATE/NAME`, or empty outside a template.
+    path: String,
+    last_lines: VecDeque<String>,
+}
+
+impl Started {
+    fn hear(&mut self, line: &str) {
+        if !line.trim().is_empty() {
+            self.last_lines.push_back(line.trim_end().chars().take(200).collect());
+        }
+        if self.last_lines.len() > QUOTED_LINES {
+            self.last_lines.pop_front();
+        }
+    }
+
+    /// Returns at most `max` last lines, as the end of a sentence.
+    fn output(&self, max: usize) -> String {
+        let lines = self.last_lines.iter().skip(self.last_lines.len().saturating_sub(max));
+        match &Vec::from_iter(lines.map(String::as_str))[..] {
+            [] => String::new(),
+            [line] => format!(": {line}"),
+            lines => format!(":\n{}", lines.join("\n")),
+        }
+    }
 }
 
 impl Member {
     pub(crate) fn new(harness: Harness, templates: Option<String>) -> Member {
-        Member { harness, templates, running: BTreeMap::new(), has_ended: false }
+        Member {
+            harness,
+            templates,
+            load: None,
+            final_check: None,
+            running: BTreeMap::new(),
+            has_ended: false,
+        }
     }
 
     pub(crate) fn has_templates(&self) -> bool {
@@ -45,34 +89,57 @@ impl Member {
     }
 
     /// Begins a boot. The commands of the last one have died with it.
-    pub(crate) fn start(&mut self, node: NodeId) {
-        let mut state = self.harness.lock();
-        std::mem::take(&mut self.running).into_keys().for_each(|id| state.end(id, None));
+    pub(crate) fn start<P: Process>(&mut self, ctx: &mut Context<P>) {
+        self.has_ended = true;
+        for (id, command) in std::mem::take(&mut self.running) {
+            self.end(id, &command, KILLED, ctx);
+        }
+
         self.has_ended = false;
         if self.templates.is_some() {
-            state.found.entry(node).or_default();
+            self.harness.lock().found.entry(ctx.id()).or_default();
+        }
+    }
+
+    /// Notes that the node's program has exited, and is not going to be restarted.
+    pub(crate) fn finish<P: Process>(&self, ctx: &mut Context<P>) {
+        if let Some(found) = self.harness.lock().found.get_mut(&ctx.id())
+            && !found.get_or_insert_default().is_empty()
+        {
+            ctx.caveat(Caveat::NotSimulated, "test commands after the node's program has ended");
         }
     }
 
     /// Returns the next thing that the node has to do for the harness.
-    pub(crate) fn next(&mut self, node: NodeId) -> Option<Event> {
-        let (templates, mut state) =
-            (self.templates.as_ref().filter(|_| !self.has_ended)?, self.harness.lock());
-        if state.is_set_up && state.found[&node].is_none() {
-            return Some(Event::List(templates.clone()));
+    pub(crate) fn next(&mut self, node: NodeId, now: Time) -> Option<Event> {
+        if self.has_ended {
+            return None;
         }
-        let order = state.orders.get_mut(&node)?.pop_front()?;
-        if let Order::Start(id, path) = &order {
-            self.running.insert(*id, (path.clone(), String::new()));
+        let (templates, mut state) = (self.templates.as_deref().unwrap_or_default(), self.harness.lock());
+        if state.is_set_up && state.found.get(&node) == Some(&None) {
+            return Some(Event::List(templates.to_string()));
         }
+
+        let order = (state.orders.get_mut(&node).and_then(VecDeque::pop_front))
+            .or_else(|| self.load.as_mut()?.next(state.loads_from?, now))
+            .or_else(|| self.final_check.as_mut().filter(|_| state.is_checking)?.next(now))?;
+        self.running.extend(match &order {
+            Order::Start(id, path) => Some((*id, Started { path: path.clone(), ..Started::default() })),
+            Order::Run(id, _) => Some((*id, Started::default())),
+            Order::Kill(_) => None,
+        });
         Some(order.into_event(templates))
     }
 
     /// Returns when it has to look for orders again.
-    pub(crate) fn patience(&self, node: NodeId) -> Option<Duration> {
-        let may_have_commands =
-            self.harness.lock().found.get(&node)?.as_ref().is_none_or(|found| !found.is_empty());
-        (may_have_commands && !self.has_ended).then_some(TICK)
+    pub(crate) fn patience(&self, node: NodeId, now: Time) -> Option<Duration> {
+        let may_have_commands = |found: &Option<Vec<String>>| found.as_ref().is_none_or(|it| !it.is_empty());
+        let waits = [
+            self.harness.lock().found.get(&node).is_some_and(may_have_commands).then_some(TICK),
+            self.load.as_ref().and_then(|load| load.patience(now)),
+            self.final_check.as_ref().and_then(|check| check.patience(now)),
+        ];
+        waits.into_iter().flatten().min().filter(|_| !self.has_ended)
     }
 
     /// Takes the records of a turn and the ends of commands. Their lines become lines of the node.
@@ -104,35 +171,47 @@ impl Member {
         if let Some(found) = turn.listed.take() {
             state.found.insert(ctx.id(), Some(found));
         }
+        drop(state);
+
         for line in &mut turn.lines {
-            if let Some((_, last)) = line.process.and_then(|id| self.running.get_mut(&id)) {
-                (*last, line.process) = (format!(": {}", line.text), None);
+            if let Some(command) = line.process.and_then(|id| self.running.get_mut(&id)) {
+                command.hear(&without_colors(&line.text));
+                line.process = None;
             }
         }
         turn.exits.retain(|&(id, status)| {
-            let Some((path, last)) = self.running.remove(&id) else { return true };
-            let is_judged = !(status == KILLED && (self.has_ended || state.killed.contains(&id)));
-            state.end(id, is_judged.then_some(status));
-            if is_judged {
-                let failure = || format!("{path} on {} ended with status {status}{last}", ctx.name(ctx.id()));
-                state.record(
-                    Kind::Command,
-                    &path,
-                    Some(if status == 0 { Ok(()) } else { Err((ctx.id(), failure())) }),
-                    Some(id),
-                );
-            }
+            let Some(command) = self.running.remove(&id) else { return true };
+            self.end(id, &command, status, ctx);
             false
         });
-        if turn.exit_status.is_some() && self.templates.is_some() {
-            if state.found[&ctx.id()].as_ref().is_some_and(|found| !found.is_empty()) {
-                ctx.caveat(Caveat::NotSimulated, "test commands after the node's program has ended");
+    }
+
+    fn end<P: Process>(&mut self, id: u64, command: &Started, status: i32, ctx: &mut Context<P>) {
+        let (node, now) = (ctx.id(), ctx.true_time());
+        match (id, &mut self.load, &mut self.final_check) {
+            (LOAD, Some(Load { runs: 1, .. }), _) if CANNOT_RUN.contains(&status) => {
+                let (name, output) = (ctx.name(node), command.output(1));
+                ctx.abort(format_args!("cannot run the load on {name} (status {status}){output}"))
             }
-            state.found.entry(ctx.id()).or_default().get_or_insert_default();
+            (LOAD, Some(load), _) => load.end(now),
+            (FINAL_CHECK, _, Some(check)) => check.end(status, &command.output(QUOTED_LINES), now),
+            _ => {
+                let (path, mut state) = (&command.path, self.harness.lock());
+                let is_judged = !(status == KILLED && (self.has_ended || state.killed.contains(&id)));
+                state.end(id, is_judged.then_some(status));
+
+                let failure = || {
+                    format!("{path} on {} ended with status {status}{}", ctx.name(node), command.output(1))
+                };
+                let result = if status == 0 { Ok(()) } else { Err((node, failure())) };
+                state.record(Kind::Command, path, is_judged.then_some(result), Some(id));
+            }
         }
     }
 }
 
+/// The statuses of a command that is not executable, and of one that does not exist.
+const CANNOT_RUN: [i32; 2] = [126, 127];
 /// The status of a process that has got `SIGKILL`.
 const KILLED: i32 = 137;
 

@@ -12,6 +12,8 @@ use std::time::Duration;
 
 /// How often nodes look at the shared state while they wait for each other.
 pub(super) const TICK: Duration = Duration::from_millis(10);
+/// The same for a load and a final check, which wait only once.
+pub(super) const SLOW_TICK: Duration = Duration::from_millis(100);
 
 /// The assertions and test commands of one run. Copies share them, so make a new one for each simulation.
 #[derive(Clone, Default)]
@@ -47,6 +49,10 @@ pub(super) struct State {
     pub(super) is_prepared: bool,
     /// The start-up has ended, so drivers and faults begin.
     pub(super) has_begun: bool,
+    /// The time from which loads run.
+    pub(super) loads_from: Option<Time>,
+    /// All nodes were found healthy after the faults, so final checks run.
+    pub(super) is_checking: bool,
     /// For each node that may have test commands, its paths `TEMPLATE/NAME` once it has looked.
     pub(super) found: BTreeMap<NodeId, Option<Vec<String>>>,
     /// The commands to start and to kill.
@@ -58,7 +64,7 @@ pub(super) struct State {
     /// The running commands that expect a system without faults, and until when.
     sheltered: BTreeMap<u64, Time>,
     /// The commands that have met a fault all the same, so their failures prove nothing.
-    disturbed: BTreeSet<u64>,
+    pub(super) disturbed: BTreeSet<u64>,
 }
 
 /// The node on which an assertion or a test command has failed, and the reason.
@@ -86,6 +92,8 @@ impl Selection {
 pub(super) enum Order {
     /// The id of a command, and its path `TEMPLATE/NAME`.
     Start(u64, String),
+    /// The id of a command that is in no template, and its words.
+    Run(u64, Vec<String>),
     Kill(u64),
 }
 
@@ -95,6 +103,7 @@ impl Order {
             Order::Start(id, path) => {
                 Event::Spawn { id, command: vec![format!("{directory}/{path}")], environment: Vec::new() }
             }
+            Order::Run(id, command) => Event::Spawn { id, command, environment: Vec::new() },
             Order::Kill(id) => Event::Signal { process: Some(id), signal: 9 },
         }
     }
@@ -165,6 +174,21 @@ impl Harness {
             (_, false) => Err("the first_ command has not ended".into()),
             _ => Ok(()),
         }
+    }
+
+    /// Lets the loads begin. Call it when the start-up ends.
+    #[doc(hidden)]
+    pub fn begin_loads(&self, now: Time) {
+        self.lock().loads_from.get_or_insert(now);
+    }
+
+    /// Lets the final checks begin, unless `is_due` fails before they have begun.
+    pub(crate) fn begin_final_checks<E>(&self, is_due: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
+        if !self.lock().is_checking {
+            is_due()?;
+            self.lock().is_checking = true;
+        }
+        Ok(())
     }
 
     /// Returns the first failure of an assertion. Call it after each event, since it also watches the faults of `world`.

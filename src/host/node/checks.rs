@@ -1,19 +1,26 @@
 //! The checks of programs that Rust tests and scenario files share.
 
+pub use super::test_commands::{passes_final_check, test_commands_end};
+
 use super::Host;
+use super::recovery::no_crash_loop;
 use crate::harness::{Harness, Selection};
 use crate::restart::Restart;
 use netsplit::check::assertions::{Assertions, CHECK, Seeds};
 use netsplit::node::NodeId;
 use netsplit::property::{Property, When};
+use netsplit::time::seconds;
 use netsplit::world::World;
 
 /// Returns the checks that a sweep in Rust has without being asked.
 pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
     let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
     let mut checks = vec![no_program_fails_with(advice)];
+    let may_loop = |host: &Host| !host.may_fail && host.supervisor.policy.is_some_and(|it| it != Restart::No);
+    checks.extend(world.each::<Host>().any(may_loop).then(|| no_crash_loop().allow_inconclusive()));
     checks.extend(harness(world).map(|_| no_assertion_fails()));
     checks.extend(has_test_commands(world).then(no_test_command_fails));
+    checks.extend(has_test_commands(world).then(test_commands_end));
 
     for (node, host) in hosts(world) {
         checks.extend(host.expected_status.map(|status| ends_with_status(world.name(node), status)));
@@ -21,30 +28,29 @@ pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
     checks
 }
 
-/// Returns the check that no program ends with an unexpected status.
+/// Returns the check that no program ends with an unexpected status, unless its policy restarts it.
 pub fn no_program_fails() -> Property<'static> {
     no_program_fails_with("")
 }
 
-/// A harness expects no faults until its set-up is complete. If some strike all the same, its programs may rely on their restart policies.
 fn no_program_fails_with(advice: &'static str) -> Property<'static> {
-    let name = "no program fails";
-    Property::blaming(When::Always, name, (false, false), move |(is_harness, was_struck), world| {
-        let is_starting = world.ready_at().is_none();
-        *is_harness |= is_starting && has_test_commands(world);
-        *was_struck = is_starting && (*was_struck || !world.is_whole());
-
-        for (node, host) in hosts(world) {
-            let Some(status) = host.exit_status().filter(|status| *status != 0) else { continue };
-            let restarts = host.supervisor.policy.is_some_and(|policy| policy != Restart::No);
-            let is_excused = *is_harness && *was_struck && restarts;
-            if !(host.may_fail || host.expected_status == Some(status) || is_excused) {
-                let ending = host.ending().unwrap_or_default();
-                return Err((node, format!("{} {ending}{advice}", world.name(node))));
-            }
-        }
-        Ok(())
+    Property::blaming(When::Always, "no program fails", (), move |(), world| {
+        let failed = hosts(world).find(|(_, host)| host.has_failed() && host.supervisor.due.is_none());
+        let Some((node, host)) = failed else { return Ok(()) };
+        Err((node, format!("{} {}{advice}", world.name(node), host.ending().unwrap_or_default())))
     })
+}
+
+/// Fails if no program has run for a second, as when each prints its usage.
+pub fn some_program_runs(world: &World) -> Result<(), String> {
+    let has_run = |host: &Host| {
+        let is_first_life = host.machine.is_some() && host.supervisor.last_life.is_zero();
+        let is_lasting =
+            host.seen.ended.is_none() && host.restarted().is_some_and(|at| world.now() >= at + seconds(1));
+        is_first_life || is_lasting || host.supervisor.last_life >= seconds(1)
+    };
+    let has_any = world.each::<Host>().any(has_run);
+    has_any.then_some(()).ok_or_else(|| "all programs exit at once; --logs shows what they print".to_string())
 }
 
 /// Returns the check that a node, or each node of a role, ends with `status`.

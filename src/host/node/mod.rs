@@ -6,7 +6,10 @@ mod buffered;
 pub mod checks;
 mod health;
 mod options;
+#[doc(hidden)]
+pub mod recovery;
 mod seen;
+mod test_commands;
 mod turn;
 mod write_back;
 
@@ -14,6 +17,7 @@ pub use account::last_lines;
 pub use health::no_dependency_fails;
 pub use seen::Line;
 
+use crate::ending::describe;
 use crate::harness::Member;
 use crate::message::readable;
 use crate::names::AddressBook;
@@ -27,7 +31,7 @@ use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
 use netsplit::prelude::*;
-use netsplit::process::{Notice, Status, Style};
+use netsplit::process::{Caveat, Notice, Status, Style};
 use netsplit::simulation::programs::Programs;
 use netsplit::time::Time;
 use netsplit_linux::internal::{Event, Machine, Program, Running, is_cancelled};
@@ -132,7 +136,7 @@ impl Host {
     fn start(&mut self, ctx: &mut Context<Self>) {
         // Fails under exhaustive search before anything is started.
         let _ = ctx.monotonic();
-        self.member.iter_mut().for_each(|member| member.start(ctx.id()));
+        self.member.iter_mut().for_each(|member| member.start(ctx));
         self.report_isolation(None, ctx);
         if self.readiness.awaited().is_some() {
             return ctx.set_timer(Runs, POLL);
@@ -167,6 +171,29 @@ impl Host {
         self.speak(ctx);
     }
 
+    /// Applies the restart policy to an exit that no fault has asked for.
+    fn exit(&mut self, status: i32, ctx: &mut Context<Self>) {
+        self.seen.ended = Some(status);
+        self.supervisor.exited(status, ctx.monotonic());
+
+        if self.supervisor.due.is_none() {
+            self.member.iter().for_each(|member| member.finish(ctx));
+        } else if self.has_failed() {
+            self.supervisor.failures.push(ctx.true_time());
+            self.supervisor.last_failure = self.ending().unwrap_or_default();
+            // Without its output, which would give a sweep a line for each seed.
+            ctx.caveat(Caveat::Restarted, describe(status, &[]));
+        } else {
+            self.supervisor.failures.clear();
+        }
+    }
+
+    /// Returns whether the program has ended with an unexpected status.
+    fn has_failed(&self) -> bool {
+        let is_unexpected = |status| status != 0 && self.expected_status != Some(status);
+        !self.may_fail && self.seen.ended.is_some_and(is_unexpected)
+    }
+
     /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
     fn start_again(&mut self, ctx: &mut Context<Self>) {
         Note::Restarts.record(ctx);
@@ -178,8 +205,9 @@ impl Host {
     }
 
     fn report_isolation(&self, stderr: Option<&str>, ctx: &mut Context<Self>) {
-        // Test commands make their node a client, also if they test that node itself.
-        if !self.has_test_commands() {
+        // Test commands and a final check may test their node itself.
+        let only_checks = self.final_check().is_some() && self.load().is_none();
+        if !(self.has_test_commands() || only_checks) {
             self.operations.report_isolation(stderr, ctx);
         }
     }
@@ -199,9 +227,7 @@ impl Host {
         while let Some(event) = self.readiness.next(ctx.monotonic()) {
             self.turn(event, ctx);
         }
-        while let Some(event) = self.member.as_mut().and_then(|member| member.next(ctx.id())) {
-            self.turn(event, ctx);
-        }
+        self.run_commands(ctx);
         while let Some(packet) = self.streams.as_mut().and_then(Streams::next) {
             self.turn(packet.into_event(), ctx);
         }

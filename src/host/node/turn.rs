@@ -106,8 +106,7 @@ impl Host {
         // Any way of obeying the stop signal is a part of the fault. Another fatal signal is not.
         let obeys = |status: i32| status <= 128 || status == 128 + self.stop_signal.0;
         if let Some(status) = exit_status.filter(|status| !self.seen.is_terminated || !obeys(*status)) {
-            self.seen.ended = Some(status);
-            self.supervisor.exited(status, now);
+            self.exit(status, ctx);
         }
         self.seen.overrun = self.seen.overrun.or(overrun.map(|limit| (limit, ctx.true_time())));
         self.seen.heard = received;
@@ -123,7 +122,11 @@ impl Host {
             self.report_unfinished_event(ctx);
         }
         self.transmit(packets, closed, is_at_rest, ctx);
-        let look = self.member.as_ref().and_then(|member| member.patience(ctx.id())).map(|span| now + span);
+        let look = self
+            .member
+            .as_ref()
+            .and_then(|member| member.patience(ctx.id(), ctx.true_time()))
+            .map(|span| now + span);
         let due =
             self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
         let wake = wake.into_iter().chain(due).min();

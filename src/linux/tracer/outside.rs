@@ -21,7 +21,10 @@ impl Tracer {
                 kernel.disk.load_path(&path);
                 let below = |name: String| {
                     kernel.disk.load_path(&path.join(&name));
-                    self.entries(&path.join(&name)).into_iter().map(move |entry| format!("{name}/{entry}"))
+                    match &self.entries(&path.join(&name))[..] {
+                        [] => vec![name],
+                        entries => entries.iter().map(|entry| format!("{name}/{entry}")).collect(),
+                    }
                 };
                 let listed = self.entries(&path).into_iter().flat_map(below).collect();
                 kernel.turn.listed = Some(listed);

@@ -395,6 +395,8 @@ section! {
         pub every: Option<Spanned<String>>,
         /// The bound of `clock_drifts`, in parts per million. Default: 40 %.
         pub max_drift: Option<Spanned<u32>>,
+        /// Whether one of eight seeds strikes programs before all are ready. Default: `true`, unless a node has an `image`.
+        pub start_up: Option<bool>,
     }
 }
 

@@ -12,11 +12,13 @@ pub mod file_fault;
 pub mod grade;
 mod input;
 mod keys;
+pub mod load;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;
 pub mod readiness;
 mod requests;
+mod roles;
 pub mod secrets;
 pub mod settable;
 pub mod shipped;
@@ -229,6 +231,7 @@ impl Scenario {
             secrets: Default::default(),
             text,
         };
+        scenario.place_loads()?;
         scenario.check_nodes()?;
         scenario.check_readiness()?;
         scenario.check_images()?;

@@ -112,7 +112,7 @@ impl Scenario {
     /// A node that prints a history counts as a client: a kill would leave a gap in it, which looks like a violation.
     fn default_nemesis(&self, world: &World) -> Nemesis {
         let (mut servers, mut clients) = (Vec::new(), Vec::new());
-        for (role, entry) in self.nodes() {
+        for (role, entry) in self.nodes().into_iter().filter(|(role, _)| !self.is_job(role)) {
             for node in world.role(role) {
                 if world.is_client(node) || entry.history.is_some() {
                     clients.push(node)

@@ -2,6 +2,7 @@
 
 use super::Scenario;
 use super::keys::{one_or_more, section, variables};
+use super::load::CommandLine;
 use super::readiness::{Awaited, Progress, ReadyEntry, awaited};
 use super::secrets::Secret;
 use super::volumes::{Mount, check_target, copied};
@@ -22,9 +23,9 @@ pub const PROGRAMS: &str = "programs";
 
 section! {
     /// A node that runs a program, or several such nodes.
-    #[derive(Clone, Debug)]
+    #[derive(Clone, Debug, Default)]
     pub struct NodeEntry {
-        /// The program and its arguments. `{name}` and `{index}` are those of the node. Required without `image`.
+        /// The program and its arguments. `{name}` and `{index}` are those of the node. Required without `image`, `load` or `final_check`.
         #[serde(default)]
         pub command: Vec<String>,
         /// The container image in which the program runs, such as `"redis:7"`. `command` then replaces the image's `CMD`.
@@ -107,8 +108,15 @@ section! {
         /// A check: `true` reads the assertions of Antithesis' SDKs; see `netsplit guide assertions`.
         #[serde(default)]
         pub assertions: bool,
-        /// A directory of test templates to run: one beside the scenario, or an absolute path in the node. Implies `assertions` and `client`.
+        /// A directory of test templates to run: one beside the scenario, or an absolute path in the node. Implies `assertions`.
         pub test_commands: Option<String>,
+        /// A command that runs again and again during the faults, whatever its status: a line for `sh`, or a list of words. It replaces
+        /// the program of a client. A server gets the client `NAME-load` for it.
+        pub load: Option<CommandLine>,
+        /// A check: this command succeeds in each node after `duration`, once all nodes are healthy. It is retried for a minute.
+        pub final_check: Option<CommandLine>,
+        /// A check: the run waits for the program to end, and is inconclusive if it does not. `false` marks an endless client.
+        pub ends: Option<bool>,
         /// A check: each node prints a line with this text after the last fault has begun.
         pub prints: Option<String>,
         /// A check: no node prints a line with this text.
@@ -146,7 +154,9 @@ pub(super) fn attached(
     directory: &Path,
 ) -> String {
     let copied: Vec<String> = nodes.values().flat_map(|node| copied(&node.volumes, directory)).collect();
+    let named: Vec<String> = nodes.values().flat_map(NodeEntry::named_paths).collect();
     let commands = nodes.values().filter(|node| node.image.is_none()).flat_map(|node| &node.command);
+    let commands = commands.chain(&named);
     let mut names: Vec<&String> =
         commands.chain(nodes.values().flat_map(|node| &node.files)).chain(&copied).collect();
     names.sort();

@@ -62,6 +62,9 @@ impl UnusedKeys {
         if !runs_programs && !content.files.is_empty() {
             add("[[files]]", "only programs have files", Need::Nothing);
         }
+        if !runs_programs && content.nemesis.as_ref().is_some_and(|it| it.get_ref().start_up.is_some()) {
+            add("nemesis.start_up", "only programs have a start-up", Need::Nothing);
+        }
         if content.within.is_some() && !has_liveness {
             add("within", "no check is of the kinds converges, leads to or progress", Need::Nothing);
         }

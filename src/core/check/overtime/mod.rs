@@ -3,6 +3,7 @@
 mod async_clients;
 mod clients;
 mod converges;
+pub(super) mod ending;
 mod leads_to;
 mod patience;
 mod progress;

@@ -23,12 +23,8 @@ pub(crate) fn run(
     is_over: &mut IsOver<'_>,
 ) -> bool {
     sim.end_random_faults();
-    let latest = sim.now() + USUAL_WAIT.max(sim.now() - Time::ZERO);
-    let last_repair = sim.last_planned().filter(|last| *last <= latest);
-    while last_repair.is_some_and(|last| sim.step_before(last)) {
-        if is_over(sim, judge) {
-            return false;
-        }
+    if !await_repairs(sim, judge, is_over) {
+        return false;
     }
 
     let core = if sim.world().is_whole() { Some(Vec::new()) } else { sim.world().core(&sim.quorums) };
@@ -77,6 +73,18 @@ pub(crate) fn run(
     }
 }
 
+/// Runs up to the last planned repair, unless that is far away. Returns `false` if the run ends early.
+pub(super) fn await_repairs(sim: &mut Engine, judge: &mut Judge<'_>, is_over: &mut IsOver<'_>) -> bool {
+    let latest = sim.now() + USUAL_WAIT.max(sim.now() - Time::ZERO);
+    let last_repair = sim.last_planned().filter(|last| *last <= latest);
+    while last_repair.is_some_and(|last| sim.step_before(last)) {
+        if is_over(sim, judge) {
+            return false;
+        }
+    }
+    true
+}
+
 /// Returns why a property cannot be decided from this state on.
 fn obstacle(property: &Property<'_>, sim: &Engine, has_core: bool) -> Option<Decision> {
     let tolerates_faults = property.phase() == Some(Phase::Faults) && !sim.quorums.is_empty();
@@ -101,5 +109,6 @@ fn watcher<'p>(
         Kind::LeadsTo(leads_to) => Box::new(Following::new(leads_to, start)),
         Kind::Progress => Box::new(Serving::new(clients.open(sim), start)),
         Kind::Grows(count) => Box::new(Growing::new(count, start)),
+        Kind::AtEnd(_) => unreachable!("these have a stage of their own"),
     }
 }

@@ -176,7 +176,7 @@ fn call_of_liveness(property: &Property<'_>, liveness: &Liveness<'_>) -> String 
     let (name, first) = (&property.name, |signature| argument(property.condition, signature));
 
     let mut call = match &liveness.kind {
-        Kind::Converges => format!("converges({name:?}, {})", first("|_| -> bool")),
+        Kind::Converges | Kind::AtEnd(_) => format!("converges({name:?}, {})", first("|_| -> bool")),
         Kind::Progress => format!("progress({name:?})"),
         Kind::Grows(_) => format!("progress_of({name:?}, {})", first("|_| -> u64")),
         Kind::LeadsTo(leads_to) => {

@@ -1,5 +1,6 @@
 //! The three kinds of liveness. They are decided in `check/overtime`.
 
+use super::ending::Decide;
 use super::{Answer, Memory, Property, When};
 use crate::base::time::{Duration, Time};
 use crate::judging::inconclusive::Inconclusive;
@@ -33,6 +34,8 @@ pub(crate) enum Kind<'a> {
     Progress,
     /// Progress of a number.
     Grows(Box<Count<'a>>),
+    /// See [`Property::at_end`].
+    AtEnd(Box<Decide<'a>>),
 }
 
 pub(crate) type Count<'a> = dyn Fn(&World) -> u64 + Send + Sync + 'a;
@@ -68,6 +71,7 @@ impl Kind<'_> {
         match self {
             Kind::Converges | Kind::LeadsTo(_) => Phase::Drain,
             Kind::Progress | Kind::Grows(_) => Phase::Faults,
+            Kind::AtEnd(_) => Phase::Load,
         }
     }
 }

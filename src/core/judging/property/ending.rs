@@ -1,0 +1,65 @@
+//! Properties of the state in which a run of programs ends. The run goes on while one of them is pending.
+
+use super::liveness::{Decision, Kind};
+use super::{Memory, Property, When};
+use crate::base::node::NodeId;
+use crate::base::time::{Duration, Time};
+use crate::judging::blame::blame;
+use crate::judging::inconclusive::Lack;
+use crate::protocol::process::Value;
+use crate::world::World;
+
+/// The part of a run that follows its faults.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Quiet {
+    /// The last repair, or the end of the start-up if that is later.
+    pub since: Time,
+    /// The planned end of the run.
+    pub end: Time,
+    /// The limit that the user has set on waiting.
+    pub within: Option<Duration>,
+}
+
+/// The reason why a property does not hold in a state.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Unmet {
+    /// The run must go on. A property may answer this only for a limited time.
+    Pending,
+    /// With the node that is at fault.
+    Violated(NodeId, String),
+    Inconclusive(Lack, String),
+}
+
+/// Returns `None` while the property is pending.
+pub(crate) type Decide<'a> = dyn Fn(&mut Memory, &World, Quiet) -> Option<Decision> + Send + Sync + 'a;
+
+impl<'a> Property<'a> {
+    /// Creates a property that is evaluated from the planned end of a run on, and must hold at its actual end.
+    #[doc(hidden)]
+    pub fn at_end<T: Value>(
+        name: &str,
+        start: T,
+        holds: impl Fn(&mut T, &World, Quiet) -> Result<(), Unmet> + Send + Sync + 'a,
+    ) -> Self {
+        let own_name = name.to_string();
+        let decide =
+            move |memory: &mut Memory, world: &World, quiet| match holds(memory.value(), world, quiet) {
+                Ok(()) => Some(Decision::Holds),
+                Err(Unmet::Pending) => None,
+                Err(Unmet::Inconclusive(lack, why)) => Some(Decision::Inconclusive(lack.because(why))),
+                Err(Unmet::Violated(node, how)) => {
+                    blame(&own_name, node);
+                    Some(Decision::Violated(how))
+                }
+            };
+
+        let property = Property::remembering(When::EventuallyAfterHeal, name, start, |_, _| true);
+        property.of_kind(Kind::AtEnd(Box::new(decide)))
+    }
+
+    pub(crate) fn is_at_end(&self) -> bool {
+        self.liveness.as_ref().is_some_and(|it| matches!(it.kind, Kind::AtEnd(_)))
+    }
+}

@@ -1,0 +1,134 @@
+//! Runs the test commands of a host, and checks that the last ones end and pass.
+
+use super::Host;
+use super::checks::hosts;
+use super::recovery::{all, deadline, hosts_of, wait_until};
+use crate::harness::{Ending, FinalCheck, Harness, Load, Member, Progress, TestCommands};
+use netsplit::check::tally::Lack;
+use netsplit::prelude::*;
+use netsplit::property::Property;
+use netsplit::property::ending::{Quiet, Unmet};
+use netsplit::simulation::programs::Reach;
+use std::time::Duration;
+
+impl Host {
+    /// Starts `command` again and again for the time `starting` after [`Harness::begin_loads`], and kills it after `duration`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_load(
+        mut self,
+        harness: &Harness,
+        command: Vec<String>,
+        starting: Duration,
+        duration: Duration,
+    ) -> Host {
+        self.member_of(harness).load = Some(Load::new(command, starting, duration));
+        self
+    }
+
+    /// Sets the command of [`passes_final_check`], and for how long it is retried.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_final_check(mut self, harness: &Harness, command: Vec<String>, within: Duration) -> Host {
+        self.member_of(harness).final_check = Some(FinalCheck::new(command, within));
+        self
+    }
+
+    fn member_of(&mut self, harness: &Harness) -> &mut Member {
+        self.member.get_or_insert_with(|| Member::new(harness.clone(), None))
+    }
+
+    pub(super) fn load(&self) -> Option<&Load> {
+        self.member.as_ref()?.load.as_ref()
+    }
+
+    pub(super) fn final_check(&self) -> Option<&FinalCheck> {
+        self.member.as_ref()?.final_check.as_ref()
+    }
+
+    /// Starts and kills the commands that are due.
+    pub(super) fn run_commands(&mut self, ctx: &mut Context<Self>) {
+        while let Some(event) = self.member.as_mut().and_then(|member| member.next(ctx.id(), ctx.true_time()))
+        {
+            self.turn(event, ctx);
+        }
+
+        // The requests of a final check in the same node are neither measured, nor evidence of a load.
+        let is_answered = self.last_success().is_some() || self.wire.contact().reach == Reach::Answered;
+        if let Some(load) = self.member.as_mut().and_then(|member| member.load.as_mut()) {
+            self.operations.derives &= load.is_measured;
+            load.was_answered |= is_answered && !load.is_over;
+        }
+    }
+}
+
+/// Returns the check that the last test command ends, and a singleton, too.
+pub fn test_commands_end() -> Property<'static> {
+    Property::at_end("the last test command ends", (), |(), world, quiet| have_commands_ended(world, quiet))
+}
+
+fn have_commands_ended(world: &World, quiet: Quiet) -> Result<(), Unmet> {
+    let Some(ending) = world.each::<TestCommands>().find_map(TestCommands::unfinished) else { return Ok(()) };
+    let after_waiting = |what: String| {
+        let waited = wait_until(deadline(world, quiet), world, quiet)?;
+        Ok(format!("{what}; {waited}; `within` gives it more time"))
+    };
+
+    Err(match ending {
+        Ending::Last(node, path) => {
+            Unmet::Violated(node, after_waiting(format!("{path} on {} has not ended", world.name(node)))?)
+        }
+        Ending::Driver(path) => {
+            Unmet::Inconclusive(Lack::Time, after_waiting(format!("{path} has not ended"))?)
+        }
+        Ending::Due => Unmet::Inconclusive(Lack::Time, after_waiting("it has not started".to_string())?),
+        Ending::Lost(path) => Unmet::Inconclusive(
+            Lack::Time,
+            format!("{path} has met a fault, or the end of its node's program"),
+        ),
+    })
+}
+
+/// Returns the check that the final check succeeds in each node of a role. Only a check sees all nodes, so it also gives the start.
+pub fn passes_final_check(role: &str) -> Property<'static> {
+    let role = role.to_string();
+    Property::at_end(&format!("{role} passes its final check"), (), move |(), world, quiet| {
+        let harness = world.each::<Host>().find_map(Host::harness).expect("a final check has a harness");
+        harness.begin_final_checks(|| is_settled(world, quiet)).map_err(|unmet| match unmet {
+            Unmet::Violated(_, why) => Unmet::Inconclusive(Lack::Time, format!("it has not run: {why}")),
+            other => other,
+        })?;
+
+        all(hosts_of(&role, world).map(|(node, host)| {
+            let name = world.name(node);
+            match &host.final_check().expect("the role has a final check").progress {
+                Progress::Passed => Ok(()),
+                Progress::Failed(how) => Err(Unmet::Violated(node, format!("the command on {name} {how}"))),
+                _ if host.has_finished() => Err(Unmet::Inconclusive(
+                    Lack::Time,
+                    format!("it cannot run, since the program of {name} has ended"),
+                )),
+                _ => Err(Unmet::Pending),
+            }
+        }))?;
+
+        // Most checks hold in a system that has done nothing.
+        let idle = hosts(world).find(|(_, host)| host.load().is_some_and(|load| !load.was_answered));
+        let Some((node, _)) = idle else { return Ok(()) };
+        Err(Unmet::Inconclusive(
+            Lack::Operations,
+            format!("no request of the load on {} succeeds", world.name(node)),
+        ))
+    })
+}
+
+/// Succeeds once all loads and test commands have ended, and all programs but those that have ended well are healthy.
+fn is_settled(world: &World, quiet: Quiet) -> Result<(), Unmet> {
+    have_commands_ended(world, quiet)?;
+
+    let serving = hosts(world).filter(|(_, host)| host.exit_status().is_none() || host.has_failed());
+    all(serving.flat_map(|(node, host)| {
+        let load = host.load().filter(|load| !load.is_over).map(|_| Err(Unmet::Pending));
+        [host.stays_healthy(node, world, quiet), host.stays_up(node, world, quiet)].into_iter().chain(load)
+    }))
+}

@@ -1,0 +1,25 @@
+//! Tells servers from clients and jobs, which get fewer faults.
+
+use super::Scenario;
+use super::nodes::NodeEntry;
+use super::readiness::Awaited;
+
+impl Scenario {
+    /// Returns whether another node waits for a role to exit, so that it has finished when the start-up ends.
+    pub fn is_job(&self, role: &str) -> bool {
+        self.content.nodes.values().any(|node| node.after.get(role) == Some(&Awaited::Exited))
+    }
+
+    /// Returns whether a role counts as a client without the key `client`: it has test commands, and no sign of a server.
+    pub fn is_implied_client(&self, role: &str, node: &NodeEntry) -> bool {
+        let is_probed = node.ready.as_ref().is_some_and(|ready| ready.prints.is_none());
+        let is_awaited = || self.content.nodes.values().any(|other| other.after.contains_key(role));
+        let has_key = || self.text.find(&["nodes", role, "client"]).is_some();
+        node.test_commands.is_some() && !(is_probed || is_awaited() || has_key())
+    }
+
+    /// Returns whether a role is the client that runs the `load` of a server.
+    pub fn is_load_copy(&self, role: &str) -> bool {
+        role.strip_suffix("-load").is_some_and(|_| self.text.find(&["nodes", role]).is_none())
+    }
+}
