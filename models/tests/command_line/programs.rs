@@ -3,10 +3,14 @@
 mod account;
 mod assertions;
 mod debug;
+mod disks;
 mod evidence;
 mod images;
+mod operations;
+mod output;
 mod recovery;
 mod trust;
+mod volumes;
 
 use serde_json::{Value, json};
 use std::fs;

@@ -7,7 +7,7 @@ use std::process::Command;
 /// Writes `images/tiny.tar` as `docker save` would. Its second layer deletes a file of the first.
 const BUILD: &str = r#"set -e
 mkdir -p images one/bin one/data two
-for name in sh sleep; do
+for name in sh sleep "$@"; do
   cp /bin/$name one/bin
   ldd /bin/$name | grep -o '/[^ ]*' | xargs cp -L --parents -t one
 done
@@ -21,15 +21,21 @@ echo '[{"Config": "'$config'", "RepoTags": ["tiny:latest"], "Layers": ["one.tar"
 tar -cf images/tiny.tar manifest.json $config one.tar two.tar"#;
 
 pub(super) fn place(name: &str) -> Option<Place> {
+    place_with(name, &[])
+}
+
+/// Like `place`, with more programs in the image.
+pub(super) fn place_with(name: &str, programs: &[&str]) -> Option<Place> {
     let place = Place::new(name)?;
     let architecture = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
-    let status = Command::new("sh").current_dir(&place.0).args(["-c", BUILD, architecture]).status();
+    let status =
+        Command::new("sh").current_dir(&place.0).args(["-c", BUILD, architecture]).args(programs).status();
     assert!(status.is_ok_and(|status| status.success()), "cannot build the image");
     Some(place)
 }
 
 /// Writes `c.json` as Compose would, with services that run these scripts and have these further keys.
-fn compose(place: &Place, services: &[(&str, &str, Value)]) {
+pub(super) fn compose(place: &Place, services: &[(&str, &str, Value)]) {
     let mut project = json!({ "name": "tiny" });
     for (name, script, keys) in services {
         let mut service = keys.clone();
@@ -67,23 +73,4 @@ fn assertions_of_any_service_fail_a_compose_file() {
     let mut checks = row["checks"].as_array().expect(&said).iter();
     let file = checks.find_map(|check| check["failure_file"].as_str()).expect(&said);
     expect(place.netsplit(&format!("replay {file} --images images")), 0, "\"kept\" fails");
-}
-
-#[test]
-fn services_are_told_that_they_do_not_share_a_directory() {
-    let Some(place) = place("compose-binds") else { return };
-    let bind = |is_read_only| {
-        let source = place.0.join("below");
-        json!({ "volumes": [{ "type": "bind", "source": source, "target": "/shared", "read_only": is_read_only }] })
-    };
-    for is_read_only in [false, true] {
-        compose(&place, &[("a", ":", bind(is_read_only)), ("b", ":", bind(true))]);
-        let (status, said) = place.netsplit("run c.json --images images --set no_faults=true");
-        assert!(said.contains("no program has reported an assertion"), "{said}");
-        assert_eq!(
-            (status, said.contains("each node of a, b has its own copy of ./below")),
-            (0, !is_read_only),
-            "{said}"
-        );
-    }
 }
