@@ -151,3 +151,16 @@ fn services_get_their_order_their_names_and_addresses_of_the_subnet() {
         (&json!(["shop-b-{number}", "bee", "base"]), &Value::Null)
     );
 }
+
+#[test]
+fn only_the_default_file_of_a_directory_has_an_override_file() {
+    let directory = std::env::temp_dir().join(format!("netsplit-compose-{}-override", std::process::id()));
+    fs::create_dir_all(&directory).expect("a directory");
+    let files =
+        ["compose.yaml", "docker-compose.yml", "docker-compose.override.yml"].map(|it| directory.join(it));
+    files.iter().for_each(|file| fs::write(file, "").expect("a file"));
+
+    let found = files.each_ref().map(|file| crate::resolve::override_of(file));
+    fs::remove_dir_all(&directory).expect("it was created");
+    assert_eq!(found, [Some(files[2].clone()), None, None]);
+}

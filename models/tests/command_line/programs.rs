@@ -1,6 +1,7 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
 mod account;
+mod archives;
 mod assertions;
 mod debug;
 mod disks;
@@ -9,6 +10,7 @@ mod images;
 mod operations;
 mod output;
 mod recovery;
+mod services;
 mod trust;
 mod volumes;
 

@@ -1,0 +1,4 @@
+services:
+  app:
+    environment: { REPLACED: override, ADDED: override }
+  extra: { image: box, command: echo added }
