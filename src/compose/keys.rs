@@ -7,7 +7,8 @@ const IMPLEMENTED: &str = "build command configs.*.source configs.*.target conta
     deploy.restart_policy.condition deploy.restart_policy.max_attempts entrypoint environment extends extra_hosts \
     healthcheck hostname image init links networks.*.aliases networks.*.ipv4_address profiles restart scale \
     secrets.*.source secrets.*.target tmpfs user volumes.*.read_only volumes.*.source volumes.*.target volumes.*.type \
-    group_add read_only stop_grace_period stop_signal working_dir";
+    group_add read_only stop_grace_period stop_signal working_dir \
+    volumes.*.volume.nocopy volumes.*.volume.subpath volumes_from";
 
 /// The keys that cannot change a run.
 const IGNORED: &str = "annotations attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota \
@@ -17,7 +18,7 @@ const IGNORED: &str = "annotations attach blkio_config cgroup cgroup_parent cpu_
     pull_policy pull_refresh_after storage_opt userns_mode volumes.*.bind volumes.*.consistency volumes.*.volume.labels";
 
 /// The keys that have no effect here although they have one in Docker, with the reason.
-const WARNED: [(&str, &str); 7] = [
+const WARNED: [(&str, &str); 6] = [
     (
         "cap_add cap_drop privileged security_opt configs.*.gid configs.*.mode configs.*.uid \
          secrets.*.gid secrets.*.mode secrets.*.uid volumes.*.tmpfs",
@@ -35,15 +36,11 @@ const WARNED: [(&str, &str); 7] = [
     ),
     ("pre_stop", "hooks are not run"),
     ("deploy.restart_policy.delay deploy.restart_policy.window", "restarts have Docker's default delays"),
-    ("volumes.*.volume.nocopy", "a new volume is filled from the image"),
 ];
 
 /// The keys without which a service would be a different one, with the reason.
 const REFUSED: [(&str, &str); 7] = [
-    (
-        "ipc network_mode pid uts volumes_from",
-        "a node shares no namespace or mounts with the host or another node",
-    ),
+    ("ipc network_mode pid uts", "a node shares no namespace with the host or another node"),
     ("device_cgroup_rules devices gpus deploy.resources.reservations.devices", "nodes have no devices"),
     (
         "credential_spec platform runtime",
@@ -52,7 +49,7 @@ const REFUSED: [(&str, &str); 7] = [
     ("external_links models provider use_api_socket", "nothing outside the compose file is reachable"),
     ("post_start pre_start", "hooks are not run; use a service that depends on this one"),
     ("env_file", "this file is not resolved; use the output of `docker compose config --format json`"),
-    ("volumes.*.image volumes.*.volume.subpath", "only whole volumes and files of the host can be mounted"),
+    ("volumes.*.image", "only volumes and files of the host can be mounted"),
 ];
 
 /// The names of this machine's platform.

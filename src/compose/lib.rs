@@ -13,6 +13,7 @@ mod secrets;
 mod service;
 #[cfg(test)]
 mod tests;
+mod volumes_from;
 mod warnings;
 mod without;
 

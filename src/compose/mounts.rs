@@ -1,37 +1,32 @@
 //! Translates the volumes, secrets and configs of a service.
 
 use crate::service::{Service, nonempty, set};
-use anyhow::{Context, Result, bail};
+use crate::volumes_from;
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use toml::Table;
 
-/// Sets the keys of a node that give it files.
-pub(crate) fn add_mounts(service: &Service<'_>, node: &mut Table, warnings: &mut Vec<String>) -> Result<()> {
+/// Sets the keys of a node that give it files. `config` returns that of an image, or null.
+pub(crate) fn add_mounts(
+    service: &Service<'_>,
+    config: &dyn Fn(&str) -> Value,
+    node: &mut Table,
+    warnings: &mut Vec<String>,
+) -> Result<()> {
     let tmpfs: Vec<String> = service.all("tmpfs")?;
     let mut tmpfs: Vec<String> =
         tmpfs.iter().filter_map(|it| it.split(':').next()).map(str::to_string).collect();
     let mut volumes = Vec::new();
-    for mount in service.all::<Vec<Value>>("volumes")? {
+    for mount in volumes_from::volumes(service, config)? {
         let target = mount["target"].as_str().context("volumes: expected `type`, `source` and `target`")?;
-        let mode = if mount["read_only"] == true { ":ro" } else { "" };
-        match (mount["type"].as_str().unwrap_or_default(), mount["source"].as_str()) {
-            ("tmpfs", _) => tmpfs.push(target.to_string()),
-            ("volume", None) => volumes.push(target.to_string()),
-            ("volume", Some(name)) => {
-                let declared = &service.project["volumes"][name];
-                if declared["external"] == true || declared.get("driver_opts").is_some() {
-                    warnings
-                        .push(format!("volumes: {name} starts as a new volume, without its real content"));
-                }
-                volumes.push(format!("{name}:{target}{mode}"));
-            }
-            ("bind", Some(source)) => {
-                volumes.push(format!("{}:{target}{mode}", bound(service, source, warnings)?))
-            }
-            (kind, _) => bail!("volumes: cannot mount {target}, which has the type {kind:?}"),
+        if mount["type"] == "tmpfs" {
+            tmpfs.push(target.to_string());
+        } else {
+            volumes.push(volume(service, &mount, target, warnings)?);
         }
     }
+
     let mut secrets = Table::new();
     for (key, directory) in [("secrets", "/run/secrets"), ("configs", "/")] {
         for entry in service.all::<Vec<Value>>(key)? {
@@ -57,22 +52,100 @@ pub(crate) fn add_mounts(service: &Service<'_>, node: &mut Table, warnings: &mut
     Ok(())
 }
 
+/// Returns the entry of a node's key `volumes` for one of a service's.
+fn volume(service: &Service<'_>, mount: &Value, target: &str, warnings: &mut Vec<String>) -> Result<String> {
+    let mut is_empty = mount["volume"]["nocopy"] == true;
+    let source = match (mount["type"].as_str().unwrap_or_default(), mount["source"].as_str()) {
+        ("volume", None) => String::new(),
+        ("volume", Some(name)) => {
+            let declared = &service.project["volumes"][name];
+            if declared["external"] == true || declared.get("driver_opts").is_some() {
+                warnings.push(format!("volumes: {name} starts as a new volume, without its real content"));
+            }
+            name.to_string()
+        }
+        ("bind", Some(source)) => {
+            let shown = bound(service, source)?;
+            // Docker would create the directory.
+            is_empty = !service.directory.join(source).exists();
+            if is_empty {
+                warnings.push(format!("volumes: {shown} does not exist, so it starts as an empty directory"));
+            }
+            shown
+        }
+        (kind, _) => bail!("volumes: cannot mount {target}, which has the type {kind:?}"),
+    };
+
+    let mut options = Vec::new();
+    options.extend((mount["read_only"] == true).then(|| "ro".to_string()));
+    options.extend(is_empty.then(|| "nocopy".to_string()));
+    options.extend(mount["volume"]["subpath"].as_str().map(|path| format!("subpath={path}")));
+    Ok(match (source.is_empty(), options.is_empty()) {
+        (true, true) => target.to_string(),
+        (false, true) => format!("{source}:{target}"),
+        (_, false) => format!("{source}:{target}:{}", options.join(",")),
+    })
+}
+
 /// Returns the source of a bind mount in the key `volumes`.
-fn bound(service: &Service<'_>, source: &str, warnings: &mut Vec<String>) -> Result<String> {
-    let (path, shown) = (Path::new(source), relative(service, source));
-    let is_system = ["/proc", "/sys", "/dev", "/run", "/var/run"].iter().any(|own| path.starts_with(own));
-    if source.ends_with(".sock") || source == "/" || is_system && shown == source {
+fn bound(service: &Service<'_>, source: &str) -> Result<String> {
+    let shown = relative(service, source);
+    if source.ends_with(".sock") || source == "/" || is_live(Path::new(source)) && shown == source {
         bail!("volumes: cannot mount {source}: a node cannot reach the host's sockets, devices or kernel");
     }
-    if shown.contains(':') {
-        bail!("volumes: cannot mount {source}, whose name has a colon");
+    ensure!(!shown.contains(':'), "volumes: cannot mount {source}, whose name has a colon");
+    Ok(shown)
+}
+
+/// Returns whether a path is a part of the running system.
+fn is_live(path: &Path) -> bool {
+    ["/proc", "/sys", "/dev", "/run", "/var/run"].iter().any(|own| path.starts_with(own))
+}
+
+/// Resolves the relative paths of Compose's output in its `directory`, and refuses those of another machine.
+pub(crate) fn locate_files(project: &mut Value, directory: &Path) -> Result<()> {
+    for key in ["secrets", "configs"] {
+        for file in entries(project, key).filter_map(|(_, declared)| declared.get_mut("file")) {
+            locate(file, directory)?;
+        }
     }
-    if service.directory.join(path).exists() {
-        return Ok(shown);
+
+    for (name, service) in entries(project, "services") {
+        let is_left_out = service["deploy"]["replicas"] == 0;
+        let mounts = service.get_mut("volumes").and_then(Value::as_array_mut).into_iter().flatten();
+        for source in mounts.filter(|it| it["type"] == "bind").filter_map(|it| it.get_mut("source")) {
+            let path = Path::new(source.as_str().unwrap_or_default());
+            let is_portable = path.is_relative() || path.starts_with("/etc") || is_live(path);
+            ensure!(
+                is_left_out || is_portable || path.starts_with(directory) || path.exists(),
+                "service {name}: volumes: {} does not exist; create it, or, if this file was made elsewhere, \
+                 make it with `docker compose config --format json --no-path-resolution`",
+                path.display()
+            );
+            locate(source, directory)?;
+        }
     }
-    // Docker would create the directory. Services that mount it share it.
-    warnings.push(format!("volumes: {shown} does not exist, so a new volume takes its place"));
-    Ok(format!("bind{}", shown.replace(|c: char| !c.is_ascii_alphanumeric(), "-")))
+    Ok(())
+}
+
+fn entries<'p>(project: &'p mut Value, key: &str) -> impl Iterator<Item = (&'p String, &'p mut Value)> {
+    project.get_mut(key).and_then(Value::as_object_mut).into_iter().flatten()
+}
+
+fn locate(path: &mut Value, directory: &Path) -> Result<()> {
+    let Some(text) = path.as_str() else { return Ok(()) };
+    ensure!(!text.starts_with('~'), "cannot resolve {text}; expected an absolute or a relative path");
+    *path = absolute(&directory.join(text))?.display().to_string().into();
+    Ok(())
+}
+
+/// Returns an absolute path as Compose computes it: without `..`, but with its links.
+pub(crate) fn absolute(path: &Path) -> Result<PathBuf> {
+    let mut real = PathBuf::new();
+    for part in std::path::absolute(path.join("."))?.iter() {
+        if part == ".." { _ = real.pop() } else { real.push(part) }
+    }
+    Ok(real)
 }
 
 /// Returns a path relative to the scenario if it is near, so that a failure file also replays in another checkout.

@@ -55,7 +55,7 @@ pub(crate) fn nodes(
 
 fn node(service: &Service<'_>, config: &dyn Fn(&str) -> Value, warnings: &mut Vec<String>) -> Result<Table> {
     let mut node = service.node(warnings)?;
-    add_mounts(service, &mut node, warnings)?;
+    add_mounts(service, config, &mut node, warnings)?;
     let ready = health::ready(service, &config(node["image"].as_str().unwrap_or_default()))?;
     set(&mut node, "ready", ready);
     Ok(node)

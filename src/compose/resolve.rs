@@ -25,6 +25,12 @@ pub(crate) fn override_of(file: &Path) -> Option<PathBuf> {
     first(DEFAULTS).filter(|default| default == file).and_then(|_| first(OVERRIDES))
 }
 
+/// Returns whether `files` is Compose's output, which may come from another machine.
+pub(crate) fn is_resolved(files: &[PathBuf]) -> bool {
+    let [file] = files else { return false };
+    file.is_file() && std::fs::read_to_string(file).is_ok_and(|text| is_json(file, &text))
+}
+
 /// Returns the project that `files` describe with these variables. A single file may be Compose's output already.
 pub(crate) fn resolve(
     files: &[PathBuf],
@@ -124,7 +130,7 @@ pub(crate) fn call_compose(
     bail!(
         "{shown}: reading a compose file needs Compose 2 or later, as `docker compose`, `docker-compose` or `podman compose`\n\
          Install it (the package docker-compose-plugin or docker-compose; no daemon is needed), or run\n\
-         `docker compose config --format json > compose.json` on another machine, and use that file"
+         `docker compose config --format json --no-path-resolution > compose.json` on another machine, and use that file"
     )
 }
 

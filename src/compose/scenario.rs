@@ -1,9 +1,10 @@
 //! Makes an ordinary scenario of a compose file, or of a scenario that names one.
 
+use crate::mounts::{absolute, locate_files};
 use crate::project::nodes;
-use crate::resolve::{is_json, override_of, resolve};
+use crate::resolve::{is_json, is_resolved, override_of, resolve};
 use crate::secrets::Environment;
-use crate::warnings::{blind_spots, unshared_binds};
+use crate::warnings::blind_spots;
 use crate::without;
 use crate::{defaults, image};
 use anyhow::{Context, Result, anyhow, bail};
@@ -27,7 +28,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
         || is_json && source.contains("\"services\"");
     let is_bare = is_yaml || own.is_none() && has_services;
     if !is_bare && !own.is_some_and(|own| own.contains_key("compose")) {
-        return Scenario::read(path, settings).inspect(|scenario| warnings.extend(unshared_binds(scenario)));
+        return Scenario::read(path, settings);
     }
     let name = found.file_name().unwrap_or_default().display().to_string();
     let source = if is_bare { format!("compose = {}\n", Value::from(name)) } else { source };
@@ -47,8 +48,12 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
         .collect();
     let mut project = resolve(&files, &variables, warnings)?;
     without::apply(&mut own, &mut project, warnings).with_context(|| place(&text, &file, &["without"]))?;
-    let real = real_directory(directory)?;
+    let real = absolute(directory)?;
     let shown = files[0].display().to_string();
+    if is_resolved(&files) {
+        let beside = absolute(files[0].parent().unwrap_or(directory))?;
+        locate_files(&mut project, &beside).with_context(|| shown.clone())?;
+    }
     let mut nodes = nodes(&project, &real, &image_config, warnings).with_context(|| shown.clone())?;
     let environment = Environment::read(&files[0], directory);
     nodes.values_mut().for_each(|node| environment.locate(node));
@@ -61,7 +66,7 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     scenario.secrets.extend(in_configs);
     scenario.inputs.extend(files);
     scenario.is_from_compose = true;
-    warnings.extend(unshared_binds(&scenario).into_iter().chain(blind_spots(&scenario)));
+    warnings.extend(blind_spots(&scenario));
     Ok(scenario)
 }
 
@@ -86,15 +91,6 @@ fn files(named: &Value, directory: &Path, warnings: &mut Vec<String>) -> Option<
     let names = named.as_array()?;
     let files: Option<Vec<_>> = names.iter().map(|name| Some(directory.join(name.as_str()?))).collect();
     files.filter(|files| !files.is_empty())
-}
-
-/// Returns the absolute path of a directory as Compose computes it: without `..`, but with its links.
-fn real_directory(directory: &Path) -> Result<PathBuf> {
-    let mut real = PathBuf::new();
-    for part in std::path::absolute(directory.join("."))?.iter() {
-        if part == ".." { _ = real.pop() } else { real.push(part) }
-    }
-    Ok(real)
 }
 
 fn place(text: &Text, file: &str, path: &[&str]) -> String {

@@ -46,7 +46,7 @@ impl<'p> Service<'p> {
         self.get(path)?.map(parse).transpose()
     }
 
-    fn other(&self, name: &'p str) -> Service<'p> {
+    pub(crate) fn other(&self, name: &'p str) -> Service<'p> {
         Service { name, ..*self }
     }
 
@@ -59,11 +59,15 @@ impl<'p> Service<'p> {
         Some(format!("{}-{}", self.project["name"].as_str()?, self.name))
     }
 
+    pub(crate) fn image(&self) -> Result<String> {
+        let built = self.get::<Value>("build")?.and(self.full_name());
+        self.get("image")?.or(built).context("expected `image` or `build`")
+    }
+
     /// Returns the keys of the node, without its files and its health check.
     pub(crate) fn node(&self, warnings: &mut Vec<String>) -> Result<Table> {
         let mut node = Table::new();
-        let built = self.get::<Value>("build")?.and(self.full_name());
-        set(&mut node, "image", Some(self.get("image")?.or(built).context("expected `image` or `build`")?));
+        set(&mut node, "image", Some(self.image()?));
         set(&mut node, "count", Some(self.replicas()?).filter(|count| *count != 1));
         set(&mut node, "entrypoint", self.get::<Vec<String>>("entrypoint")?);
         set(&mut node, "command", self.get::<Vec<String>>("command")?);

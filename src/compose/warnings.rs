@@ -4,7 +4,7 @@ use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::{FileEntry, NodeEntry};
 use netsplit_scenario::file::secrets::Secret;
 use netsplit_scenario::file::volumes::{Mount, Origin};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -58,38 +58,6 @@ pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
     spots
 }
 
-/// Names the real paths through which nodes would share files under Docker. Here, each has its own copy.
-pub(crate) fn unshared_binds(scenario: &Scenario) -> Vec<String> {
-    let mut binds = Vec::new();
-    for (role, node) in scenario.nodes() {
-        for mount in node.volumes.iter().flat_map(|text| Mount::parse(text)) {
-            let Origin::Path(path) = mount.origin else { continue };
-            let real = scenario.directory.join(path);
-            binds.push((
-                role,
-                node.count.unwrap_or(1),
-                real.canonicalize().unwrap_or(real),
-                path,
-                mount.is_read_only,
-            ));
-        }
-    }
-    let mut warnings = BTreeSet::new();
-    for (_, _, written, shown, _) in binds.iter().filter(|(.., is_read_only)| !is_read_only) {
-        let overlapping =
-            binds.iter().filter(|(_, _, real, ..)| real.starts_with(written) || written.starts_with(real));
-        let roles: BTreeMap<&str, usize> = overlapping.map(|(role, count, ..)| (*role, *count)).collect();
-        if roles.values().sum::<usize>() > 1 {
-            warnings.insert(format!(
-                "volumes: each node of {} has its own copy of {shown}, and never sees what the others write there; \
-                 if none writes, mount it read-only",
-                Vec::from_iter(roles.into_keys()).join(", ")
-            ));
-        }
-    }
-    warnings.into_iter().collect()
-}
-
 /// Says which private data a failure file contains, and what else its replay needs, if the scenario runs images.
 pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
     let nodes = || scenario.content.nodes.values();
@@ -100,6 +68,7 @@ pub fn shared_in_failures(scenario: &Scenario) -> Option<String> {
     let mut held: String = public.iter().take(LISTED).map(|file| format!(", {}", file.name)).collect();
     held.extend((public.len() > LISTED).then(|| format!(" and {} more files", public.len() - LISTED)));
     let mounts = nodes().flat_map(|node| &node.volumes).flat_map(|text| Mount::parse(text));
+    let mounts = mounts.filter(|mount| mount.is_filled);
     let bound =
         mounts.filter_map(|mount| if let Origin::Path(path) = mount.origin { Some(path) } else { None });
     let bound = bound.filter(|path| !is_held(&scenario.directory, path.trim_end_matches('/'), &files));

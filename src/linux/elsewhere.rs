@@ -12,6 +12,9 @@ pub enum Machine {}
 #[derive(Debug)]
 pub enum Running {}
 
+#[derive(Clone, Debug, Default)]
+pub struct SharedDisks(());
+
 impl Machine {
     pub fn new(_: &Program, _: Hosts) -> io::Result<Machine> {
         Err(unsupported())

@@ -11,6 +11,7 @@ mod released;
 mod rootfs;
 mod snapshot;
 mod turn;
+mod volumes;
 
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod arch;
@@ -58,13 +59,15 @@ pub use released::{Event, Hosts, Input, Line, Machine, Program, Running, Turn, f
 pub mod internal {
     pub use crate::cancel::{cancel, is_cancelled};
     #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-    pub use crate::elsewhere::{Machine, Running, native_command, real_files};
+    pub use crate::elsewhere::{Machine, Running, SharedDisks, native_command, real_files};
     pub use crate::program::{Hosts, Program, RealFiles};
     pub use crate::turn::{Event, Input, Line, Overrun, Turn};
+    pub use crate::volumes::{SharedMount, SharedVolume, Volumes};
     #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
     pub use crate::{
         container::native::native_command,
         container::real_files::real_files,
+        disk::SharedDisks,
         machine::{Machine, Running},
         net::stack::TcpStack,
     };

@@ -74,7 +74,8 @@ impl Machine {
         let Some(kernel) = &self.kernel else { return Ok(Vec::new()) };
         let mut before = self.container.image()?;
         self.container.prepare(&mut before);
-        Ok(kernel.lock().disk.store(None)?.image.export(&before, directory))
+        let left_out = kernel.lock().disk.store(None)?.image.export(&before, [Path::new("/"); 2], directory);
+        Ok([left_out, self.container.export_shared(directory)?].concat())
     }
 
     /// Starts the program. Unless the previous boot ended with [`Event::Kill`], it ended with a power failure, and `seed` decides which
@@ -91,7 +92,9 @@ impl Machine {
         let losses = std::mem::take(&mut remains.disk.losses);
         let (tracer, kernel) =
             TracerThread::start(self.container.clone(), remains, random, self.aborts_loops)?;
-        self.kernel = Some(kernel.clone());
+        if let Some(previous) = self.kernel.replace(kernel.clone()) {
+            kernel.lock().note_spared_volumes(&previous.lock());
+        }
         Ok(Running { kernel, tracer, losses })
     }
 }

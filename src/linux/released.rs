@@ -136,6 +136,7 @@ impl Machine {
             libraries,
             call_time,
             image,
+            volumes: internal::Volumes::default(),
             private: Vec::new(),
         };
         internal::Machine::new(&program, internal::Hosts { all, own, extra: Vec::new() }).map(Machine)

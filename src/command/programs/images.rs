@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 #[cfg(not(target_family = "wasm"))]
-use netsplit_compose::image::{self, Launch};
+use netsplit_compose::image::{self, Launch, SharedVolumes};
 use netsplit_host::Host;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::NodeEntry;
@@ -44,4 +44,31 @@ pub(super) fn id(_: &Scenario, _: &str) -> Option<String> {
 #[cfg(target_family = "wasm")]
 pub(super) fn host(_: &Scenario, _: &NodeEntry, _: &str, _: &dyn Fn(&String) -> String) -> Result<Host> {
     anyhow::bail!("a browser cannot run images")
+}
+
+/// Connects nodes to the volumes that they share.
+pub(super) struct Sharing(#[cfg(not(target_family = "wasm"))] SharedVolumes);
+
+#[cfg(not(target_family = "wasm"))]
+impl Sharing {
+    pub(super) fn of(scenario: &Scenario) -> Result<Sharing> {
+        SharedVolumes::of(scenario).map(Sharing)
+    }
+
+    /// Returns a function that gives a host of a role the volumes of a new run.
+    pub(super) fn for_run(&self) -> impl Fn(Host, &str) -> Host {
+        let volumes = self.0.for_run();
+        move |host, role| host.sharing(volumes(role))
+    }
+}
+
+#[cfg(target_family = "wasm")]
+impl Sharing {
+    pub(super) fn of(_: &Scenario) -> Result<Sharing> {
+        Ok(Sharing())
+    }
+
+    pub(super) fn for_run(&self) -> impl Fn(Host, &str) -> Host {
+        |host, _| host
+    }
 }

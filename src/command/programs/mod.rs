@@ -187,12 +187,24 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     Ok(node.read_only_mounts.iter().fold(host, |host, path| host.mount_read_only(directory.join(path))))
 }
 
-fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
-    for (name, node) in &scenario.content.nodes {
-        let host = host(scenario, node, name.get_ref(), 0);
-        host.and_then(|host| Ok(host.check()?))
-            .map_err(|error| scenario.error(name.span(), format!("{error:#}")))?;
+/// Checks that the programs and files of all nodes exist, and returns their shared volumes.
+fn check_files(scenario: &Scenario) -> Result<images::Sharing> {
+    let mut hosts = Vec::new();
+    for (role, node) in &scenario.content.nodes {
+        let host = host(scenario, node, role.get_ref(), 0);
+        hosts.push((role, host.map_err(|error| scenario.error(role.span(), format!("{error:#}")))?));
     }
+
+    let sharing = images::Sharing::of(scenario)?;
+    for (role, host) in hosts {
+        let host = sharing.for_run()(host, role.get_ref());
+        host.check().map_err(|error| scenario.error(role.span(), error))?;
+    }
+    Ok(sharing)
+}
+
+fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
+    let sharing = check_files(scenario)?;
     let (mut groups, book) = (Vec::new(), Arc::new(names::address_book(scenario)?));
     for (role, node) in scenario.nodes() {
         let policy = node.restart.as_ref().map(|policy| {
@@ -218,10 +230,11 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
     Ok(Box::new(move |seed| {
         let mut sim: Simulation<Packet> = setup.simulation(seed);
         let (startup, shared) = (starts.begin(&mut sim), Harness::default());
+        let share = sharing.for_run();
         for (role, node, hosts) in &groups {
             let join =
                 |host: &Host| schedule.join(starts.join(host.clone(), node, &startup, seed), node, &shared);
-            let hosts: Vec<Host> = hosts.iter().map(join).collect();
+            let hosts: Vec<Host> = hosts.iter().map(|host| share(join(host), role)).collect();
             let (is_client, is_single) = (node.client, node.count.is_none());
             let mut each = hosts.iter().cloned();
             let next = |_, _: &[NodeId]| each.next().expect("there is one for each node");

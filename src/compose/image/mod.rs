@@ -6,9 +6,11 @@ mod compression;
 mod engine;
 mod layers;
 mod node;
+mod sharing;
 mod store;
 
 pub use node::Launch;
+pub use sharing::SharedVolumes;
 
 use anyhow::{Context, Result, bail, ensure};
 use netsplit_linux::RootFs;

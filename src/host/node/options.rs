@@ -8,7 +8,7 @@ use crate::signal::Signal;
 use crate::startup::{Ready, Stage, Startup};
 use netsplit::prelude::*;
 use netsplit_linux::find_executable;
-use netsplit_linux::internal::{Hosts, Machine, Program, RealFiles, native_command, real_files};
+use netsplit_linux::internal::{Hosts, Machine, Program, RealFiles, Volumes, native_command, real_files};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -55,6 +55,13 @@ impl Host {
     #[must_use]
     pub fn in_image(self, image: netsplit_linux::InImage) -> Host {
         self.with(|program| program.image = Some(image))
+    }
+
+    /// Sets the volumes of the image that the node shares with others.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sharing(self, volumes: Volumes) -> Host {
+        self.with(|program| program.volumes = volumes)
     }
 
     /// Keeps these canonical paths out of the installations that are mounted with programs.

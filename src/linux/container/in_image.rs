@@ -1,6 +1,6 @@
 //! The initial state of a node that runs in a container image.
 
-use super::{Container, Shown, c_string, copy, system};
+use super::{Container, Shown, c_string, system};
 use crate::disk::{Content, FileSystem, Image, Kind};
 use crate::internal::Program;
 use crate::{InImage, Source};
@@ -27,11 +27,7 @@ impl Container {
             variables.push((name, value));
         }
         let search = variables.iter().find(|(name, _)| *name == "PATH").map_or("", |(_, path)| path);
-        let search = if program.name.contains('/') { "" } else { search };
-        let mut files = search.split(':').map(|at| directory.join(at).join(&program.name));
-        let file = files.find(|file| image.is_executable(file)).ok_or_else(|| {
-            io::Error::new(ErrorKind::NotFound, format!("the image has no executable file {}", program.name))
-        })?;
+        let file = self.find_command(&program.name, search, directory, &mut image)?;
         let variables = variables.iter().map(|(name, value)| c_string(format!("{name}={value}")));
         self.start.environment = variables.collect::<io::Result<_>>()?;
         self.start.arguments =
@@ -41,7 +37,29 @@ impl Container {
         Ok(())
     }
 
+    /// Returns the file of a command. `search` is the value of `PATH`.
+    fn find_command(
+        &self,
+        name: &str,
+        search: &str,
+        directory: &Path,
+        image: &mut Image,
+    ) -> io::Result<PathBuf> {
+        let search = if name.contains('/') { "" } else { search };
+        let mut files = search.split(':').map(|at| directory.join(at).join(name));
+        let found = files.clone().find(|file| image.is_executable(file));
+        // Another node may yet put it there.
+        found.or_else(|| files.find(|file| self.is_shared(&image.canonical(file)))).ok_or_else(|| {
+            io::Error::new(ErrorKind::NotFound, format!("the image has no executable file {name}"))
+        })
+    }
+
     fn add_mounts(&mut self, program: &Program, settings: &InImage, image: &mut Image) {
+        for mount in &mut self.volumes.mounts {
+            mount.target = image.canonical(&mount.target);
+        }
+
+        let mut loose = Vec::from_iter(self.files.iter().map(|(path, _)| image.canonical(path)));
         self.mounts.insert("/", FileSystem::Overlay, false);
         for volume in &settings.volumes {
             let target = image.canonical(&volume.target);
@@ -50,6 +68,7 @@ impl Container {
                 _ if target == Path::new("/") => FileSystem::Overlay,
                 // A program can replace the files of the key `files`, which it could not if they were mounts.
                 Source::Copy(..) if !volume.is_read_only && program.copied.iter().any(is_copied_in) => {
+                    loose.push(target);
                     continue;
                 }
                 Source::Copy(..) => FileSystem::Bind,
@@ -59,6 +78,13 @@ impl Container {
             // The simulator needs the real `/proc`.
             if !target.starts_with("/proc") {
                 self.mounts.insert(target, file_system, volume.is_read_only);
+            }
+        }
+
+        // A shared volume would cover the node's own files, and a tmpfs would lose them.
+        for path in loose {
+            if self.is_shared(&path) || self.mounts.is_memory(&path) {
+                self.mounts.insert(path, FileSystem::Bind, false);
             }
         }
     }
@@ -73,22 +99,20 @@ impl Container {
         for (path, target) in system::LINKS.iter().filter(|(path, _)| !path.starts_with("/var")) {
             image.insert(Path::new(path), Kind::Link(target.into()), 0o777);
         }
+
+        let mut covered = Vec::new();
         for volume in &settings.volumes {
             let target = image.canonical(&volume.target);
-            let Source::Copy(real, files) = &volume.source else {
+            if matches!(volume.source, Source::Copy(..))
+                || covered.iter().any(|outer| target.starts_with(outer))
+            {
+                self.fill(settings, volume, &target, &mut image)?;
+                covered.push(target);
+            } else {
                 image.insert(&target, Kind::directory(), 0o755);
-                continue;
-            };
-            image.replace_with_directory(&target, 0o755);
-            let first = image.find(&target).expect("it was just created");
-            if real.exists() {
-                copy(real, &target, &mut image)?;
             }
-            for (path, permissions, content) in files {
-                image.insert(&target.join(path), Kind::File(Content::new(content)), *permissions);
-            }
-            image.own_from(first, settings.user.effective());
         }
+
         for (path, content) in &self.files {
             // A link such as `/etc/resolv.conf` is replaced.
             let path =
@@ -97,15 +121,20 @@ impl Container {
         }
         Ok(image)
     }
-}
 
-/// Empties the volumes that are memory, and returns the working directory.
-pub(super) fn prepare(settings: &InImage, image: &mut Image) -> PathBuf {
-    for volume in settings.volumes.iter().filter(|volume| matches!(volume.source, Source::Memory)) {
-        let target = image.canonical(&volume.target);
-        image.replace_with_directory(&target, 0o1777);
-        // This stands in for the options `uid` and `gid`.
-        image.own_from(image.find(&target).expect("it was just created"), settings.user.effective());
+    /// Empties each tmpfs, except for the mounts inside it, and returns the working directory.
+    pub(super) fn prepare_image(&self, settings: &InImage, image: &mut Image) -> PathBuf {
+        for (target, _) in self.mounts.iter().filter(|(_, mount)| mount.file_system == FileSystem::Memory) {
+            let inner = self.mounts.iter().filter(|(path, _)| path.starts_with(target) && *path != target);
+            let inner = Vec::from_iter(inner.filter_map(|(path, _)| Some((path, image.find(path)?))));
+            image.replace_with_directory(target, 0o1777);
+            inner.into_iter().for_each(|(path, ino)| image.link(path, ino));
+
+            // This stands in for the options `uid` and `gid`.
+            if target != Path::new("/dev/shm") {
+                image.own_from(image.find(target).expect("it was just created"), settings.user.effective());
+            }
+        }
+        image.canonical(&settings.working_directory)
     }
-    image.canonical(&settings.working_directory)
 }

@@ -1,5 +1,6 @@
 //! The initial state of a node: its own files, the real files that are mounted into it, and its command line.
 
+mod copies;
 mod in_image;
 pub(crate) mod installation;
 mod libraries;
@@ -7,19 +8,19 @@ pub(crate) mod native;
 pub(crate) mod real_files;
 mod shims;
 pub(crate) mod system;
+mod volumes;
 
 use crate::InImage;
 use crate::disk::{Content, FileSystem, Image, Kind, Mounts, normalized};
-use crate::internal::{Hosts, Program};
-use crate::sys::start::{Mount, Start};
+use crate::internal::{Hosts, Program, Volumes};
+use crate::sys::start::{Mount, ROOT, Start};
 use installation::{OWN, PATH, find_executable, installations, named_interpreters};
 use libraries::Libraries;
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsStr};
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
 
 /// The directory in which programs start.
@@ -31,6 +32,8 @@ pub(crate) struct Container {
     pub(crate) call_time: u64,
     pub(crate) in_image: Option<InImage>,
     pub(crate) mounts: Mounts,
+    /// Its targets are canonical.
+    volumes: Volumes,
     /// The real files that the node sees, by path.
     shown: BTreeMap<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.
@@ -57,6 +60,7 @@ impl Container {
             call_time: program.call_time,
             in_image: program.image.clone(),
             mounts: Mounts::standard(),
+            volumes: program.volumes.clone(),
             shown: BTreeMap::new(),
             copied: Vec::new(),
             programs: Vec::new(),
@@ -73,8 +77,9 @@ impl Container {
         }
 
         for (path, mount) in container.mounts.iter() {
-            let target = c_string(Path::new("./").join(path.strip_prefix("/").expect("it is absolute")))?;
-            let source = (mount.file_system != FileSystem::Proc).then(|| target.clone());
+            let target = mount_target(path)?;
+            let source = CString::new([b"../", ROOT.to_bytes(), path.as_os_str().as_bytes()].concat())?;
+            let source = (mount.file_system != FileSystem::Proc).then_some(source);
             container.start.mounts.push(Mount {
                 source,
                 target,
@@ -117,7 +122,7 @@ impl Container {
             }
         }
         for (from, to) in &self.copied {
-            copy(from, to, &mut image)?;
+            copies::copy(from, to, 0, &mut image)?;
         }
         for (path, content) in &self.files {
             image.insert(path, Kind::File(Content::new(content)), system::permissions(path));
@@ -127,7 +132,7 @@ impl Container {
 
     /// Adds the mount points and the working directory, which a program may have moved in an earlier boot.
     pub(crate) fn prepare(&self, image: &mut Image) {
-        let home = self.in_image.as_ref().map_or(HOME.into(), |settings| in_image::prepare(settings, image));
+        let home = self.in_image.as_ref().map_or(HOME.into(), |settings| self.prepare_image(settings, image));
         image.insert(&home, Kind::directory(), 0o755);
         self.mounts.iter().for_each(|(path, _)| image.restore_mount_point(path));
         for (path, shown) in &self.shown {
@@ -258,22 +263,9 @@ fn path_in_node(name: &str) -> io::Result<PathBuf> {
     Ok(linked.unwrap_or(path))
 }
 
-fn copy(from: &Path, to: &Path, image: &mut Image) -> io::Result<()> {
-    let metadata = from.metadata().map_err(|error| named(from, &error))?;
-    if metadata.is_dir() {
-        image.insert(to, Kind::directory(), 0o755);
-        let mut names =
-            fs::read_dir(from)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
-        names.sort();
-        return names.iter().try_for_each(|name| copy(&from.join(name), &to.join(name), image));
-    }
-    if metadata.is_file() {
-        let content = File::open(from).and_then(|file| Content::read(&file, 0..u64::MAX));
-        // The umask under which the file was made must not reach the node, but a private key must stay private.
-        let permissions = (metadata.mode() & 0o755) | 0o600;
-        image.insert(to, Kind::File(content.map_err(|error| named(from, &error))?), permissions);
-    }
-    Ok(())
+/// Returns the [`Mount::target`] for an absolute path in the node.
+fn mount_target(path: &Path) -> io::Result<CString> {
+    c_string(Path::new("./").join(path.strip_prefix("/").expect("it is absolute")))
 }
 
 fn named(path: &Path, error: &io::Error) -> io::Error {

@@ -18,7 +18,8 @@ pub fn real_files(program: &Program) -> io::Result<RealFiles> {
     if let Some(image) = &program.image {
         for volume in &image.volumes {
             if let Source::Copy(real, _) = &volume.source {
-                add_copied(real, &mut files.others);
+                // The links below it are resolved in the node.
+                files.others.extend(real.canonicalize());
             }
         }
         return Ok(files);
@@ -49,7 +50,7 @@ fn mounted(path: &Path) -> Option<PathBuf> {
     path.canonicalize().ok().filter(|_| !path.is_symlink())
 }
 
-/// Adds a path and the targets of all links below it, which a copy follows.
+/// Adds a path and the targets of all links below it, which a copy may follow.
 fn add_copied(path: &Path, all: &mut BTreeSet<PathBuf>) {
     let mut visited = BTreeSet::new();
     let mut pending = vec![path.to_path_buf()];

@@ -11,12 +11,14 @@ const BUDGET: u64 = 1 << 30;
 impl Image {
     /// Creates the regular files below `directory` that `before` does not have with the same content. Returns a line for each
     /// new file that is left out. Links are never created, so nothing leads out of the directory.
-    pub(crate) fn export(&self, before: &Image, directory: &Path) -> Vec<String> {
+    ///
+    /// Only the files below `part` count, which the node has at `target`.
+    pub(crate) fn export(&self, before: &Image, [part, target]: [&Path; 2], directory: &Path) -> Vec<String> {
         let (mut budget, mut left_out) = (BUDGET, Vec::new());
-        let mut pending =
-            Vec::from_iter(self.find(Path::new("/")).map(|root| (Path::new("/").to_path_buf(), root)));
+        let mut pending = Vec::from_iter(self.find(part).map(|top| (target.to_path_buf(), top)));
         while let Some((path, ino)) = pending.pop() {
-            let old = before.find(&path).map(|old| &before.inodes[&old].kind);
+            let old = before.find(&part.join(path.strip_prefix(target).expect("it is below")));
+            let old = old.map(|old| &before.inodes[&old].kind);
             let problem = match (&self.inodes[&ino].kind, old) {
                 (Kind::Directory(entries), _) => {
                     pending.extend(entries.iter().rev().map(|(name, ino)| (path.join(name), *ino)));

@@ -23,16 +23,24 @@ pub(crate) struct Image {
     pub(super) overlay: Overlay,
 }
 
-/// The parts of a disk that still are those of a container image. `overlay.rs` loads them.
+/// The parts of a disk that still are those of a container image or a bind mount. `overlay.rs` loads them.
 #[derive(Clone, Default)]
 pub(crate) struct Overlay {
-    /// `None` if the node has no image.
-    pub(super) root: Option<Arc<RootFs>>,
-    /// The directories that are still empty and the files that are unchanged, with their index in the image.
-    pub(super) originals: BTreeMap<Ino, usize>,
+    pub(super) has_image: bool,
+    /// The directories that are still empty, and the files that are unchanged.
+    pub(super) originals: BTreeMap<Ino, Original>,
     /// The originals whose content is in the volume.
     pub(super) filled: BTreeSet<Ino>,
     pub(super) owners: BTreeMap<Ino, Ownership>,
+}
+
+/// A file of an image, or of a copy of real files.
+#[derive(Clone)]
+pub(crate) struct Original {
+    pub(super) tree: Arc<RootFs>,
+    pub(super) index: usize,
+    /// Replaces the owner of the file and of all below it.
+    pub(super) owner: Option<[u32; 2]>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -122,6 +130,18 @@ impl Image {
     pub(crate) fn replace_with_directory(&mut self, path: &Path, permissions: u32) {
         self.insert(path, Kind::File(Content::default()), permissions);
         self.insert(path, Kind::directory(), permissions);
+    }
+
+    /// Gives an existing inode an absolute path without `..`.
+    pub(crate) fn link(&mut self, path: &Path, ino: Ino) {
+        let (parent, name) = path.parent().zip(path.file_name()).expect("it is not the root");
+        self.insert(parent, Kind::directory(), 0o755);
+        let entries = self.find(parent).and_then(|parent| self.entries(parent));
+        entries.expect("it was just created").insert(name.into(), ino);
+    }
+
+    pub(crate) fn is_directory(&self, path: &Path) -> bool {
+        self.find(path).is_some_and(|ino| matches!(self.inodes[&ino].kind, Kind::Directory(_)))
     }
 
     /// Restores a mount point if a program has moved a directory above it, or has put a link in its place.

@@ -13,13 +13,16 @@ mod mounts;
 mod names;
 mod overlay;
 mod owners;
+mod shared;
 mod write_back;
 
 pub(crate) use changes::Seq;
 pub(crate) use content::Content;
-pub(crate) use image::{Image, Kind, Ownership, normalized};
+pub(crate) use image::{Image, Kind, Original, Ownership, normalized};
 pub(crate) use mounts::{FileSystem, MountPoint, Mounts};
 pub(crate) use names::{Entry, NameChange};
+pub use shared::SharedDisks;
+pub(crate) use shared::{SHARED, Sharing};
 
 use crate::errno::Result;
 use crate::random::Random;
@@ -137,6 +140,7 @@ pub(crate) struct Disk {
     unchecked: u64,
     overlay: image::Overlay,
     pub(crate) mounts: Mounts,
+    pub(crate) sharing: Sharing,
 }
 
 /// The directory of the volume for deleted files that a crash can bring back.
@@ -183,6 +187,7 @@ impl Disk {
             unchecked: 0,
             overlay: image.overlay,
             mounts,
+            sharing: Sharing::default(),
         })
     }
 
@@ -252,7 +257,8 @@ impl Disk {
 
     /// Returns the path for the simulator of a canonical path in the node.
     fn real_path(&self, path: &Path) -> PathBuf {
-        path_of(&self.volume).join(image::root()).join(path.strip_prefix("/").unwrap_or(path))
+        let own = || path_of(&self.volume).join(image::root()).join(path.strip_prefix("/").unwrap_or(path));
+        self.sharing.real_path(path, &self.mounts).unwrap_or_else(own)
     }
 
     pub(crate) fn is_over_limit(&mut self) -> bool {
@@ -260,17 +266,19 @@ impl Disk {
             return false;
         }
         self.unchecked = 0;
-        statfs(&self.volume).is_ok_and(|volume| {
-            (volume.f_blocks - volume.f_bfree) * volume.f_bsize as u64 > crate::limits::DISK
-        })
+        let mut volumes = self.sharing.disks().chain([&*self]).flat_map(|disk| statfs(&disk.volume));
+        volumes.any(|volume| (volume.f_blocks - volume.f_bfree) * volume.f_bsize as u64 > crate::limits::DISK)
     }
 
-    /// Returns whether a file is on the node's own disk.
+    /// Returns whether a file is on the node's own disk, or on a shared volume.
     pub(crate) fn holds(&self, stat: &libc::stat) -> bool {
-        stat.st_dev == self.device
+        stat.st_dev == self.device || self.is_shared(stat)
     }
 
     pub(crate) fn number(&mut self, device: u64, real: u64) -> Ino {
+        if let Some(shared) = self.sharing.on_device(device) {
+            return shared.number(device, real);
+        }
         *self.numbers.entry((device, real)).or_insert_with(|| self.next.take())
     }
 
@@ -279,7 +287,7 @@ impl Disk {
     }
 
     fn tracked(&mut self, ino: Ino) -> &mut Tracked {
-        self.inodes.entry(ino).or_insert_with(|| Tracked::new(Times::at(crate::EPOCH)))
+        self.home_of(ino).inodes.entry(ino).or_insert_with(|| Tracked::new(Times::at(crate::EPOCH)))
     }
 
     pub(crate) fn times(&mut self, ino: Ino) -> &mut Times {
@@ -293,6 +301,7 @@ impl Disk {
     }
 
     fn touch(&mut self, ino: Ino, now: u64) {
+        self.sharing.touch(ino);
         let times = self.times(ino);
         (times.modified, times.changed) = (now.into(), now.into());
     }
@@ -313,6 +322,10 @@ impl Disk {
         let seq = self.next_seq();
         self.touch(ino, now);
         self.unchecked += (range.end - range.start).max(content::PAGE);
+        if ino.is_shared() {
+            return Ok(());
+        }
+
         let tracked = self.tracked(ino);
         if range.start < size && tracked.shadow.is_none() {
             let mut old = vec![0; (range.end.min(size) - range.start) as usize];
@@ -332,6 +345,10 @@ impl Disk {
     pub(crate) fn before_resize(&mut self, ino: Ino, file: &File, to: u64) -> Result<Resize> {
         let before = stat(file)?;
         self.load(file, &before, true)?;
+        if ino.is_shared() {
+            return Ok(Resize { ino, to, change: None });
+        }
+
         let from = before.st_size as u64;
         self.find_stores(ino, to.min(from)..from)?;
         if to >= from {
@@ -359,7 +376,7 @@ impl Disk {
 
     /// Notes that a file is mapped for writing.
     pub(crate) fn map(&mut self, ino: Ino, file: &File) -> Result<()> {
-        if !self.mapped.contains_key(&ino) && !self.is_memory(ino) {
+        if !self.mapped.contains_key(&ino) && !self.is_memory(ino) && !ino.is_shared() {
             let reader = reader_of(file)?;
             self.tracked(ino).shadow = Some(Content::read(&reader, 0..u64::MAX)?);
             self.mapped.insert(ino, reader);
@@ -423,7 +440,7 @@ impl Disk {
 
     fn covered_by(&mut self, sync: &Sync) -> impl Iterator<Item = &mut Tracked> {
         let range = sync.ino.map_or(Ino(0)..=Ino(u64::MAX), |ino| ino..=ino);
-        self.inodes.range_mut(range).map(|(_, tracked)| tracked)
+        self.home_of(*range.start()).inodes.range_mut(range).map(|(_, tracked)| tracked)
     }
 }
 

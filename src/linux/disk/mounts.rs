@@ -1,6 +1,6 @@
 //! The file systems that programs see.
 //!
-//! All but `/proc` are parts of the volume, each mounted onto itself. So the real kernel gives `EXDEV`, `EBUSY` and `EROFS`, and only
+//! All but `/proc` and shared volumes are parts of the volume, each mounted onto itself. So the real kernel gives `EXDEV`, `EBUSY` and `EROFS`, and only
 //! devices and types are simulated.
 
 use crate::sys::fs::{mount_id, open_path};
@@ -101,7 +101,12 @@ impl Mounts {
         *path.ancestors().find_map(|above| self.points.get(above)).expect("the root is a mount")
     }
 
-    pub(super) fn is_memory(&self, path: &Path) -> bool {
+    /// Returns the target of that mount.
+    pub(crate) fn target_around<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+        path.ancestors().find(|above| self.points.contains_key(*above))
+    }
+
+    pub(crate) fn is_memory(&self, path: &Path) -> bool {
         self.around(path).file_system == FileSystem::Memory
     }
 

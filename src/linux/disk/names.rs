@@ -105,12 +105,16 @@ impl Disk {
             let (old, new) = (old.map(|(ino, _)| ino), new.map(|(ino, _)| ino));
             self.touch(*directory, now);
             for ino in old.into_iter().chain(new) {
-                self.inodes.entry(ino).or_insert_with(|| super::Tracked::new(Times::at(now)));
+                self.home_of(ino).inodes.entry(ino).or_insert_with(|| super::Tracked::new(Times::at(now)));
                 self.times(ino).changed = now.into();
                 self.tracked(ino).is_memory = self.is_memory(*directory);
             }
             steps.push(Step { directory: *directory, name: name.clone(), old, new });
         }
+        if changes[0].directory.is_shared() {
+            return;
+        }
+
         let seq = self.next_seq();
         let committed = self.journal.push(Operation { seq, steps, deleted });
         self.forget_deleted(committed);
@@ -119,7 +123,7 @@ impl Disk {
     /// Links a file that may lose its last name. The link must start on the volume's own mount, so it needs the path.
     fn keep(&mut self, entry: &Entry, stat: &libc::stat) -> Option<PathBuf> {
         let directory = fs::read_link(path_of(&entry.directory)).ok()?;
-        let ino = self.ino(stat);
+        let ino = Some(self.ino(stat)).filter(|ino| !ino.is_shared())?;
         let link = self.kept_link(ino);
         fs::hard_link(self.real_path(&directory).join(&entry.name), &link).ok().map(|()| link)
     }

@@ -1,10 +1,10 @@
-//! The files of a container image on a node's disk.
+//! The files of a container image, or of a bind mount, on a node's disk.
 //!
 //! A directory of the image stays empty until a path leads into it, and a file stays a hole until it is opened. From then on, they are
 //! ordinary durable files, so the crash model needs to know nothing about images. Linux's overlayfs would show the inodes and the order
 //! of the real file system, and cannot rename a directory of the image.
 
-use super::image::{Image, Inode, Kind, Overlay, Ownership, TOP, normalized, root};
+use super::image::{Image, Inode, Kind, Original, Overlay, Ownership, TOP, normalized, root};
 use super::{Content, Disk, Ino, Times, reader_at};
 use crate::sys::fs::{path_of, stat_at};
 use crate::{RootFile, RootFs, RootKind, SECOND};
@@ -16,30 +16,56 @@ use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+impl Original {
+    /// Returns the top of a copy of real files.
+    pub(crate) fn copy(tree: Arc<RootFs>, owner: [u32; 2]) -> Original {
+        Original { tree, index: 0, owner: Some(owner) }
+    }
+
+    /// Returns the directory that an image has at an absolute path.
+    pub(crate) fn directory(tree: &Arc<RootFs>, path: &Path) -> Option<Original> {
+        let entries = |index: usize| match &tree.files[index].kind {
+            RootKind::Directory(entries) => Some(entries),
+            _ => None,
+        };
+        let path = Image::of(tree).canonical(path);
+        let index = path.iter().skip(1).try_fold(0, |at, name| entries(at)?.get(name.as_bytes()).copied())?;
+        entries(index).map(|_| Original { tree: tree.clone(), index, owner: None })
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(&self.file().kind, RootKind::Directory(entries) if entries.is_empty())
+    }
+
+    fn file(&self) -> &RootFile {
+        &self.tree.files[self.index]
+    }
+}
+
 impl Overlay {
     /// Takes the entries that a directory still lacks.
     fn take_entries(&mut self, directory: Ino, next: &mut Ino) -> Vec<(OsString, Ino, Inode)> {
-        let (Some(root), Some(index)) = (self.root.clone(), self.originals.get(&directory)) else {
-            return Vec::new();
-        };
-        let RootKind::Directory(entries) = &root.files[*index].kind else { return Vec::new() };
+        let Some(parent) = self.originals.get(&directory).cloned() else { return Vec::new() };
+        let RootKind::Directory(entries) = &parent.file().kind else { return Vec::new() };
         self.originals.remove(&directory);
         let mut entry = |name: &[u8], index: usize| {
             let ino = next.take();
-            (OsStr::from_bytes(name).into(), ino, self.adopt(ino, index, &root.files[index]))
+            (OsStr::from_bytes(name).into(), ino, self.adopt(ino, &Original { index, ..parent.clone() }))
         };
         entries.iter().map(|(name, index)| entry(name, *index)).collect()
     }
 
-    fn adopt(&mut self, ino: Ino, index: usize, file: &RootFile) -> Inode {
-        self.originals.insert(ino, index);
+    fn adopt(&mut self, ino: Ino, original: &Original) -> Inode {
+        self.originals.insert(ino, original.clone());
+        let file = original.file();
         let kind = match &file.kind {
             RootKind::Directory(_) => Kind::directory(),
             RootKind::File(range) => Kind::File(Content::hole(range.end - range.start)),
             RootKind::Link(target) => Kind::Link(OsStr::from_bytes(target).into()),
             RootKind::Fifo => Kind::Special(libc::S_IFIFO),
         };
-        let ownership = Ownership::new(file.owner, file.permissions, matches!(kind, Kind::Directory(_)));
+        let owner = original.owner.unwrap_or(file.owner);
+        let ownership = Ownership::new(owner, file.permissions, matches!(kind, Kind::Directory(_)));
         self.owners.insert(ino, ownership);
         let permissions = file.permissions | ownership.hidden_bits;
         Inode { permissions, times: Times::at(file.modified.saturating_mul(SECOND)), kind }
@@ -70,11 +96,18 @@ impl Image {
     pub(crate) fn of(files: &Arc<RootFs>) -> Image {
         let mut image = Image::new();
         let ino = image.entries(TOP).expect("it is a directory")[root()];
-        image.overlay.root = Some(files.clone());
+        image.overlay.has_image = true;
+        let top = image.overlay.adopt(ino, &Original { tree: files.clone(), index: 0, owner: None });
         // The root of a container is that of its writable layer, not that of the image.
-        let top = RootFile { permissions: 0o755, owner: [0; 2], ..files.files[0].clone() };
-        image.inodes.insert(ino, image.overlay.adopt(ino, 0, &top));
+        image.inodes.insert(ino, Inode { permissions: 0o755, ..top });
+        image.overlay.owners.insert(ino, Ownership::default());
         image
+    }
+
+    /// Replaces the existing file or directory at a canonical path.
+    pub(crate) fn graft(&mut self, path: &Path, original: Original) {
+        let ino = self.find(path).expect("it exists");
+        self.inodes.insert(ino, self.overlay.adopt(ino, &original));
     }
 
     pub(super) fn expand(&mut self, directory: Ino) {
@@ -102,42 +135,49 @@ impl Image {
 
 impl Disk {
     pub(crate) fn has_image(&self) -> bool {
-        self.overlay.root.is_some()
+        self.overlay.has_image
     }
 
     /// Returns whether a file is a directory of the image that is still empty, or a file that is still a hole.
     pub(crate) fn is_missing(&mut self, stat: &libc::stat) -> bool {
         self.has_image() && self.holds(stat) && {
             let ino = self.ino(stat);
-            self.overlay.originals.contains_key(&ino) && !self.overlay.filled.contains(&ino)
+            let overlay = &self.home_of(ino).overlay;
+            overlay.originals.contains_key(&ino) && !overlay.filled.contains(&ino)
         }
     }
 
     /// Gives an open directory its entries from the image, or a file its content. With `changes`, the file is about to be written.
     pub(crate) fn load(&mut self, file: &File, stat: &libc::stat, changes: bool) -> io::Result<()> {
         if self.is_missing(stat) {
-            // The node's own mount may be read-only.
-            self.load_at(&self.real_path(&fs::read_link(path_of(file))?), stat)?;
+            // The node's own mount may be read-only. If a program has moved a mount, the path leads elsewhere.
+            let path = self.real_path(&fs::read_link(path_of(file))?);
+            let is_same = path.metadata().is_ok_and(|it| (it.dev(), it.ino()) == (stat.st_dev, stat.st_ino));
+            self.load_at(&if is_same { path } else { path_of(file) }, stat)?;
         }
         if changes && self.has_image() && self.holds(stat) {
             let ino = self.ino(stat);
-            self.overlay.originals.remove(&ino);
+            self.home_of(ino).overlay.originals.remove(&ino);
         }
         Ok(())
     }
 
     fn load_at(&mut self, path: &Path, stat: &libc::stat) -> io::Result<()> {
-        let (ino, root) = (self.ino(stat), self.overlay.root.clone().expect("the node has an image"));
-        let original = &root.files[self.overlay.originals[&ino]].kind;
-        if matches!(original, RootKind::Link(_) | RootKind::Fifo) {
+        if let Some(shared) = self.sharing.on_device(stat.st_dev) {
+            return shared.load_at(path, stat);
+        }
+
+        let ino = self.ino(stat);
+        let original = self.overlay.originals[&ino].clone();
+        if matches!(original.file().kind, RootKind::Link(_) | RootKind::Fifo) {
             return Ok(());
         }
         fs::set_permissions(path, Permissions::from_mode(0o700))?;
-        if let RootKind::File(range) = original {
+        if let RootKind::File(range) = &original.file().kind {
             let (file, mut buffer) = (File::options().write(true).open(path)?, Vec::new());
             for start in range.clone().step_by(1 << 18) {
                 buffer.resize((range.end - start).min(1 << 18) as usize, 0);
-                root.data.read_exact_at(&mut buffer, start)?;
+                original.tree.data.read_exact_at(&mut buffer, start)?;
                 file.write_all_at(&buffer, start - range.start)?;
             }
             self.overlay.filled.insert(ino);

@@ -12,13 +12,13 @@ impl Disk {
     pub(crate) fn ownership(&mut self, stat: &libc::stat) -> Option<Ownership> {
         (self.has_image() && self.holds(stat)).then(|| {
             let ino = self.ino(stat);
-            self.overlay.owners.get(&ino).copied().unwrap_or_default()
+            self.home_of(ino).overlay.owners.get(&ino).copied().unwrap_or_default()
         })
     }
 
     pub(crate) fn set_ownership(&mut self, stat: &libc::stat, ownership: Ownership) {
         let ino = self.ino(stat);
-        self.overlay.owners.insert(ino, ownership);
+        self.home_of(ino).overlay.owners.insert(ino, ownership);
     }
 
     /// Records the owner of a file whose mode a program has just set. `path` is the simulator's.

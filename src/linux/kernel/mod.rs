@@ -246,8 +246,23 @@ impl Kernel {
         }
     }
 
+    /// Tells the user that something works only within a node, if the file is on a shared volume.
+    pub(crate) fn note_if_shared(&mut self, ino: Ino, what: &str) {
+        if let Some(name) = self.disk.sharing.name_of(ino) {
+            self.note(Note::Unsupported(format!("{what} between nodes, on the shared volume {name}")));
+        }
+    }
+
+    /// Names the shared volumes on which the end of the previous boot could have lost data.
+    pub(crate) fn note_spared_volumes(&mut self, previous: &Kernel) {
+        for name in previous.disk.sharing.written().filter(|_| !previous.was_killed) {
+            self.note(Note::Unsupported(format!("loss of unsynced data on the shared volume {name}")));
+        }
+    }
+
     /// Applies the input of a turn, and returns whether the tracer has work.
     pub(crate) fn begin_turn(&mut self, input: Input) -> bool {
+        self.disk.sharing.begin_turn();
         self.advance_to(input.now);
         (self.wall_offset, self.disk_state) = (input.wall_offset, input.disk);
         match input.event {
@@ -271,6 +286,7 @@ impl Kernel {
     }
 
     pub(crate) fn end_turn(&mut self) -> Turn {
+        self.disk.sharing.end_turn();
         self.turn.packets = self.net.take_packets();
         self.turn.closed = std::mem::take(&mut self.net.closed);
         self.output.drain_into(&mut self.turn, self.processes.is_empty());

@@ -108,7 +108,7 @@ fn create(mount: &Mount, entry: &Entry) -> Result<()> {
         };
         match entry {
             Entry::Empty | Entry::Link(_) => Ok(()),
-            Entry::Directory | Entry::File => checked(mount.apply()).map(drop),
+            Entry::Directory | Entry::File => checked(mount.apply(None)).map(drop),
             Entry::Writable => checked(libc::mount(source, target, null(), libc::MS_BIND, null())).map(drop),
         }
     }

@@ -5,10 +5,12 @@
 pub(crate) mod confine;
 pub(crate) mod fs;
 pub(crate) mod function;
+mod helper;
 mod join;
 pub(crate) mod processor;
 pub(crate) mod ptrace;
 mod refusal;
+pub(crate) mod shared_tmpfs;
 pub(crate) mod start;
 pub(crate) mod traps;
 

@@ -5,16 +5,20 @@ use super::refusal::Step;
 use crate::arch::layout::Pod;
 use crate::limits;
 use libc::{c_char, c_int, c_ulong};
+use std::collections::BTreeMap;
 use std::ffi::{CStr, CString, OsStr};
 use std::fs::File;
 use std::io;
-use std::os::fd::FromRawFd;
+use std::os::fd::{AsRawFd, FromRawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::ptr::null;
 
 /// The directory of the tmpfs that becomes `/`. The simulator keeps files of its own beside it.
 pub(crate) const ROOT: &CStr = c"root";
+
+/// Another directory of the tmpfs. The mounts are put together there, so that they cover none of their sources in [`ROOT`].
+const STAGE: &CStr = c"kept";
 
 /// The uid and the gid of all programs. Some servers refuse to run as root.
 pub(crate) const USER: u32 = 1000;
@@ -44,6 +48,9 @@ pub(crate) struct Mount {
     /// Devices can still be written.
     pub(crate) is_read_only: bool,
 }
+
+/// Mounts that are not attached yet, by target. Each takes the place of the source of a [`Mount`].
+pub(crate) type Detached = BTreeMap<CString, File>;
 
 /// A program to start.
 #[derive(Debug, Default)]
@@ -90,10 +97,12 @@ impl Start {
         [&self.directory, &self.program].map(|path| Path::new(OsStr::from_bytes(path.as_bytes())))
     }
 
-    /// Starts the program, which stops before its first instruction. `populate` gets the empty tmpfs, and creates [`ROOT`] in it.
+    /// Starts the program, which stops before its first instruction. `populate` gets the empty tmpfs, and creates [`ROOT`]
+    /// and [`STAGE`] in it.
     pub(crate) fn run<T>(
         &self,
         filter: &[libc::sock_filter],
+        detached: &Detached,
         populate: impl FnOnce(File) -> io::Result<T>,
     ) -> io::Result<(RealThread, T)> {
         let prepared = self.prepare(filter)?;
@@ -105,7 +114,7 @@ impl Start {
         let child = match unsafe { libc::syscall(libc::SYS_clone, flags, 0, 0, 0, 0) } {
             ..0 => return Err(Step::Namespaces.failed(io::Error::last_os_error())),
             // SAFETY: see above.
-            0 => unsafe { be_child(address, || self.become_program(&prepared, address)) },
+            0 => unsafe { be_child(address, || self.become_program(&prepared, detached, address)) },
             child => RealThread(child as i32),
         };
         let started = (|| {
@@ -124,12 +133,9 @@ impl Start {
 
     pub(super) fn prepare<'a>(&self, filter: &'a [libc::sock_filter]) -> io::Result<Prepared<'a>> {
         let pointers = |texts: &[CString]| texts.iter().map(|text| text.as_ptr()).chain([null()]).collect();
-        // SAFETY: the calls take no arguments.
-        let ids = unsafe { [libc::geteuid(), libc::getegid()] };
         Ok(Prepared {
-            id_maps: ids.map(|id| format!("{} {id} 1", if self.is_root { 0 } else { USER })),
-            // The simulator ends a node at the limit, before its writes fail.
-            size: CString::new((2 * limits::DISK).to_string())?,
+            id_maps: id_maps(if self.is_root { 0 } else { USER }),
+            size: tmpfs_size(),
             arguments: pointers(&self.arguments),
             environment: pointers(&self.environment),
             filter,
@@ -137,29 +143,29 @@ impl Start {
     }
 
     /// Returns only if a step fails.
-    unsafe fn become_program(&self, prepared: &Prepared<'_>, report: *mut Report) -> Step {
+    unsafe fn become_program(
+        &self,
+        prepared: &Prepared<'_>,
+        detached: &Detached,
+        report: *mut Report,
+    ) -> Step {
         let (none, here) = (null::<c_char>(), c".".as_ptr());
         // SAFETY: all pointers are to values that live until the end, and the kernel checks the arguments.
         unsafe {
-            step!(Users:
-                fill(c"/proc/self/setgroups", "deny"),
-                fill(c"/proc/self/uid_map", &prepared.id_maps[0]),
-                fill(c"/proc/self/gid_map", &prepared.id_maps[1]),
-            );
+            step!(Users: map_ids(&prepared.id_maps));
             let volume = new_tmpfs(&prepared.size);
             step!(Volume: volume, libc::mount(none, c"/".as_ptr(), none, libc::MS_REC | libc::MS_PRIVATE, null()));
             report.write_volatile(Report { volume, ..Report::default() });
             libc::kill(1, libc::SIGSTOP);
             // The tmpfs goes on top of `/`. Absolute paths still start below it, so the real files stay reachable.
-            let (empty, top) = (c"".as_ptr(), c"/".as_ptr());
             step!(Volume:
-                libc::syscall(libc::SYS_move_mount, volume, empty, libc::AT_FDCWD, top, libc::MOVE_MOUNT_F_EMPTY_PATH),
+                move_mount(volume, c"/"),
                 libc::fchdir(volume),
-                libc::mount(ROOT.as_ptr(), ROOT.as_ptr(), none, libc::MS_BIND, null()),
-                libc::chdir(ROOT.as_ptr()),
+                libc::mount(ROOT.as_ptr(), STAGE.as_ptr(), none, libc::MS_BIND, null()),
+                libc::chdir(STAGE.as_ptr()),
             );
             for mount in &self.mounts {
-                if mount.apply() < 0 {
+                if mount.apply(detached.get(&mount.target)) < 0 {
                     return if mount.source.is_some() { Step::Mounts } else { Step::Proc };
                 }
             }
@@ -260,6 +266,34 @@ fn check_access(child: RealThread, report: *mut Report, volume: c_int) -> io::Re
     Ok(())
 }
 
+/// Returns the maps of a user namespace in which the simulator's uid and gid are `inner`.
+pub(super) fn id_maps(inner: u32) -> [String; 2] {
+    // SAFETY: the calls take no arguments.
+    unsafe { [libc::geteuid(), libc::getegid()] }.map(|id| format!("{inner} {id} 1"))
+}
+
+/// Sets up the caller's new user namespace. Returns -1 if that fails.
+pub(super) fn map_ids([users, groups]: &[String; 2]) -> c_int {
+    let files =
+        [(c"/proc/self/setgroups", "deny"), (c"/proc/self/uid_map", users), (c"/proc/self/gid_map", groups)];
+    // SAFETY: the strings live until the calls return.
+    if files.iter().all(|(path, text)| unsafe { fill(path, text) } >= 0) { 0 } else { -1 }
+}
+
+pub(super) fn tmpfs_size() -> CString {
+    // The simulator ends a node at the limit, before its writes fail.
+    CString::new((2 * limits::DISK).to_string()).expect("it has only digits")
+}
+
+/// Attaches a detached mount.
+pub(super) fn move_mount(mount: c_int, target: &CStr) -> i64 {
+    let flags = libc::MOVE_MOUNT_F_EMPTY_PATH;
+    // SAFETY: the strings end with zeros.
+    unsafe {
+        libc::syscall(libc::SYS_move_mount, mount, c"".as_ptr(), libc::AT_FDCWD, target.as_ptr(), flags)
+    }
+}
+
 /// Returns the fd of a new tmpfs that is not mounted anywhere yet, or -1.
 pub(super) unsafe fn new_tmpfs(size: &CStr) -> c_int {
     const SET_STRING: c_int = 1;
@@ -280,7 +314,7 @@ pub(super) unsafe fn new_tmpfs(size: &CStr) -> c_int {
 }
 
 impl Mount {
-    pub(super) unsafe fn apply(&self) -> i64 {
+    pub(super) unsafe fn apply(&self, detached: Option<&File>) -> i64 {
         let target = self.target.as_ptr();
         // SAFETY: all pointers are to values that live until the end, and the kernel checks the arguments.
         unsafe {
@@ -289,11 +323,15 @@ impl Mount {
                 let flags = libc::MS_RDONLY | libc::MS_NOSUID | libc::MS_NODEV | libc::MS_NOEXEC;
                 return libc::mount(c"proc".as_ptr(), target, c"proc".as_ptr(), flags, null()).into();
             };
-            // The root is a mount already, and the working directory would stay below a second one.
-            let is_root = self.target.as_bytes() == b"./";
-            if !is_root
-                && libc::mount(source.as_ptr(), target, null(), libc::MS_BIND | libc::MS_REC, null()) < 0
-            {
+            let mounted = match detached {
+                Some(detached) => move_mount(detached.as_raw_fd(), &self.target),
+                // The root is a mount already, and the working directory would stay below a second one.
+                None if self.target.as_bytes() == b"./" => 0,
+                None => {
+                    libc::mount(source.as_ptr(), target, null(), libc::MS_BIND | libc::MS_REC, null()).into()
+                }
+            };
+            if mounted < 0 {
                 let is_gone = *libc::__errno_location() == libc::ENOENT;
                 return if is_gone && self.is_optional { 0 } else { -1 };
             }

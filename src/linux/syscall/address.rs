@@ -95,5 +95,10 @@ pub(super) fn resolve_unix(call: &mut Call<'_>, id: FileId, name: &[u8]) -> Resu
             Found::Simulated(_) => return Err(ECONNREFUSED),
         },
     };
-    call.kernel.resolve_unix(id, &key)
+
+    let socket = call.kernel.resolve_unix(id, &key);
+    if let (Err(ECONNREFUSED), Key::File(ino)) = (&socket, key) {
+        call.kernel.note_if_shared(ino, "Unix sockets");
+    }
+    socket
 }

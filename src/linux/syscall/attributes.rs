@@ -169,6 +169,7 @@ pub(super) fn inotify_add_watch(call: &mut Call<'_>, fd: Fd, path: PathPtr, mask
         call.unsupported("inotify events for files that are only read", EINVAL);
     }
     let ino = call.kernel.disk.ino(&file.stat);
+    call.kernel.note_if_shared(ino, "inotify events");
     inotify(call, fd)?.add_watch(ino, mask)
 }
 

@@ -25,6 +25,7 @@ impl Futex {
         let mappings = if is_shared { shared_mappings(call)? } else { Vec::new() };
         let key = match mappings.into_iter().find(|mapping| mapping.addresses.contains(&word.0)) {
             Some(mapping) => {
+                call.kernel.note_if_shared(mapping.ino, "futexes");
                 FutexKey::Shared(mapping.ino, mapping.offset + (word.0 - mapping.addresses.start))
             }
             None => FutexKey::Private(call.pid, word.0),

@@ -6,18 +6,29 @@ use crate::arch::layout::bytes;
 use crate::errno::{EACCES, EAGAIN, EDEADLK, EINTR, ERESTARTSYS, Result, ensure};
 use crate::kernel::Fd;
 use crate::kernel::process::Wait;
+use crate::sys::fs::stat;
 use libc::flock as Flock;
 
-fn lock(call: &mut Call<'_>, result: Result<i64>, waits: bool) -> Result<Reply> {
-    match result {
-        Err(EAGAIN | EACCES) if waits => call.block(Wait::Lock, ERESTARTSYS),
+/// The nanoseconds between two attempts on a shared volume, where a release by another node wakes nobody.
+const RETRY: u64 = 10_000_000;
+
+/// `awaited` is the file, if the call waits for its lock.
+fn lock(call: &mut Call<'_>, result: Result<i64>, awaited: Option<Fd>) -> Result<Reply> {
+    match (result, awaited) {
+        (Err(EAGAIN | EACCES), Some(fd)) => {
+            let file = stat(&call.duplicate(fd)?)?;
+            if call.kernel.disk.is_shared(&file) {
+                call.progress.deadline = Some(call.kernel.now + RETRY);
+            }
+            call.block(Wait::Lock, ERESTARTSYS)
+        }
         _ => result.inspect(|_| call.kernel.wake_lock_waiters()).map(Reply::from),
     }
 }
 
-pub(super) fn flock(call: &mut Call<'_>, _fd: Fd, operation: i32) -> Result<Reply> {
+pub(super) fn flock(call: &mut Call<'_>, fd: Fd, operation: i32) -> Result<Reply> {
     let result = call.native_with(1, (operation | libc::LOCK_NB) as u64);
-    lock(call, result, operation & libc::LOCK_NB == 0)
+    lock(call, result, (operation & libc::LOCK_NB == 0).then_some(fd))
 }
 
 /// The commands of `fcntl` that set locks.
@@ -32,7 +43,7 @@ pub(super) fn lock_range(call: &mut Call<'_>, fd: Fd, command: i32, range: Ptr<F
     if command == libc::F_SETLKW && result.is_err() && !call.progress.is_interrupted {
         wait_for_holder(call, fd, range)?;
     }
-    lock(call, result, trying != command)
+    lock(call, result, (trying != command).then_some(fd))
 }
 
 /// Records whose lock the caller waits for, unless that closes a cycle.
@@ -77,7 +88,7 @@ pub(super) fn semtimedop(
         {
             call.block(Wait::Lock, EINTR)
         }
-        _ => lock(call, result, false),
+        _ => lock(call, result, None),
     }
 }
 

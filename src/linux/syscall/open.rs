@@ -74,6 +74,7 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
         (libc::S_IFIFO, _) => {
             ensure(flags & libc::O_DIRECTORY == 0, ENOTDIR)?;
             let ino = call.kernel.disk.ino(&real.stat);
+            call.kernel.note_if_shared(ino, "FIFOs");
             let pipe = call.kernel.pipe_of_fifo(ino);
             open_fifo(call, pipe, flags)
         }

@@ -154,9 +154,11 @@ impl Tracer {
             .map(|directory| create_log(Path::new(&directory), container.hosts.name()));
         let log = log.transpose()?;
         container.prepare(&mut remains.disk.image);
+        let (sharing, detached) = container.share(&mut remains.disk.image)?;
         let (first, (mut disk, page)) =
-            container.start.run(&syscall::filter(container.in_image.is_some()), |volume| {
+            container.start.run(&syscall::filter(container.in_image.is_some()), &detached, |volume| {
                 let mut disk = Disk::new(volume, remains.disk, container.mounts.clone())?;
+                disk.sharing = sharing;
                 let [directory, program] = container.start.paths();
                 disk.load_path(directory);
                 disk.load_program(directory, program);
@@ -188,6 +190,7 @@ impl Tracer {
             kernel.process(INIT).user = settings.user.clone();
         }
         tracer.prepare_program(&mut kernel, INIT)?;
+        kernel.disk.sharing.end_turn();
         Ok((tracer, SharedKernel::new(kernel)))
     }
 
