@@ -63,7 +63,7 @@ pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
 #[doc(hidden)]
 pub use signal::Signal;
-pub use startup::{Health, Probe, Ready, Stage, Startup};
+pub use startup::{Probe, Ready, Stage, Startup};
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use tcp::{TcpListener, TcpStream};
 

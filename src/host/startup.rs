@@ -7,9 +7,9 @@ use netsplit::node::NodeId;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
 use netsplit_linux::internal::{Event, Running, Turn};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// The interval at which a waiting node looks at the others.
@@ -32,9 +32,8 @@ pub enum Stage {
 }
 
 /// The state of one start of a program, as `docker ps` shows it.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Health {
+pub(crate) enum Health {
     /// It has not started, or has exited.
     #[default]
     Stopped,
@@ -46,10 +45,7 @@ pub enum Health {
 
 /// The stages that the nodes of one run have reached. Hosts share it outside the network, as containers share their daemon.
 #[derive(Clone, Debug, Default)]
-pub struct Startup(Arc<Mutex<Stages>>);
-
-/// Each stage that a node has reached, with the time for which its program had run then.
-type Stages = BTreeMap<(NodeId, Stage), Duration>;
+pub struct Startup(Arc<Mutex<BTreeSet<(NodeId, Stage)>>>);
 
 impl Startup {
     /// Returns whether a node has neither become ready nor exited.
@@ -60,17 +56,11 @@ impl Startup {
 
     /// Returns whether a node has ever reached a stage.
     pub fn has_reached(&self, node: NodeId, stage: Stage) -> bool {
-        self.stages().contains_key(&(node, stage))
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(&(node, stage))
     }
 
-    /// Returns how long the program of a node had run when it first became ready.
-    #[doc(hidden)]
-    pub fn time_to_ready(&self, node: NodeId) -> Option<Duration> {
-        self.stages().get(&(node, Stage::Ready)).copied()
-    }
-
-    fn stages(&self) -> MutexGuard<'_, Stages> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn reach(&self, node: NodeId, stage: Stage) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert((node, stage));
     }
 }
 
@@ -182,10 +172,6 @@ impl Readiness {
         (self.life.health, self.life.changed)
     }
 
-    pub(crate) fn failing_streak(&self) -> u32 {
-        self.life.failures
-    }
-
     pub(crate) fn is_strict(&self) -> bool {
         matches!(&self.sign, Some(Ready::Probe(probe)) if probe.is_strict)
     }
@@ -236,7 +222,7 @@ impl Readiness {
         if let Some(status) = turn.exit_status {
             self.change(Health::Stopped, ctx);
             if status == 0 {
-                self.reach(Stage::Exited, ctx);
+                self.startup.reach(ctx.id(), Stage::Exited);
             }
             let failure = format!(", and has exited with status {status}");
             self.life = Life { failure, changed: self.life.changed, ..Life::default() };
@@ -249,18 +235,15 @@ impl Readiness {
             Note::Ready.record(ctx);
         }
         self.change(Health::Healthy, ctx);
-        self.reach(Stage::Ready, ctx);
+        self.startup.reach(ctx.id(), Stage::Ready);
     }
 
     fn change(&mut self, health: Health, ctx: &mut Context<impl Process>) {
         if self.life.health != health {
             (self.life.health, self.life.changed) = (health, ctx.true_time());
-            self.reach(if health == Health::Starting { Stage::Started } else { Stage::Settled }, ctx);
+            let stage = if health == Health::Starting { Stage::Started } else { Stage::Settled };
+            self.startup.reach(ctx.id(), stage);
         }
-    }
-
-    fn reach(&self, stage: Stage, ctx: &mut Context<impl Process>) {
-        self.startup.stages().entry((ctx.id(), stage)).or_insert(ctx.monotonic().since(self.life.started));
     }
 
     /// Counts failures by the rules of Moby's `daemon/health.go`.

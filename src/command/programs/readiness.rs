@@ -122,6 +122,7 @@ fn all_are_ready(world: &World, nodes: &[NodeId], startup: &Startup) -> Result<(
     };
     let host = host.ok_or_else(|| format!("{name} is down"))?;
     match host.awaited() {
+        Some((other, Stage::Ready)) => Err(format!("{name} waits for {} to become ready", world.name(other))),
         Some((other, _)) => Err(format!("{name} waits for {} to exit with status 0", world.name(other))),
         None => Err(format!("{name} {}", host.last_ready().err().unwrap_or_default())),
     }

@@ -10,21 +10,13 @@ use netsplit::world::World;
 
 impl Host {
     /// Returns the health of the current start of the program.
-    #[doc(hidden)]
-    pub fn health(&self) -> Health {
+    pub(super) fn health(&self) -> Health {
         self.readiness.health().0
     }
 
     /// Returns the true time of the last change of its [health](Self::health).
-    #[doc(hidden)]
-    pub fn health_since(&self) -> Time {
+    pub(super) fn health_since(&self) -> Time {
         self.readiness.health().1
-    }
-
-    /// Returns the number of probes that have failed in a row, except for those that the start period excuses.
-    #[doc(hidden)]
-    pub fn failing_streak(&self) -> u32 {
-        self.readiness.failing_streak()
     }
 
     /// Returns whether it waits for a node to become ready. Like Compose, it looks only once all its dependencies have started.

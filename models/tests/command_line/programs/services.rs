@@ -24,6 +24,8 @@ fn an_unhealthy_dependency_fails_unless_it_has_an_excuse() {
     expect(start(&place, check.clone(), true, calm), 1, "2.000s  db  VIOLATES `no dependency fails`");
 
     expect(start(&place, check.clone(), false, calm), 0, " 2.000000s web | starts");
+    let paused = "seed = 7\nnemesis = { kinds = [\"pauses\"], start_up = true }";
+    expect(start(&place, check.clone(), true, paused), 0, "web | starts");
     expect(start(&place, check, true, "faults = []\nnodes.db.call_time = \"1us\""), 0, "web | starts");
     let patient = json!({ "retries": 1, "start_period": "3.5s", "start_interval": "1s" });
     expect(start(&place, patient, true, calm), 0, " 3.500000s web | starts");
