@@ -203,7 +203,6 @@ impl Kernel {
     }
 
     pub(crate) fn exec(&mut self, pid: Pid) {
-        self.buffers.release(pid);
         let process = self.process(pid);
         let next = process.next_ids.take().unwrap_or(process.user.effective());
         for ([_, effective, saved], id) in process.user.ids.iter_mut().zip(next) {

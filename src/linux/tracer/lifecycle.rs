@@ -62,6 +62,7 @@ impl Tracer {
         self.tracees.insert(pid, leader);
         kernel.add_thread(pid, pid);
         kernel.exec(pid);
+        kernel.buffers.release(pid);
         if let Err(error) = self.prepare_program(kernel, pid) {
             panic!("cannot give a new program the simulated clock: {error}");
         }
