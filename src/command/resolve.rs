@@ -9,6 +9,7 @@ use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::failure::file::is_failure;
+use netsplit_scenario::file::nodes::PROGRAMS;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, shipped};
 use std::path::{Path, PathBuf};
@@ -96,6 +97,12 @@ pub(crate) fn read(
 
 /// Returns the scenario of a model with its defaults and `settings`.
 pub(crate) fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
+    // Its settings name the nodes, whose files are in the working directory.
+    if model == PROGRAMS && !settings.is_empty() {
+        let text = Scenario::text_with(model, format!("duration = \"{DURATION}\"\n"), settings)?;
+        return Scenario::of_text(Path::new(&format!("{model}.toml")), model.to_string(), text);
+    }
+
     let text = format!("model = \"{model}\"\nduration = \"{DURATION}\"\n");
     let text = Scenario::text_with(model, text, settings)?;
     Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)

@@ -331,3 +331,39 @@ fn a_refused_line_prints_one_that_works() {
         assert!(!expect(&directory, line, 2).contains("Try:"), "{line}");
     }
 }
+
+/// Returns the line that is suggested for a refused one.
+#[track_caller]
+fn suggestion(directory: &Path, typed: &str) -> String {
+    let printed = expect(directory, typed, 2);
+    printed.rsplit_once("netsplit ").expect(&printed).1.trim().to_string()
+}
+
+#[test]
+fn a_guessed_failure_file_leads_to_one_that_exists() {
+    let directory = empty_folder("guessed-failure");
+    let sweep = suggestion(&directory, "replay failure.json");
+    expect(&directory, &format!("{sweep} --fail-fast --no-shrink --search-states 0"), 1);
+
+    let replay = suggestion(&directory, "replay out/failure.json --trace");
+    assert!(replay.contains("paxos_small_quorum") && replay.ends_with("--trace run.svg"), "{replay}");
+    expect(&directory, &replay, 0);
+}
+
+#[test]
+fn a_program_runs_without_a_scenario_file() {
+    let directory = empty_folder("guessed-program");
+    fs::write(directory.join("hello.sh"), "echo hello").expect("a file");
+    assert!(suggestion(&directory, "grade hello.sh --workload echo").starts_with("maelstrom test "));
+    if crate::skip::lacks_namespaces() {
+        return;
+    }
+
+    let line = format!("\"$0\" {}", suggestion(&directory, "run hello.sh --nodes 2 --logs"));
+    let output = Command::new("sh")
+        .current_dir(&directory)
+        .args(["-c", &line, env!("CARGO_BIN_EXE_netsplit")])
+        .output();
+    let printed = String::from_utf8(output.expect("a shell").stdout).expect("text");
+    assert_eq!(printed.matches("| hello").count(), 2, "{line}: {printed}");
+}

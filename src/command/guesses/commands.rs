@@ -2,12 +2,11 @@
 
 use super::line::{Argument, Guess, Line};
 use super::rehearsal::is_scenario;
-use super::{faults, is_among, required, synonyms};
+use super::{faults, inputs, is_among, required, synonyms};
 use crate::results::manual;
 use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::closest;
 use netsplit_scenario::failure::file::is_failure;
-use std::io::Read;
 use std::path::Path;
 
 /// Commands, and other words for them.
@@ -117,9 +116,7 @@ pub(super) fn detour<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>
     let word = typed.iter().find_map(Argument::word);
     let input = typed.iter().filter_map(Argument::word).find(|word| is_scenario(line.models, word));
 
-    if is_among("run sweep", &line.command)
-        && (word.is_some_and(is_program) || typed.iter().any(starts_program))
-    {
+    if is_among("run sweep", &line.command) && typed.iter().any(inputs::starts_program) {
         let note = "a program needs a scenario that says how to start it; `netsplit guide programs` explains this one";
         return Some(other("template").with(Guess::of(Argument::Word("programs".into())).noting(note)));
     }
@@ -171,18 +168,4 @@ pub(super) fn lookup<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<Line<'a>
     let command = page.map_or("list".to_string(), |page| format!("guide {page}"));
     let notes = vec![format!("no model or scenario has the name `{word}`")];
     Some(Line { notes, ..Line::new(line.models, line.parser, &command) })
-}
-
-fn starts_program(argument: &Argument) -> bool {
-    is_among("bin binary program exec cmd command", argument.name())
-        || matches!(argument, Argument::Passed(words) if words.iter().any(|word| is_program(word)))
-}
-
-fn is_program(word: &str) -> bool {
-    let (path, mut start) = (Path::new(word), [0; 4]);
-    let is_read =
-        path.is_file() && std::fs::File::open(path).and_then(|mut it| it.read_exact(&mut start)).is_ok();
-
-    is_read && matches!(&start, b"\x7fELF" | [b'#', b'!', ..])
-        || word.rsplit_once('.').is_some_and(|(_, extension)| is_among("py js go rb jar sh", extension))
 }

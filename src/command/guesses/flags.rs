@@ -182,6 +182,7 @@ fn as_output(line: &Line<'_>, name: &str, value: Option<&str>) -> Vec<Guess> {
     match (name, value) {
         ("format", Some("json")) => vec![Guess::of(Argument::switch("json"))],
         ("format", Some(format)) => as_output(line, format, None),
+        ("trace", None) if line.flag("trace").is_some() => as_output(line, "svg", None),
         ("log-level", _) => vec![Guess::of(Argument::switch("logs"))],
         (_, None) if is_output(name) && line.command == "lab" => {
             vec![out(format!("{directory} gets the site"))]

@@ -8,6 +8,7 @@ mod events;
 mod faults;
 mod flags;
 mod grouping;
+mod inputs;
 mod keys;
 mod line;
 mod rehearsal;
@@ -29,6 +30,9 @@ pub(crate) fn advice(models: &Models, mut parser: clap::Command) -> Option<Strin
     mute_remarks();
 
     let (line, typed) = commands::read(models, &parser, &words)?;
+    if let Some(line) = inputs::replace(&line, &typed).and_then(|(line, typed)| correct(line, typed)) {
+        return Some(line.advice());
+    }
     if let Some(line) = commands::detour(&line, &typed) {
         return Some(line.advice());
     }

@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// Where failures are saved without `--out`.
-const DIRECTORY: &str = "netsplit-failures";
+pub(crate) const DIRECTORY: &str = "netsplit-failures";
 
 /// Runs a failing seed again, and returns its first violation.
 pub(crate) fn of_seed(runner: &Runner, seed: u64) -> Result<Counterexample> {

@@ -70,6 +70,9 @@ pub(crate) struct Options {
 pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
     executable::check_platform()?;
     let (shown, format) = (options.directory.display(), options.format());
+    if options.directory.is_file() {
+        bail!("{shown}: this is a file; expected the directory of a program, or of a class");
+    }
     if !options.directory.is_dir() {
         bail!("{shown}: there is no such directory");
     }
