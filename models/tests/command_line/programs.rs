@@ -12,6 +12,7 @@ mod output;
 mod recovery;
 mod services;
 mod trust;
+mod verdicts;
 mod volumes;
 
 use serde_json::{Value, json};
@@ -282,7 +283,7 @@ fn a_policy_restarts_a_program_with_growing_delays_and_its_files() {
     };
     expect(run(0, "restart = \"always\"\nnever_prints = \"life 5\""), 1, "life 5 at 01.5");
     expect(run(0, "restart = \"on-failure\"\nnever_prints = \"life 2\""), 0, "holds");
-    expect(run(3, "restart = \"always\""), 1, "no program fails");
+    expect(run(3, "restart = \"always\""), 1, "node has failed");
     let twice = "restart = \"on-failure:2\"\nmay_fail = true\nprints = \"life 3\"\nnever_prints = \"life 4\"";
     expect(run(3, twice), 0, "holds");
     let job = format!("restart = \"no\"\nnever_prints = \"life 2\"\n{}", fault("crash = \"node\""));

@@ -15,8 +15,9 @@ use netsplit_linux::internal::{Event, Program, Turn};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-/// The number of last lines that the failure of a command quotes.
-const QUOTED_LINES: usize = 8;
+/// The number of last lines that the failure of a command quotes, and their max length.
+const QUOTED_LINES: usize = 5;
+const QUOTED_CHARS: usize = 300;
 
 #[derive(Clone)]
 pub(crate) struct Member {
@@ -39,21 +40,22 @@ struct Started {
 
 impl Started {
     fn hear(&mut self, line: &str) {
-        if !line.trim().is_empty() {
-            self.last_lines.push_back(line.trim_end().chars().take(200).collect());
+        // The rules and the padding of tables say nothing.
+        if line.contains(char::is_alphanumeric) {
+            let words = Vec::from_iter(line.split_whitespace()).join(" ");
+            self.last_lines.push_back(words.chars().take(QUOTED_CHARS).collect());
         }
         if self.last_lines.len() > QUOTED_LINES {
             self.last_lines.pop_front();
         }
     }
 
-    /// Returns at most `max` last lines, as the end of a sentence.
+    /// Returns at most `max` last lines, as the end of a sentence. Summaries show only one line of a reason.
     fn output(&self, max: usize) -> String {
         let lines = self.last_lines.iter().skip(self.last_lines.len().saturating_sub(max));
         match &Vec::from_iter(lines.map(String::as_str))[..] {
             [] => String::new(),
-            [line] => format!(": {line}"),
-            lines => format!(":\n{}", lines.join("\n")),
+            lines => format!(": {}", lines.join(" / ")),
         }
     }
 }
@@ -188,11 +190,14 @@ impl Member {
 
     fn end<P: Process>(&mut self, id: u64, command: &Started, status: i32, ctx: &mut Context<P>) {
         let (node, now) = (ctx.id(), ctx.true_time());
+        let cannot_run = |key: &str| -> ! {
+            let (name, output) = (ctx.name(node), command.output(1));
+            ctx.abort(format_args!("cannot run the {key} on {name} (status {status}){output}"))
+        };
+
         match (id, &mut self.load, &mut self.final_check) {
-            (LOAD, Some(Load { runs: 1, .. }), _) if CANNOT_RUN.contains(&status) => {
-                let (name, output) = (ctx.name(node), command.output(1));
-                ctx.abort(format_args!("cannot run the load on {name} (status {status}){output}"))
-            }
+            (LOAD, Some(Load { runs: 1, .. }), _) if CANNOT_RUN.contains(&status) => cannot_run("load"),
+            (FINAL_CHECK, ..) if CANNOT_RUN.contains(&status) => cannot_run("final check"),
             (LOAD, Some(load), _) => load.end(now),
             (FINAL_CHECK, _, Some(check)) => check.end(status, &command.output(QUOTED_LINES), now),
             _ => {

@@ -46,6 +46,10 @@ impl Host {
         self.member.as_ref()?.final_check.as_ref()
     }
 
+    pub(super) fn has_failed_final_check(&self) -> bool {
+        self.final_check().is_some_and(|check| matches!(check.progress, Progress::Failed(_)))
+    }
+
     /// Starts and kills the commands that are due.
     pub(super) fn run_commands(&mut self, ctx: &mut Context<Self>) {
         while let Some(event) = self.member.as_mut().and_then(|member| member.next(ctx.id(), ctx.true_time()))

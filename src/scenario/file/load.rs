@@ -8,8 +8,8 @@ use serde::Deserialize;
 use std::path::{Component, Path};
 use toml::Spanned;
 
-/// The program of a node that only runs commands. A node ends with its first process.
-const IDLE: [&str; 3] = ["sh", "-c", "while sleep 86400; do :; done"];
+/// The program of a node that only runs commands. A node ends with its first process, whose stdin never ends.
+const IDLE: [&str; 3] = ["sh", "-c", "while :; do read line; done"];
 
 /// A command that starts in a running node.
 #[derive(Clone, Debug, Deserialize)]

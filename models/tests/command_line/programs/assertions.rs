@@ -153,12 +153,25 @@ fn a_command_that_has_asked_to_stop_the_faults_does_not_fail_under_one() {
 }
 
 #[test]
-fn a_last_command_without_time_to_end_is_reported() {
+fn a_run_waits_for_its_last_command() {
     let Some(place) = Place::new("unfinished-command") else { return };
-    for (script, is_reported) in [("sleep 0.5", false), ("sleep 5; exit 1", true)] {
+    let run = |script, within| {
         templates(&place, &[("singleton_driver_a", ":"), ("eventually_b", script)]);
-        let (status, said) = place.netsplit("run s.toml");
-        assert_eq!((status, said.contains("`duration` is too short")), (0, is_reported), "{said}");
+        place.netsplit(&format!("run s.toml --no-shrink --set within={within}"))
+    };
+    expect(run("sleep 2", "3s"), 0, "holds     eventually: the last test command ends");
+    expect(run("sleep 2; exit 4", "3s"), 1, "ended with status 4");
+    expect(run("sleep 99", "3s"), 1, "main/eventually_b on node has not ended");
+    expect(run("sleep 99", "20s"), 3, "has met a fault");
+}
+
+#[test]
+fn a_misspelt_or_misplaced_command_is_missed() {
+    for (name, path) in [("eventually-up", "main/eventually-up"), ("../eventually_up", "eventually_up")] {
+        let Some(place) = Place::new("misplaced-command") else { return };
+        templates(&place, &[("singleton_driver_a", ":"), (name, ":")]);
+        let sweep = place.netsplit("sweep s.toml --seeds 0..1 --search-states 0");
+        expect(sweep, 3, &format!("missed    command: {path}"));
     }
 }
 
@@ -173,14 +186,12 @@ fn faults_can_wait_for_the_set_up_without_test_commands() {
 }
 
 #[test]
-fn a_set_up_may_rely_on_its_restart_policy_only_under_faults() {
-    let Some(place) = Place::new("struck-set-up") else { return };
-    templates(&place, &[("parallel_driver_a", "true")]);
-    let script = format!("sleep 3; test -e once || {{ touch once; exit 1; }}; {SET_UP}");
-    let keys = "test_commands = \"v1\"\nrestart = \"always\"\n[nodes.server]\ncommand = [\"sleep\", \"99\"]\n\
-                [nemesis]\nkinds = [\"pauses\"]\nevery = \"100ms\"";
-    scenario(&place, &script, keys);
-    // Only the last of eight seeds strikes the start-up.
-    expect(place.netsplit("run s.toml --seed 6 --no-shrink"), 1, "node ended with status 1");
-    expect(place.netsplit("run s.toml --seed 7 --no-shrink"), 0, "always: no program fails");
+fn test_commands_do_not_spare_a_server() {
+    let Some(place) = Place::new("commands-in-server") else { return };
+    templates(&place, &[("singleton_driver_a", ":")]);
+    for (key, status) in [("", 0), ("client = false", 1), ("ready.command = [\"true\"]", 1)] {
+        let keys = format!("test_commands = \"v1\"\n{key}\n[nemesis]");
+        scenario(&place, &format!("mkdir once || exit 1; {SET_UP}"), &keys);
+        expect(place.netsplit("run s.toml --seed 0 --no-shrink"), status, "no program fails");
+    }
 }

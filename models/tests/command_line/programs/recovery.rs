@@ -7,11 +7,11 @@ fn node(name: &str, command: &[&str], rest: &str) -> String {
     format!("[nodes.{name}]\ncommand = {}\n{rest}\n", json!(command))
 }
 
-fn shell(name: &str, script: &str, rest: &str) -> String {
+pub(super) fn shell(name: &str, script: &str, rest: &str) -> String {
     node(name, &["sh", "-c", script], rest)
 }
 
-fn scenario(parts: &[&str]) -> String {
+pub(super) fn scenario(parts: &[&str]) -> String {
     format!("duration = \"10s\"\n{}", parts.concat())
 }
 

@@ -70,7 +70,8 @@ pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violat
     );
     entries.extend(account.operations(&breach.moments));
     entries.extend(account.failures());
-    let silent = subject.filter(|_| check.must_hold(When::EventuallyAfterHeal));
+    let may_hang = |node: &NodeId| !world.get::<Host>(*node).is_some_and(Host::has_failed_final_check);
+    let silent = subject.filter(|_| check.must_hold(When::EventuallyAfterHeal)).filter(may_hang);
     let last_line = silent.and_then(|node| account.last_line(node));
     entries.extend(last_line.clone());
     entries.extend(silent.and_then(|node| account.waits(node)));

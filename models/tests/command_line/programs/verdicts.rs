@@ -1,0 +1,104 @@
+//! The verdicts for which a run goes on: health, crash loops, and the keys `load`, `final_check` and `ends`.
+
+use super::recovery::{scenario, shell};
+use super::{Place, expect};
+
+const KILL: &str = "[[faults]]\nat = \"1s\"\nfor = \"1s\"\nkill = \"db\"\n";
+const PROBED: &str =
+    "ready = { command = [\"test\", \"-e\", \"up\"], interval = \"4s\", start_period = \"0s\" }\n";
+
+/// A server that appends a line to the file `rows` for each request.
+const SERVER: &str = r#"exec perl -MSocket -e 'socket L, AF_INET, SOCK_STREAM, 0; setsockopt L, SOL_SOCKET, SO_REUSEADDR, 1;
+    bind L, sockaddr_in 80, INADDR_ANY; listen L, 9;
+    while (accept C, L) { <C>; open F, ">>rows"; print F "row\n"; close F; print C "done\n"; close C }'"#;
+
+fn load(port: u16, rest: &str) -> String {
+    format!("load = ['bash', '-c', 'sleep 2; exec 3<>/dev/tcp/db/{port}; echo add >&3; read <&3; {rest}']\n")
+}
+
+#[test]
+fn a_slow_start_recovers_but_a_relapse_does_not() {
+    let Some(place) = Place::new("healthy-at-end") else { return };
+    let run = |then: &str| {
+        let script = format!("rm -f up; sleep 90; : > up; test -e ran && {then}; : > ran; sleep 999");
+        place.run(&scenario(&[&shell("db", &script, PROBED), "recovers = true\n", KILL]))
+    };
+    expect(run("true"), 0, "holds     eventually: db recovers");
+    expect(run("sleep 4 && rm up"), 1, "db has not passed `test -e up`");
+}
+
+#[test]
+fn a_restart_is_reported_and_a_crash_loop_is_a_violation() {
+    let Some(place) = Place::new("crash-loop") else { return };
+    let run =
+        |script, policy| place.run(&scenario(&[&shell("app", script, &format!("restart = \"{policy}\""))]));
+    let waits = "test $(date +%M%S) -ge 30 || exit 3; sleep 999";
+
+    expect(run(waits, "always"), 0, "ended with status 3 (app)");
+    expect(run(waits, "on-failure:2"), 1, "violated  always: no program fails");
+    for looping in ["exit 3", "test -e ran && sleep 8; : > ran; sleep 9; exit 3"] {
+        expect(run(looping, "always"), 1, "violated  eventually: no program is in a crash loop");
+    }
+}
+
+#[test]
+fn a_load_is_repeated_and_measured_whatever_its_status() {
+    let Some(place) = Place::new("load") else { return };
+    let sweep = |load: &str, check: &str| {
+        let db = shell("db", SERVER, &format!("{load}final_check = '{check}'"));
+        place.write("s.toml", &scenario(&[&db]));
+        place.netsplit("sweep s.toml --seeds 0..1 --search-states 0 --no-shrink")
+    };
+
+    expect(sweep(&load(80, "exit 1"), "test $(wc -l < rows) = 5"), 0, "db passes its final check");
+    expect(place.netsplit("run s.toml"), 0, "4 ok, 0 failed");
+    expect(sweep(&load(80, "sleep 999"), "test $(wc -l < rows) = 1"), 0, "db passes its final check");
+    expect(sweep(&load(81, ""), "true"), 3, "no request of the load on db-load succeeds");
+    expect(sweep("load = 'missing'\n", "true"), 2, "cannot run the load on db-load");
+    expect(sweep("load = ' '\n", "true"), 2, "s.toml:4: load: the command is empty");
+}
+
+#[test]
+fn a_final_check_waits_for_health_and_is_retried() {
+    let Some(place) = Place::new("final-check") else { return };
+    let run = |script, check| {
+        place.run(&scenario(&[&shell("db", script, PROBED), &format!("final_check = '{check}'\n"), KILL]))
+    };
+    let slow = "rm -f up; sleep 20; : > up; sleep 40; : > drained; sleep 999";
+
+    expect(
+        run(slow, "test -e up || : > early; test ! -e early -a -e drained"),
+        0,
+        "holds     eventually: db passes",
+    );
+    expect(run(slow, "echo row $((3 + 4)); echo is lost; exit 4"), 1, "status 4: row 7 / is lost");
+    expect(run(slow, "missing"), 2, "cannot run the final check on db");
+    expect(run(slow, "sleep 999"), 1, "has not ended within");
+    expect(run("rm up || : > up; sleep 999", "true"), 3, "it has not run: db has not passed");
+}
+
+#[test]
+fn a_run_waits_for_a_test_to_end() {
+    let Some(place) = Place::new("ends") else { return };
+    let run = |script| place.run(&scenario(&[&shell("test", script, "ends = true")]));
+    expect(run("sleep 30"), 0, "holds     eventually: test ends");
+    expect(run("sleep 30; exit 4"), 1, "test ended with status 4");
+    expect(run("sleep 999"), 3, "test still runs");
+}
+
+#[test]
+fn the_nemesis_skips_jobs_and_can_spare_the_start_up() {
+    let Some(place) = Place::new("jobs") else { return };
+    let job = shell("job", "mkdir once && sync && sleep 5", "");
+    let db = shell("db", "sleep 999", "after = { job = \"exited\" }");
+    place.write("s.toml", &scenario(&[&job, &db, "[nemesis]\n"]));
+    for seed in 0..2 {
+        expect(place.netsplit(&format!("run s.toml --no-shrink --seed {seed}")), 0, "holds");
+    }
+
+    // Only the last of eight seeds strikes the start-up.
+    let db = shell("db", "test -e up || { mkdir once || exit 1; }; sleep 5; : > up; sleep 999", PROBED);
+    place.write("s.toml", &scenario(&[&db, "[nemesis]\nkinds = [\"kills\"]\nevery = \"1s\"\n"]));
+    expect(place.netsplit("run s.toml --no-shrink --seed 7"), 1, "db ended with status 1");
+    expect(place.netsplit("run s.toml --no-shrink --seed 7 --set nemesis.start_up=false"), 0, "holds");
+}
