@@ -1,7 +1,6 @@
 //! Resolves the paths of a program in the simulator, which saves a stop. No path leads out of the node's root.
 
 use super::Call;
-use super::permissions::Ids;
 use crate::container::system::HIDDEN_SETTINGS;
 use crate::disk::Entry;
 use crate::errno::{EACCES, ELOOP, ENOENT, ENOTDIR, EXDEV, Result, ensure};
@@ -133,7 +132,7 @@ impl Call<'_> {
         if let Some(real) = real
             && let Some(searched) =
                 if self.is_restricted() { searched(start, path) } else { Some(Vec::new()) }
-            && searched.iter().all(|directory| self.mode_grants(directory, libc::X_OK, Ids::Effective))
+            && searched.iter().all(|directory| self.mode_grants_search(directory))
         {
             return Ok(Found::Real(real));
         }

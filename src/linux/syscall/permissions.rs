@@ -26,7 +26,7 @@ impl Call<'_> {
     }
 
     /// Returns whether the mode of a file grants `wanted`, which has `R_OK`, `W_OK` and `X_OK`.
-    pub(super) fn mode_grants(&mut self, stat: &libc::stat, wanted: i32, ids: Ids) -> bool {
+    fn mode_grants(&mut self, stat: &libc::stat, wanted: i32, ids: Ids) -> bool {
         let Some(ownership) = self.kernel.disk.ownership(stat) else { return true };
         let process = self.kernel.process(self.pid);
         let [uid, gid] = match ids {
@@ -42,6 +42,10 @@ impl Call<'_> {
             _ => mode,
         };
         uid == 0 || wanted as u32 & !granted == 0
+    }
+
+    pub(super) fn mode_grants_search(&mut self, directory: &libc::stat) -> bool {
+        self.mode_grants(directory, X_OK, Ids::Effective)
     }
 
     /// Returns whether each user has the rights of the file's owner.
