@@ -20,14 +20,13 @@ fn collect(service: &Service<'_>, config: &dyn Fn(&str) -> Value, takers: &[&str
     }
 
     for entry in service.all::<Vec<String>>("volumes_from")? {
-        let (name, mode) = split(&entry);
+        let name = lender(&entry);
         ensure!(
             service.project["services"][name].is_object(),
             "volumes_from: {entry} is not a service of this file"
         );
         let taken = collect(&service.other(name), config, &[takers, &[service.name]].concat())?;
-        for mut volume in taken.into_iter().filter(|volume| volume.is_object() && volume["type"] != "tmpfs") {
-            volume["read_only"] = (volume["read_only"] == true || mode == "ro").into();
+        for volume in taken.into_iter().filter(|volume| volume["type"] != "tmpfs") {
             replace(&mut all, volume);
         }
     }
@@ -48,10 +47,10 @@ fn replace(all: &mut Vec<Value>, volume: Value) {
 fn lends(service: &Service<'_>) -> bool {
     let services = service.project["services"].as_object().into_iter().flat_map(|all| all.values());
     let entries = services.filter_map(|other| other["volumes_from"].as_array()).flatten();
-    entries.filter_map(Value::as_str).any(|entry| split(entry).0 == service.name)
+    entries.filter_map(Value::as_str).any(|entry| lender(entry) == service.name)
 }
 
-/// Returns the service and the mode of an entry.
-fn split(entry: &str) -> (&str, &str) {
-    entry.split_once(':').unwrap_or((entry, "rw"))
+/// Returns the service of an entry. Compose drops the mode of `app:ro` before it creates the container.
+fn lender(entry: &str) -> &str {
+    entry.split_once(':').map_or(entry, |(name, _)| name)
 }

@@ -17,7 +17,7 @@ use std::ptr::null;
 /// The directory of the tmpfs that becomes `/`. The simulator keeps files of its own beside it.
 pub(crate) const ROOT: &CStr = c"root";
 
-/// Another directory of the tmpfs. The mounts are put together there, so that they cover none of their sources in [`ROOT`].
+/// The disk's directory of deleted files. The mounts are put together on top of it, where they cover no source in [`ROOT`].
 const STAGE: &CStr = c"kept";
 
 /// The uid and the gid of all programs. Some servers refuse to run as root.
