@@ -56,7 +56,7 @@ struct Arguments {
 
 const AFTER_HELP: &str = "\
 Commands take a model (paxos, raft, queue), a subject (2pc, cap), a scenario or a failure file.
-A run that violates a check saves a failure file, as `netsplit sweep zoo/paxos_small_quorum` does.
+A run that violates a check saves a failure file, as `netsplit run zoo/paxos_ignores_accepted` does.
 
 Examples:
   netsplit run paxos --loss 10% --delay 10ms --fault 'crash acceptor-0 at 1s for 2s'

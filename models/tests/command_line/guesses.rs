@@ -342,11 +342,11 @@ fn suggestion(directory: &Path, typed: &str) -> String {
 #[test]
 fn a_guessed_failure_file_leads_to_one_that_exists() {
     let directory = empty_folder("guessed-failure");
-    let sweep = suggestion(&directory, "replay failure.json");
-    expect(&directory, &format!("{sweep} --fail-fast --no-shrink --search-states 0"), 1);
+    let run = suggestion(&directory, "replay failure.json");
+    expect(&directory, &format!("{run} --no-shrink"), 1);
 
     let replay = suggestion(&directory, "replay out/failure.json --trace");
-    assert!(replay.contains("paxos_small_quorum") && replay.ends_with("--trace run.svg"), "{replay}");
+    assert!(replay.contains("netsplit-failures") && replay.ends_with("--trace run.svg"), "{replay}");
     expect(&directory, &replay, 0);
 }
 

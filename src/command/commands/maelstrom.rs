@@ -173,7 +173,8 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
         say_logs(&runner, &Trial::of(*failing.map_or(first, |(seed, _)| seed)))?;
     }
     let about = if first == last { format!("seed {first}") } else { format!("seeds {first}..{}", last + 1) };
-    say_heading(&runner.scenario, &format!("{} nodes", options.node_count), &about);
+    let nodes = if options.node_count == 1 { "node" } else { "nodes" };
+    say_heading(&runner.scenario, &format!("{} {nodes}", options.node_count), &about);
     let mut operations = Operations::default();
     runs.values().for_each(|run| operations.add(Operations::of(&run.metrics)));
     say_under("operations", [operations.to_string()]);

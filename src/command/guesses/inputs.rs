@@ -1,7 +1,7 @@
 //! Replaces an input of the wrong kind: a program in place of a scenario, or a failure file whose name is a guess.
 
-use super::is_among;
 use super::line::{Argument, Line};
+use super::{flags, is_among};
 use crate::results::failure::DIRECTORY;
 use netsplit_scenario::failure::file::is_failure;
 use std::io::Read;
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 const INTERPRETERS: [(&str, &str); 5] =
     [("py", "python3"), ("js", "node"), ("rb", "ruby"), ("sh", "sh"), ("jar", "java -jar")];
 /// A built-in scenario that fails at once.
-const KNOWN_BUG: &str = "zoo/paxos_small_quorum";
+const KNOWN_BUG: &str = "zoo/paxos_ignores_accepted";
 
 /// Returns the command and the arguments to correct in place of the typed ones.
 pub(super) fn replace<'a>(line: &Line<'a>, typed: &[Argument]) -> Option<(Line<'a>, Vec<Argument>)> {
@@ -76,7 +76,7 @@ fn failure(line: &mut Line<'_>, typed: &mut Vec<Argument>) -> Option<String> {
         failures.max_by_key(|file| (file.metadata().and_then(|it| it.modified()).ok(), file.clone()))
     };
     let Some(found) = path.ancestors().chain([Path::new(DIRECTORY)]).find_map(latest) else {
-        (line.command, *typed) = ("sweep".into(), vec![Argument::Word(KNOWN_BUG.into())]);
+        (line.command, *typed) = ("run".into(), vec![Argument::Word(KNOWN_BUG.into())]);
         return Some(
             "only a run that violates a check saves a failure file; this scenario has a known bug".into(),
         );
@@ -89,6 +89,9 @@ fn submission(line: &mut Line<'_>, typed: &mut Vec<Argument>) -> Option<String> 
     let (index, path) = input(typed)?;
     if path.is_file() && is_program(path.to_str()?) {
         (line.command, typed[index]) = ("maelstrom test".into(), Argument::flag("bin", path.to_str()?));
+        if typed.iter().all(|it| it.name() != "workload") {
+            typed.extend(flags::as_choice(line, path.file_stem()?.to_str()?).map(|guess| guess.argument));
+        }
         return Some(
             "`grade` takes a directory like those of `netsplit course new`; this tests a single file".into(),
         );

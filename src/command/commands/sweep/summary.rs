@@ -284,7 +284,13 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     let seeds =
         if sweep.plan.is_endless() { format!("seeds from {from}") } else { format!("seeds {from}..{to}") };
-    say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds);
+    let mut names = Vec::from_iter(rows.iter().map(|row| row.runner.scenario.name.as_str()));
+    names.dedup();
+    match names[..] {
+        [_] => say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds),
+        // Each scenario has its own duration and description.
+        _ => say(&format!("{}  ({seeds}, engine {})\n", names.join(", "), netsplit::ENGINE)),
+    }
 
     let mut told: Vec<&Failure> = Vec::new();
     for row in rows.iter().filter(|row| is_verbose || row.values.is_empty()) {
