@@ -1,5 +1,7 @@
 FROM scratch
 COPY root /
+# As the packages do when they are installed.
+RUN python3 -m compileall -q --invalidation-mode unchecked-hash /usr/lib/python3*
 COPY shop.py /app/
 USER app
 WORKDIR /app
