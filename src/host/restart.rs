@@ -49,7 +49,7 @@ pub(crate) struct Supervisor {
     /// Whether the program has exited for good.
     pub(crate) is_finished: bool,
     /// For how long the program had run at its last exit.
-    pub(crate) last_life: Duration,
+    pub(crate) last_life: Option<Duration>,
     /// The true times of the failures in a row that were followed by a restart, and the description of the last one.
     pub(crate) failures: Vec<Time>,
     pub(crate) last_failure: String,
@@ -61,7 +61,7 @@ impl Supervisor {
     }
 
     pub(crate) fn exited(&mut self, status: i32, now: Time) {
-        self.last_life = now.since(self.started);
+        self.last_life = Some(now.since(self.started));
         self.is_finished = match self.policy {
             None => return,
             Some(Restart::No) => true,

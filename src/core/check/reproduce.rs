@@ -7,6 +7,8 @@ use crate::base::time::{Time, seconds};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
+use crate::simulation::Engine;
+use std::sync::OnceLock;
 
 impl Experiment<'_> {
     /// Returns the parameters of a run that is to violate `violated` again. If the property must always hold, the run ends
@@ -31,12 +33,24 @@ impl Experiment<'_> {
         violated: &Checked,
         listens: bool,
     ) -> (Option<Failure>, Heard) {
+        self.repeat_and_inspect(trial, violated, listens, &|_| {})
+    }
+
+    /// Like [`repeat_trial`](Self::repeat_trial), and shows the end of the run to `inspect`.
+    fn repeat_and_inspect(
+        &self,
+        trial: &Trial<'_>,
+        violated: &Checked,
+        listens: bool,
+        inspect: &dyn Fn(&Engine),
+    ) -> (Option<Failure>, Heard) {
         let mut listener = None;
         let run = self.run_with_ids(trial, &mut |sim| {
             sim.detach_all();
             listener = listens.then(|| sim.observe(Listener::default()));
         });
         let Ok((sim, checks)) = run else { return Default::default() };
+        inspect(&sim);
         let same = checks.iter().find(|check| check.name == violated.name && !check.holds());
         let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
         (same.map(Failure::of), heard)
@@ -65,9 +79,19 @@ impl Experiment<'_> {
         shrinking: &Shrinking<'_>,
     ) -> Option<Shrunk> {
         let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
+
+        // A fault that moves into a spared start-up may cause another failure. The first run, of the whole case, shows when that ends.
+        let (first, earliest) = (first_fault(case), OnceLock::new());
+        let inspect = |sim: &Engine| {
+            let ready = sim.world().ready_at().filter(|ready| sim.spares_start_up() && *ready <= first);
+            earliest.get_or_init(|| ready.unwrap_or(Time::ZERO));
+        };
         let run = |case: &Case, listens: bool| {
+            if earliest.get().is_some_and(|earliest| first_fault(case) < *earliest) {
+                return Default::default();
+            }
             let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
-            let (failure, heard) = self.repeat_trial(&trial, violated, listens);
+            let (failure, heard) = self.repeat_and_inspect(&trial, violated, listens, &inspect);
             (failure.filter(|_| !is_cancelled()), heard)
         };
 
@@ -95,4 +119,8 @@ impl Experiment<'_> {
         let named = self.named_failure(&trial, violated).filter(|_| !is_cancelled());
         Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
     }
+}
+
+fn first_fault(case: &Case) -> Time {
+    case.faults.iter().map(|spell| spell.at).min().unwrap_or(Time::MAX)
 }

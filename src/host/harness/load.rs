@@ -6,7 +6,7 @@ use netsplit::time::Time;
 use std::time::Duration;
 
 /// The time from the end of the command to its next start. Computing takes no simulated time, so this bounds the cost of a run.
-const PAUSE: Duration = Duration::from_millis(100);
+const PAUSE: Duration = Duration::from_millis(500);
 /// The time for which a load outlives the measured part of a run, so that the kill fails no request that counts.
 const GRACE: Duration = Duration::from_secs(1);
 

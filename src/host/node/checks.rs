@@ -44,10 +44,10 @@ fn no_program_fails_with(advice: &'static str) -> Property<'static> {
 /// Fails if no program has run for a second, as when each prints its usage.
 pub fn some_program_runs(world: &World) -> Result<(), String> {
     let has_run = |host: &Host| {
-        let is_first_life = host.machine.is_some() && host.supervisor.last_life.is_zero();
+        let is_first_life = host.machine.is_some() && host.supervisor.last_life.is_none();
         let is_lasting =
             host.seen.ended.is_none() && host.restarted().is_some_and(|at| world.now() >= at + seconds(1));
-        is_first_life || is_lasting || host.supervisor.last_life >= seconds(1)
+        is_first_life || is_lasting || host.supervisor.last_life >= Some(seconds(1))
     };
     let has_any = world.each::<Host>().any(has_run);
     has_any.then_some(()).ok_or_else(|| "all programs exit at once; --logs shows what they print".to_string())

@@ -130,7 +130,7 @@ impl Host {
         }
 
         // A loop can be slow, so a program that has failed without a fault must get further than it did then.
-        let needed = if count > 0 { self.supervisor.last_life + STABLE } else { STABLE };
+        let needed = STABLE + self.supervisor.last_life.filter(|_| count > 0).unwrap_or_default();
         let is_stable = self.seen.ended.is_none() && world.now() >= self.restarted().unwrap_or(last) + needed;
         if is_stable { Ok(()) } else { Err(Unmet::Pending) }
     }

@@ -154,7 +154,9 @@ pub(super) fn attached(
     directory: &Path,
 ) -> String {
     let copied: Vec<String> = nodes.values().flat_map(|node| copied(&node.volumes, directory)).collect();
-    let named: Vec<String> = nodes.values().flat_map(NodeEntry::named_paths).collect();
+    // An attached file would no longer be executable.
+    let is_data = |name: &String| permissions(&directory.join(name)).is_none_or(|mode| mode & 0o100 == 0);
+    let named: Vec<String> = nodes.values().flat_map(NodeEntry::named_paths).filter(is_data).collect();
     let commands = nodes.values().filter(|node| node.image.is_none()).flat_map(|node| &node.command);
     let commands = commands.chain(&named);
     let mut names: Vec<&String> =

@@ -1,7 +1,9 @@
 //! The verdicts for which a run goes on: health, crash loops, and the keys `load`, `final_check` and `ends`.
 
+use super::images::{self, compose};
 use super::recovery::{scenario, shell};
 use super::{Place, expect};
+use serde_json::json;
 
 const KILL: &str = "[[faults]]\nat = \"1s\"\nfor = \"1s\"\nkill = \"db\"\n";
 const PROBED: &str =
@@ -13,7 +15,9 @@ const SERVER: &str = r#"exec perl -MSocket -e 'socket L, AF_INET, SOCK_STREAM, 0
     while (accept C, L) { <C>; open F, ">>rows"; print F "row\n"; close F; print C "done\n"; close C }'"#;
 
 fn load(port: u16, rest: &str) -> String {
-    format!("load = ['bash', '-c', 'sleep 2; exec 3<>/dev/tcp/db/{port}; echo add >&3; read <&3; {rest}']\n")
+    format!(
+        "load = ['bash', '-c', 'sleep 1.7; exec 3<>/dev/tcp/db/{port}; echo add >&3; read <&3; {rest}']\n"
+    )
 }
 
 #[test]
@@ -101,4 +105,33 @@ fn the_nemesis_skips_jobs_and_can_spare_the_start_up() {
     place.write("s.toml", &scenario(&[&db, "[nemesis]\nkinds = [\"kills\"]\nevery = \"1s\"\n"]));
     expect(place.netsplit("run s.toml --no-shrink --seed 7"), 1, "db ended with status 1");
     expect(place.netsplit("run s.toml --no-shrink --seed 7 --set nemesis.start_up=false"), 0, "holds");
+}
+
+#[test]
+fn neither_the_shrinker_nor_the_search_strikes_a_spared_start_up() {
+    let Some(place) = Place::new("spared-start-up") else { return };
+    let sweep = |script| {
+        let db =
+            shell("db", &format!("{script}; sleep 30; : > up; echo up; sleep 999"), "ready.prints = \"up\"");
+        let nemesis = "[nemesis]\nstart_up = false\nkinds = [\"kills\", \"slow_links\"]\nevery = \"2s\"";
+        place.write("s.toml", &scenario(&["allow = [\"inert_faults\"]\n", &db, nemesis]));
+        place.netsplit("sweep s.toml --seeds 0..3")
+    };
+    expect(sweep("mkdir once || exit 1"), 1, "kill db at 3");
+    expect(sweep("test -e up || mkdir once || exit 1"), 0, "holds");
+}
+
+#[test]
+fn a_compose_file_needs_a_service_that_runs_and_waits_for_its_test() {
+    let Some(place) = images::place("compose-verdicts") else { return };
+    let sweep = |script, rest: &str| {
+        compose(&place, &[("web", script, json!({}))]);
+        place.write("s.toml", &format!("compose = \"c.json\"\nfaults = []\n{rest}"));
+        place.netsplit("sweep s.toml --images images --seeds 0..1 --no-shrink")
+    };
+    expect(sweep("echo usage", ""), 3, "all programs exit at once");
+    expect(sweep("sleep 30; exit 4", "nodes.web.client = true"), 1, "web ended with status 4");
+
+    let tester = "nodes.tester = { image = 'tiny', load = ': > seen', final_check = 'test ! -e seen' }";
+    expect(sweep("sleep 999", tester), 1, "the command on tester failed");
 }

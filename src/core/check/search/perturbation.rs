@@ -81,6 +81,11 @@ impl<'e> Spread<'e> {
         let allowed = AllowedFaults::new(nemesis, nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
+        // These faults and delays count from time zero, so they would hit the start-up.
+        if sim.spares_start_up() && sim.world().ready_at().is_none() {
+            return None;
+        }
+
         // A link does not change its delay more than a few hundred times.
         let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
         let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
