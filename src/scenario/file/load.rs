@@ -1,43 +1,15 @@
 //! The keys `load` and `final_check` of a node, and the clients in which they run.
 
 use super::Scenario;
+use super::command_line::CommandLine;
 use super::nodes::NodeEntry;
 use super::volumes::{Mount, Origin};
 use anyhow::Result;
-use serde::Deserialize;
 use std::path::{Component, Path};
 use toml::Spanned;
 
 /// The program of a node that only runs commands. A node ends with its first process, whose stdin never ends.
 const IDLE: [&str; 3] = ["sh", "-c", "while :; do read line; done"];
-
-/// A command that starts in a running node.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a command: a line for the shell in quotes, or a list of words")]
-#[non_exhaustive]
-pub enum CommandLine {
-    Shell(String),
-    Words(Vec<String>),
-}
-
-impl CommandLine {
-    /// Returns the program and its arguments.
-    pub fn words(&self) -> Vec<String> {
-        match self {
-            CommandLine::Shell(line) => vec!["sh".into(), "-c".into(), line.clone()],
-            CommandLine::Words(words) => words.clone(),
-        }
-    }
-
-    /// Returns the words that the user wrote. It only approximates the grammar of the shell.
-    fn tokens(&self) -> Vec<&str> {
-        let is_separator = |c: char| c.is_whitespace() || "\"'`();&|<".contains(c);
-        match self {
-            CommandLine::Shell(line) => line.split(is_separator).collect(),
-            CommandLine::Words(words) => words.iter().map(String::as_str).collect(),
-        }
-    }
-}
 
 impl NodeEntry {
     /// Returns the words of `load` and `final_check` that may name files beside the scenario. An image brings its own files.

@@ -1,5 +1,6 @@
 //! Scenario files: a model, its environment and its faults, as TOML.
 
+pub mod command_line;
 mod content;
 pub mod dotenv;
 mod entries;
@@ -12,7 +13,7 @@ pub mod file_fault;
 pub mod grade;
 mod input;
 mod keys;
-pub mod load;
+mod load;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;

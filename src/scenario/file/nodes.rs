@@ -1,8 +1,8 @@
 //! The sections `nodes` and `files`: unchanged programs instead of a model.
 
 use super::Scenario;
+use super::command_line::CommandLine;
 use super::keys::{one_or_more, section, variables};
-use super::load::CommandLine;
 use super::readiness::{Awaited, Progress, ReadyEntry, awaited};
 use super::secrets::Secret;
 use super::volumes::{Mount, check_target, copied};
