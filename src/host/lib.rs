@@ -57,7 +57,7 @@ pub use names::{AddressBook, Identity, address};
 pub use netsplit_linux::internal::cancel;
 pub use node::{Host, Line, Runs};
 #[doc(hidden)]
-pub use node::{checks, last_lines, no_dependency_fails, recovery};
+pub use node::{checks, last_lines, no_dependency_fails, recovery, test_commands};
 pub use notes::DISCARDED;
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;

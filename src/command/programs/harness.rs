@@ -6,6 +6,7 @@ use netsplit::property::Property;
 use netsplit::simulation::Simulation;
 use netsplit_host::harness::{Harness, TestCommands};
 use netsplit_host::recovery::PATIENCE;
+use netsplit_host::test_commands::test_commands_end;
 use netsplit_host::{Host, Packet, checks};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::nodes::NodeEntry;
@@ -98,7 +99,7 @@ pub(super) fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
     }
     let mut properties = vec![checks::no_assertion_fails()];
     if nodes().any(|node| node.test_commands.is_some()) {
-        properties.extend([checks::no_test_command_fails(), checks::test_commands_end()]);
+        properties.extend([checks::no_test_command_fails(), test_commands_end()]);
     }
     for name in scenario.content.checks.iter().flatten().map(|name| name.get_ref()) {
         properties.extend(name.strip_prefix("assertion ").map(checks::assertion));

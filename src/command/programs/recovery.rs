@@ -6,8 +6,9 @@ use netsplit::property::Property;
 use netsplit::property::ending::{Quiet, Unmet};
 use netsplit::time::Time;
 use netsplit::world::World;
+use netsplit_host::Restart;
 use netsplit_host::recovery::{self, all_ready_since, deadline, hosts_of, wait_until};
-use netsplit_host::{Restart, checks};
+use netsplit_host::test_commands::passes_final_check;
 use netsplit_scenario::file::nodes::NodeEntry;
 use netsplit_scenario::file::readiness::Progress;
 use std::collections::BTreeMap;
@@ -27,7 +28,7 @@ pub(super) fn properties(nodes: &[(&str, &NodeEntry)]) -> Vec<Property<'static>>
     for (role, node) in nodes {
         properties.extend(recovers(role, node));
         properties.extend((node.ends == Some(true)).then(|| recovery::ends(role)));
-        properties.extend(node.final_check.as_ref().map(|_| checks::passes_final_check(role)));
+        properties.extend(node.final_check.as_ref().map(|_| passes_final_check(role)));
     }
     properties
 }

@@ -1,39 +1,19 @@
 //! The checks of programs that Rust tests and scenario files share.
 
-pub use super::test_commands::{passes_final_check, test_commands_end};
-
 use super::Host;
-use super::recovery::no_crash_loop;
 use crate::harness::{Harness, Selection};
-use crate::restart::Restart;
 use netsplit::check::assertions::{Assertions, CHECK, Seeds};
 use netsplit::node::NodeId;
 use netsplit::property::{Property, When};
 use netsplit::time::seconds;
 use netsplit::world::World;
 
-/// Returns the checks that a sweep in Rust has without being asked.
-pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
-    let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
-    let mut checks = vec![no_program_fails_with(advice)];
-    let may_loop = |host: &Host| !host.may_fail && host.supervisor.policy.is_some_and(|it| it != Restart::No);
-    checks.extend(world.each::<Host>().any(may_loop).then(|| no_crash_loop().allow_inconclusive()));
-    checks.extend(harness(world).map(|_| no_assertion_fails()));
-    checks.extend(has_test_commands(world).then(no_test_command_fails));
-    checks.extend(has_test_commands(world).then(test_commands_end));
-
-    for (node, host) in hosts(world) {
-        checks.extend(host.expected_status.map(|status| ends_with_status(world.name(node), status)));
-    }
-    checks
-}
-
 /// Returns the check that no program ends with an unexpected status, unless its policy restarts it.
 pub fn no_program_fails() -> Property<'static> {
     no_program_fails_with("")
 }
 
-fn no_program_fails_with(advice: &'static str) -> Property<'static> {
+pub(super) fn no_program_fails_with(advice: &'static str) -> Property<'static> {
     Property::blaming(When::Always, "no program fails", (), move |(), world| {
         let failed = hosts(world).find(|(_, host)| host.has_failed() && host.supervisor.due.is_none());
         let Some((node, host)) = failed else { return Ok(()) };
@@ -121,10 +101,6 @@ pub(super) fn hosts(world: &World) -> impl Iterator<Item = (NodeId, &Host)> {
     world.ids().filter_map(|node| Some((node, world.get::<Host>(node)?)))
 }
 
-fn harness(world: &World) -> Option<&Harness> {
+pub(super) fn harness(world: &World) -> Option<&Harness> {
     world.each::<Host>().find_map(Host::harness)
-}
-
-fn has_test_commands(world: &World) -> bool {
-    world.each::<Host>().any(Host::has_test_commands)
 }

@@ -4,12 +4,14 @@ mod account;
 mod buffered;
 #[doc(hidden)]
 pub mod checks;
+mod defaults;
 mod health;
 mod options;
 #[doc(hidden)]
 pub mod recovery;
 mod seen;
-mod test_commands;
+#[doc(hidden)]
+pub mod test_commands;
 mod turn;
 mod write_back;
 
@@ -311,7 +313,7 @@ impl Process for Host {
 
     fn style() -> Style {
         Style::Program(&Programs {
-            checks: checks::defaults,
+            checks: defaults::checks,
             assertions: checks::assertions,
             not_checked: buffered::remaining,
             observer: account::observer,

@@ -1,0 +1,30 @@
+//! The checks that a sweep in Rust has without being asked.
+
+use super::Host;
+use super::checks::{
+    ends_with_status, harness, hosts, no_assertion_fails, no_program_fails_with, no_test_command_fails,
+};
+use super::recovery::no_crash_loop;
+use super::test_commands::test_commands_end;
+use crate::restart::Restart;
+use netsplit::property::Property;
+use netsplit::world::World;
+
+pub(super) fn checks(world: &World) -> Vec<Property<'static>> {
+    let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
+    let mut checks = vec![no_program_fails_with(advice)];
+    let may_loop = |host: &Host| !host.may_fail && host.supervisor.policy.is_some_and(|it| it != Restart::No);
+    checks.extend(world.each::<Host>().any(may_loop).then(|| no_crash_loop().allow_inconclusive()));
+    checks.extend(harness(world).map(|_| no_assertion_fails()));
+    checks.extend(has_test_commands(world).then(no_test_command_fails));
+    checks.extend(has_test_commands(world).then(test_commands_end));
+
+    for (node, host) in hosts(world) {
+        checks.extend(host.expected_status.map(|status| ends_with_status(world.name(node), status)));
+    }
+    checks
+}
+
+fn has_test_commands(world: &World) -> bool {
+    world.each::<Host>().any(Host::has_test_commands)
+}
