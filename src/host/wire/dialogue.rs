@@ -3,15 +3,13 @@
 //! An operation cannot be dated back, so one begins with the SYN, and the first request takes it over. A client that cannot connect thus
 //! has operations that fail at the right time, and the latency of `curl` includes its handshakes.
 
+use super::Id;
 use super::label::{Label, Topic};
 use super::transaction::{Open, Transaction};
 use netsplit::process::Mark;
 use netsplit::record::is_minor;
 use std::collections::VecDeque;
 use std::fmt;
-
-/// The number of a connection, and that of an operation in it.
-pub(crate) type Id = (u64, u64);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {

@@ -16,7 +16,7 @@ mod tests;
 mod text;
 mod transaction;
 
-pub(crate) use dialogue::{Derived, Id};
+pub(crate) use dialogue::Derived;
 pub(crate) use label::{Label, Topic};
 pub(crate) use text::describe;
 
@@ -28,6 +28,9 @@ use netsplit_linux::{Closed, Packet, Payload, Segment};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use stream::Stream;
+
+/// The number of a connection, and that of an operation in it.
+pub(crate) type Id = (u64, u64);
 
 /// The local and the remote address of a connection.
 type Key = (SocketAddr, SocketAddr);

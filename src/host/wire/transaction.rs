@@ -1,6 +1,6 @@
 //! A transaction, which is one operation from its first request to its last response.
 
-use super::dialogue::Id;
+use super::Id;
 
 /// A client that pauses this often in a transaction without writes only polls. Many drivers begin one unasked, and it never ends.
 const MAX_PAUSES: u8 = 3;
