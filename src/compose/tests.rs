@@ -117,7 +117,7 @@ fn a_health_check_overrides_that_of_the_image_key_by_key() {
         ready(json!({ "timeout": "1m0.5s", "interval": "0s" })),
         json!({
             "command": ["/bin/sh", "-c", "ping"], "interval": "5s", "timeout": "60.5s", "retries": 7,
-            "start_period": "0s", "start_interval": "5s", "strict": true,
+            "start_period": "0ms", "start_interval": "5s", "strict": true,
         })
     );
     assert_eq!(ready(json!({ "test": ["CMD", "a", "b"] }))["command"], json!(["a", "b"]));

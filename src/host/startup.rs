@@ -130,6 +130,8 @@ pub(crate) struct Readiness {
     pub(crate) startup: Startup,
     pub(crate) after: Vec<(NodeId, Stage)>,
     pub(crate) sign: Option<Ready>,
+    /// Whether a strict probe has found it unhealthy before it was ever ready.
+    pub(crate) was_late: bool,
     life: Life,
 }
 
@@ -261,6 +263,7 @@ impl Readiness {
                 Note::NoLongerReady(life.failure.clone()).record(ctx);
             } else if probe.is_strict {
                 Note::Unhealthy(life.failure.clone()).record(ctx);
+                self.was_late |= !self.startup.has_reached(ctx.id(), Stage::Ready);
             }
             self.change(Health::Unhealthy, ctx);
         }

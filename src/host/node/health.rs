@@ -41,6 +41,20 @@ pub fn no_dependency_fails() -> Property<'static> {
             .find_map(|(node, host)| Some((node, why_given_up(world, node, host)?)))
             .map_or(Ok(()), Err)
     })
+    .exercised_if(none_is_excused)
+}
+
+/// A dependency that is late on a slow machine may be so on any, so its run is no evidence for the check.
+fn none_is_excused(world: &World) -> Result<(), String> {
+    let is_awaited =
+        |node| hosts(world).any(|(_, other)| other.readiness.after.contains(&(node, Stage::Ready)));
+    let mut excused = hosts(world).filter(|(_, host)| host.readiness.was_late && host.program.call_time > 0);
+
+    // This is also asked at the start of the run, and the first reason is the one that is shown.
+    match world.ready_at().is_none() || excused.any(|(node, _)| is_awaited(node)) {
+        true => Err("a dependency was late while `call_time` slowed it, or the start-up did not end".into()),
+        false => Ok(()),
+    }
 }
 
 fn why_given_up(world: &World, node: NodeId, host: &Host) -> Option<String> {

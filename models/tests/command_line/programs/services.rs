@@ -26,9 +26,11 @@ fn an_unhealthy_dependency_fails_unless_it_has_an_excuse() {
     expect(start(&place, check.clone(), false, calm), 0, " 2.000000s web | starts");
     let paused = "seed = 7\nnemesis = { kinds = [\"pauses\"], start_up = true }";
     expect(start(&place, check.clone(), true, paused), 0, "web | starts");
-    expect(start(&place, check, true, "faults = []\nnodes.db.call_time = \"1us\""), 0, "web | starts");
+    expect(start(&place, check, true, "faults = []\nnodes.db.call_time = \"1us\""), 0, "slowed it");
     let patient = json!({ "retries": 1, "start_period": "3.5s", "start_interval": "1s" });
-    expect(start(&place, patient, true, calm), 0, " 3.500000s web | starts");
+    let result = start(&place, patient, true, calm);
+    expect(result.clone(), 0, "holds     always: no dependency fails");
+    expect(result, 0, " 3.500000s web | starts");
 }
 
 #[test]
