@@ -130,6 +130,7 @@ fn the_reports_are_what_their_commands_write() {
     let chosen = std::env::var("NETSPLIT_REGENERATE").ok();
     let regenerate = chosen.is_some();
     let is_chosen = |written: &Written| match chosen.as_deref() {
+        None if std::env::var("SKIPPED_REPORT").is_ok_and(|skipped| skipped == written.directory) => false,
         None => !(cfg!(debug_assertions) && ["sweep", "zoo"].contains(&&*written.arguments[0])),
         Some(part) => part == "1" || written.directory.contains(part),
     };
