@@ -346,6 +346,9 @@ impl Runner {
         let is_stopped =
             || !(observe.drain && is_whole) || trial.interrupted.is_some_and(|interrupted| interrupted());
         finished.metrics = sim.drain_unless(metrics, &is_stopped);
+        if self.model.runs_programs() {
+            finished.metrics.set_planned(ready..ready + self.scenario.content.duration);
+        }
         if observe.recording.is_some() {
             finished.metrics.set_leaders(finished.recording.leaders());
             finished.recording.set_metrics(finished.metrics.clone());

@@ -39,7 +39,8 @@ fn netsplit(directory: &Path, line: &str) -> Output {
 fn succeeds(directory: &Path, line: &str) -> String {
     let output = netsplit(directory, line);
     // On a slow machine, a sweep logs its progress. A merge into a sweep's directory has a note on the page there.
-    let is_expected = |said: &str| said.starts_with("netsplit: ") || said.contains("index.html keeps its figures");
+    let is_expected =
+        |said: &str| said.starts_with("netsplit: ") || said.contains("index.html keeps its figures");
     let is_quiet = String::from_utf8_lossy(&output.stderr).lines().all(is_expected);
     assert!(output.status.success() && is_quiet, "{line}: {output:?}");
     String::from_utf8(output.stdout).expect("text")

@@ -10,7 +10,7 @@ const WINDOWS: u64 = 60;
 
 pub(super) fn write(json: &mut Json, metrics: &Metrics) {
     let timeline = metrics.timeline(metrics.end());
-    let whole = timeline.measures(metrics.start()..timeline.end);
+    let whole = timeline.measures(metrics.interval(timeline.end));
     let window = timeline.end.as_nanoseconds().div_ceil(WINDOWS).max(1);
     let latency = |rank| percentile(&whole.latencies, rank).map(nanoseconds_of);
     json.object(&[

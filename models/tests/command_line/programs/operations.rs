@@ -82,6 +82,18 @@ fn figures_of_undecoded_traffic_are_estimates_wherever_they_appear() {
 }
 
 #[test]
+fn a_long_start_up_does_not_lower_the_rate() {
+    let Some(place) = Place::new("rates") else { return };
+    let script = "time.sleep(30); door = socket.create_server(('', 80))\nwhile True: door.accept()";
+    let server = node("server", script, "ready.port = 80");
+    let script = "for _ in range(4): time.sleep(0.1); socket.create_connection(('server', 80)).close()";
+    let client = node("client", script, "client = true\nafter = ['server']");
+
+    expect(place.run(&format!("duration = '2s'\n{server}{client}")), 0, "2.00 per second");
+    expect(place.netsplit("sweep s.toml --seeds 1 --search-states 0 --verbose"), 0, "2.00");
+}
+
+#[test]
 fn the_report_shows_a_request_that_is_half_done_and_its_retry() {
     let Some(place) = Place::new("interrupted") else { return };
     let serving = |work: &str| {

@@ -74,7 +74,20 @@ impl Metrics {
     /// Returns the measures from the end of the warm-up to the end of the run. Unless the run was
     /// [drained](crate::simulation::Engine::drain), they lack the operations that are still open.
     pub fn measures(&self) -> Measures {
-        self.measures_during(self.start()..self.end())
+        self.measures_during(self.interval(self.end()))
+    }
+
+    /// Leaves an idle start-up before `planned` out of the measures, and all that follows it.
+    #[doc(hidden)]
+    pub fn set_planned(&mut self, planned: Range<Time>) {
+        self.planned = Some(planned);
+    }
+
+    /// Returns the measured part of a run that lasts until `end`.
+    pub(crate) fn interval(&self, end: Time) -> Range<Time> {
+        let Some(planned) = &self.planned else { return self.start()..end };
+        let busy = self.operations.first().map_or(planned.start, |first| first.invoked.min(planned.start));
+        busy.max(self.start())..end.min(planned.end)
     }
 
     /// Returns the measures of an interval.

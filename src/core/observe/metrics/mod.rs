@@ -32,6 +32,7 @@ use crate::protocol::client::RequestId;
 use crate::protocol::process::{Mark, Outcome};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::ops::Range;
 use std::time::Duration;
 
 /// An operation of a client.
@@ -107,6 +108,8 @@ impl Outcomes {
 pub struct Metrics {
     deadline: Option<Duration>,
     warm_up: Duration,
+    /// The part of a run of programs between its start-up and the wait for its checks.
+    planned: Option<Range<Time>>,
     has_server_calls: bool,
     latency_label: Option<&'static str>,
     /// The time of the last record.

@@ -45,7 +45,7 @@ pub(super) struct Pooled {
 impl Pooled {
     /// Returns the sums of a run that lasts until `end`. Without a `window`, it leaves out those that only figures need.
     pub fn of_run(metrics: &Metrics, end: Time, window: Option<Duration>) -> Pooled {
-        let (start, timeline) = (metrics.start(), metrics.timeline(end));
+        let (start, timeline) = (metrics.interval(end).start, metrics.timeline(end));
         let mut faults = Vec::from_iter(metrics.bands().iter().map(|band| band.from));
         faults.dedup();
         let pool = |timeline: &Timeline, interval| Pool::of_run(timeline, interval, window, &faults);
@@ -65,7 +65,7 @@ impl Pooled {
         let mut pooled = Pooled {
             runs: 1,
             method: Method {
-                warm_up: start - Time::ZERO,
+                warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
                 types,
                 prices,
