@@ -119,7 +119,7 @@ fn rewrite(
                 bail!("{place}: {}", unknown("service", name, &services));
             }
             if defaults::is_idle(keys) && keys.contains_key("image") {
-                nodes.entry(name.clone()).or_default().insert("entrypoint".into(), Value::Array(Vec::new()));
+                nodes.entry(name.clone()).or_default().insert("entrypoint".into(), Value::from(vec![""]));
             }
             places.insert((name.as_str(), ""), place);
         }

@@ -73,10 +73,13 @@ impl<'s> Use<'s> {
         // A named volume that nobody writes still gets the files of only one image.
         let is_constant = self.real.is_some() && self.mount.is_read_only && inner.mount.is_read_only;
         let Some(below) = inner.within(self) else { return false };
-        let is_covered = self.role == inner.role
-            && self.node.count <= Some(1)
-            && Path::new(self.mount.target).join(below) == Path::new(inner.mount.target);
-        are_two && !is_constant && !is_covered
+
+        let is_one_node = self.role == inner.role && self.node.count <= Some(1);
+        let is_covered = Path::new(self.mount.target).join(below) == Path::new(inner.mount.target);
+        // A node that mounts its configuration from among its data must still lose unsynced data.
+        let is_part = below != Path::new("") && (self.mount.is_read_only || inner.mount.is_read_only);
+        let is_private = is_one_node && (is_covered || is_part);
+        are_two && !is_constant && !is_private
     }
 }
 
@@ -84,9 +87,14 @@ fn shared_mounts(scenario: &Scenario) -> Result<BTreeMap<String, Vec<SharedMount
     let mut uses = Vec::new();
     // A load must not spare the files of its server from crashes.
     for (role, node) in scenario.nodes().into_iter().filter(|(role, _)| !scenario.is_load_copy(role)) {
+        // The last entry for a target wins, as in the list that the trust boundary checks.
+        let mut mounts = Vec::<Mount<'_>>::new();
         for text in &node.volumes {
-            uses.extend(Use::new(role, node, Mount::parse(text)?, &scenario.directory));
+            let mount = Mount::parse(text)?;
+            mounts.retain(|earlier| Path::new(earlier.target) != Path::new(mount.target));
+            mounts.push(mount);
         }
+        uses.extend(mounts.into_iter().filter_map(|mount| Use::new(role, node, mount, &scenario.directory)));
     }
     // A directory comes before those inside it. Docker fills a volume when it creates a container, which Compose does in
     // the order of dependencies. Where that leaves a race, writers win here.

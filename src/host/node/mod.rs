@@ -187,6 +187,7 @@ impl Host {
             ctx.caveat(Caveat::Restarted, describe(status, &[]));
         } else {
             self.supervisor.failures.clear();
+            ctx.caveat(Caveat::Restarted, describe(status, &[]));
         }
     }
 

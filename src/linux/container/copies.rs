@@ -2,7 +2,7 @@
 
 use super::named;
 use crate::disk::{Content, Image, Kind};
-use crate::internal::Volumes;
+use crate::internal::{Program, Volumes};
 use crate::sys::fs::{memory_file, path_of};
 use crate::{EPOCH, RootFile, RootFs, RootKind, SECOND, limits};
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use std::fs::{self, File, Metadata};
 use std::io;
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 impl Volumes {
@@ -57,7 +57,13 @@ fn add(real: &Path, metadata: &Metadata, copy: &mut RootFs) -> io::Result<usize>
     Ok(index)
 }
 
-/// Copies a file or directory into a node without an image. `depth` counts the copied directories above it.
+/// Returns the targets of the volumes that stand for [`Program::copied`] in an image. Unlike bind mounts, they follow links.
+pub(super) fn targets(program: &Program) -> Vec<PathBuf> {
+    let Some(image) = &program.image else { return Vec::new() };
+    program.copied.iter().map(|name| image.working_directory.join(name)).collect()
+}
+
+/// Copies a file or directory, with the targets of links that leave it. `depth` counts the copied directories above it.
 pub(super) fn copy(from: &Path, to: &Path, depth: usize, image: &mut Image) -> io::Result<()> {
     let in_file = |error| named(from, &error);
     let link = fs::read_link(from).ok();

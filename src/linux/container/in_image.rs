@@ -20,7 +20,7 @@ impl Container {
             .extend(program.files.iter().map(|(name, content)| (directory.join(name), content.clone())));
         self.shown.extend(system::DEVICES.map(|device| (device.into(), Shown::File)));
         let mut image = self.first_image(settings)?;
-        self.add_mounts(program, settings, &mut image);
+        self.add_mounts(settings, &mut image);
         let mut variables = vec![("HOSTNAME", self.hosts.name())];
         for (name, value) in &program.environment {
             variables.retain(|(old, _)| old != name);
@@ -54,7 +54,7 @@ impl Container {
         })
     }
 
-    fn add_mounts(&mut self, program: &Program, settings: &InImage, image: &mut Image) {
+    fn add_mounts(&mut self, settings: &InImage, image: &mut Image) {
         for mount in &mut self.volumes.mounts {
             mount.target = image.canonical(&mount.target);
         }
@@ -63,11 +63,10 @@ impl Container {
         self.mounts.insert("/", FileSystem::Overlay, false);
         for volume in &settings.volumes {
             let target = image.canonical(&volume.target);
-            let is_copied_in = |name: &String| settings.working_directory.join(name) == volume.target;
             let file_system = match volume.source {
                 _ if target == Path::new("/") => FileSystem::Overlay,
                 // A program can replace the files of the key `files`, which it could not if they were mounts.
-                Source::Copy(..) if !volume.is_read_only && program.copied.iter().any(is_copied_in) => {
+                Source::Copy(..) if !volume.is_read_only && self.copied_volumes.contains(&volume.target) => {
                     loose.push(target);
                     continue;
                 }

@@ -38,6 +38,8 @@ pub(crate) struct Container {
     shown: BTreeMap<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.
     copied: Vec<(PathBuf, PathBuf)>,
+    /// In an image, the targets of the volumes that stand for such copies.
+    copied_volumes: Vec<PathBuf>,
     files: Vec<(PathBuf, Vec<u8>)>,
     /// The files that are shown with their installations.
     programs: Vec<PathBuf>,
@@ -63,6 +65,7 @@ impl Container {
             volumes: program.volumes.clone(),
             shown: BTreeMap::new(),
             copied: Vec::new(),
+            copied_volumes: copies::targets(program),
             programs: Vec::new(),
             private: program.private.clone(),
         };

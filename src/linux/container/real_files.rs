@@ -1,7 +1,7 @@
 //! Lists the real files that a node gets, for the trust boundary.
 
 use super::installation::{find_installed, installations};
-use super::{Container, system};
+use super::{Container, copies, system};
 use crate::Source;
 use crate::internal::{Hosts, Program, RealFiles};
 use std::collections::BTreeSet;
@@ -17,7 +17,10 @@ pub fn real_files(program: &Program) -> io::Result<RealFiles> {
     let mut files = RealFiles::default();
     if let Some(image) = &program.image {
         for volume in &image.volumes {
-            if let Source::Copy(real, _) = &volume.source {
+            let Source::Copy(real, _) = &volume.source else { continue };
+            if copies::targets(program).contains(&volume.target) {
+                add_copied(real, &mut files.others);
+            } else {
                 // The links below it are resolved in the node.
                 files.others.extend(real.canonicalize());
             }

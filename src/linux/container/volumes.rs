@@ -28,7 +28,16 @@ impl Container {
             Source::Copy(real, files) => {
                 let (first, owner) =
                     (image.find(at).expect("it was just created"), settings.user.effective());
-                if real.exists() {
+                // The volume of another node may have the same target, and its links have not passed the trust boundary.
+                let is_own = !self
+                    .volumes
+                    .mounts
+                    .iter()
+                    .flat_map(|it| &it.volume.fillers)
+                    .any(|(_, it)| it.target == volume.target);
+                if real.is_dir() && is_own && self.copied_volumes.contains(&volume.target) {
+                    super::copies::copy(real, at, 0, image)?;
+                } else if real.exists() {
                     image.graft(at, Original::copy(self.volumes.copy_of(real)?, owner));
                 }
                 for (path, permissions, content) in files {

@@ -28,7 +28,8 @@ impl NodeEntry {
     }
 
     fn has_program(&self) -> bool {
-        let has_entrypoint = self.entrypoint.as_ref().is_none_or(|words| !words.is_empty());
+        // An empty list keeps the command of the image, and an empty word discards it.
+        let has_entrypoint = self.entrypoint.as_ref().is_none_or(|words| words != &[""]);
         !self.command.is_empty() || self.image.is_some() && has_entrypoint
     }
 
@@ -48,6 +49,7 @@ impl NodeEntry {
             load: self.load.take(),
             image: self.image.clone(),
             user: self.user.clone(),
+            group_add: self.group_add.clone(),
             working_dir: self.working_dir.clone(),
             environment: self.environment.clone(),
             verbatim: self.verbatim,

@@ -55,7 +55,7 @@ fn each_way_out_of_the_project_needs_consent() {
         (scenario(&["cat", &format!("{private}/{{index}}.py")], "count = 2"), &private),
         (scenario(&["../private/key"], ""), &private),
         (in_image("volumes = ['../private:/p']"), &private),
-        (in_image("files = ['deep/link']"), &private),
+        (in_image("files = ['deep']"), &private),
         ("model = 'maelstrom'\nduration = '1s'\nparameters.command = ['cat', 'deep']".into(), &private),
     ] {
         let file = foreign(&project, &text);

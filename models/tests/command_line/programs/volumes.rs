@@ -71,6 +71,24 @@ fn links_in_copied_directories_stay_links() {
     let script = "cd below; test -L inner -a -L up && if [ -e out ]; then echo copied; else echo dangles; fi";
     expect(run(&place, &[node("a", "'./below:/data/below'", script)]), 0, "dangles");
     expect(place.run(&shell(script, "files = ['below']")), 0, "node: copied");
+    expect(run(&place, &[node("a", "", script) + "files = ['below']"]), 0, "a: copied");
+}
+
+/// The trust boundary does not list it either.
+#[test]
+fn a_mount_that_a_later_one_replaces_is_not_shared() {
+    let Some(place) = place("replaced-mount") else { return };
+    place.write("below/file", "");
+    expect(run(&place, &[node("a", "'./below:/v', '/v/'", "echo /v/*") + "count = 2"]), 0, "a-1: /v/*");
+}
+
+#[test]
+fn a_read_only_mount_of_a_part_leaves_a_volume_private() {
+    let Some(place) = place("private-mount") else { return };
+    place.write("below/conf", "");
+    let writer = node("a", "'./below:/v', './below/conf:/conf:ro'", "echo row >> /v/log; sleep 99");
+    let (status, said) = run(&place, &[writer, fault("crash = 'a'")]);
+    assert!(status == 0 && !said.contains("shared volume"), "{said}");
 }
 
 #[test]
