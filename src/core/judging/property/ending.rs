@@ -1,25 +1,14 @@
 //! Properties of the state in which a run of programs ends. The run goes on while one of them is pending.
 
+pub use super::liveness::Quiet;
+
 use super::liveness::{Decision, Kind};
 use super::{Memory, Property, When};
 use crate::base::node::NodeId;
-use crate::base::time::{Duration, Time};
 use crate::judging::blame::blame;
 use crate::judging::inconclusive::Lack;
 use crate::protocol::process::Value;
 use crate::world::World;
-
-/// The part of a run that follows its faults.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct Quiet {
-    /// The last repair, or the end of the start-up if that is later.
-    pub since: Time,
-    /// The planned end of the run.
-    pub end: Time,
-    /// The limit that the user has set on waiting.
-    pub within: Option<Duration>,
-}
 
 /// The reason why a property does not hold in a state.
 #[derive(Debug)]
@@ -31,9 +20,6 @@ pub enum Unmet {
     Violated(NodeId, String),
     Inconclusive(Lack, String),
 }
-
-/// Returns `None` while the property is pending.
-pub(crate) type Decide<'a> = dyn Fn(&mut Memory, &World, Quiet) -> Option<Decision> + Send + Sync + 'a;
 
 impl<'a> Property<'a> {
     /// Creates a property that is evaluated from the planned end of a run on, and must hold at its actual end.

@@ -1,6 +1,5 @@
 //! The three kinds of liveness. They are decided in `check/overtime`.
 
-use super::ending::Decide;
 use super::{Answer, Memory, Property, When};
 use crate::base::time::{Duration, Time};
 use crate::judging::inconclusive::Inconclusive;
@@ -37,6 +36,21 @@ pub(crate) enum Kind<'a> {
     /// See [`Property::at_end`].
     AtEnd(Box<Decide<'a>>),
 }
+
+/// The part of a run that follows its faults.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Quiet {
+    /// The last repair, or the end of the start-up if that is later.
+    pub since: Time,
+    /// The planned end of the run.
+    pub end: Time,
+    /// The limit that the user has set on waiting.
+    pub within: Option<Duration>,
+}
+
+/// Returns `None` while the property is pending.
+pub(crate) type Decide<'a> = dyn Fn(&mut Memory, &World, Quiet) -> Option<Decision> + Send + Sync + 'a;
 
 pub(crate) type Count<'a> = dyn Fn(&World) -> u64 + Send + Sync + 'a;
 type Update<'a> = dyn Fn(&mut Memory, &World) + Send + Sync + 'a;

@@ -121,12 +121,12 @@ impl Account<'_> {
         entry
     }
 
-    /// Returns a later success of the same request. One that was sent before is routine, and says nothing.
+    /// Returns the next attempt of the same request. One that was sent before is routine, and says nothing.
     fn retry_of(&self, first: &Exchange) -> Option<&Exchange> {
         let all = self.events.exchanges.between(Time::ZERO, self.end);
         let mut same = all.filter(|it| (it.client, &it.request) == (first.client, &first.request));
         same.next().filter(|earliest| std::ptr::eq(*earliest, first))?;
-        same.find(|it| it.has_succeeded())
+        same.next()
     }
 
     fn exchange(&self, exchange: &Exchange) -> String {
