@@ -1,13 +1,16 @@
 //! Finds the processes that may hold output in a buffer of their own, where no check sees it.
 //!
-//! A runtime that buffers first asks whether stdout is a terminal: glibc with `fstat`, and musl, Perl and Ruby with `ioctl`.
+//! Before glibc buffers stdout, it calls `fstat` on it. Other runtimes use an `ioctl` that never stops the program.
 
 use super::Pid;
 use std::collections::BTreeMap;
+use std::path::Path;
 
+/// Programs that buffer without asking.
+const BUFFERED: [&str; 2] = ["perl", "ruby"];
 /// Programs that ask, but write each line at once. Python does so because nodes set `PYTHONUNBUFFERED`.
 const UNBUFFERED: [&str; 8] = ["python", "pypy", "node", "java", "php", "bash", "dash", "cat"];
-/// A process that has flushed this many lines is taken to flush all. One proves little: musl always flushes the first.
+/// A process that has flushed this many lines is taken to flush all. One proves little: it may only say that it is ready.
 const FLUSHES: u8 = 3;
 /// A shorter write does not come from a full buffer.
 const MIN_BUFFER: usize = 1_024;
@@ -17,11 +20,20 @@ const MIN_BUFFER: usize = 1_024;
 pub(crate) struct Buffers(BTreeMap<Pid, (String, u8)>);
 
 impl Buffers {
+    /// Notes that a process executes the program behind the link `exe`.
+    pub(crate) fn start(&mut self, pid: Pid, exe: &Path) {
+        self.release(pid);
+        let program = name(exe);
+        if is_among(&BUFFERED, &program) {
+            self.0.insert(pid, (program, 0));
+        }
+    }
+
     /// Notes that a process asks what its stdout is.
-    pub(crate) fn ask(&mut self, pid: Pid, program: &str) {
-        let unversioned = program.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
-        if !UNBUFFERED.contains(&unversioned) {
-            self.0.entry(pid).or_insert_with(|| (program.to_string(), 0));
+    pub(crate) fn ask(&mut self, pid: Pid, exe: &Path) {
+        let program = name(exe);
+        if !is_among(&UNBUFFERED, &program) {
+            self.0.entry(pid).or_insert((program, 0));
         }
     }
 
@@ -32,7 +44,7 @@ impl Buffers {
         }
     }
 
-    /// Notes that a process exits by itself, or executes another program.
+    /// Notes that a process exits by itself.
     pub(crate) fn release(&mut self, pid: Pid) {
         self.0.remove(&pid);
     }
@@ -40,4 +52,13 @@ impl Buffers {
     pub(crate) fn programs(&self) -> Vec<String> {
         self.0.values().filter(|(_, flushes)| *flushes < FLUSHES).map(|(name, _)| name.clone()).collect()
     }
+}
+
+fn name(exe: &Path) -> String {
+    exe.read_link().unwrap_or_default().file_name().unwrap_or_default().to_string_lossy().into()
+}
+
+/// Ignores a version, as in `python3.11`.
+fn is_among(programs: &[&str], name: &str) -> bool {
+    programs.contains(&name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.'))
 }

@@ -4,7 +4,6 @@ use super::args::Ptr;
 use super::{Call, Reply, address};
 use crate::arch::layout::{Pod, bytes};
 use crate::errno::{EINVAL, ENODEV, ENOTTY, EOPNOTSUPP, EPERM, Result, ensure};
-use crate::kernel::output::Stream;
 use crate::kernel::{Fd, FileId, Object};
 use crate::net::netlink::{Interface, interfaces};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -39,10 +38,7 @@ pub(super) fn ioctl(call: &mut Call<'_>, fd: Fd, request: u32, argument: u64) ->
             integer.write(call, &(if request == libc::FIONREAD { unread } else { unsent } as i32))
         }
         // All other requests of the type `T` are for terminals.
-        _ if request >> 8 & 0xff == u64::from(b'T') => {
-            asks_for_terminal(call, id);
-            Err(ENOTTY)
-        }
+        _ if request >> 8 & 0xff == u64::from(b'T') => Err(ENOTTY),
         libc::SIOCGIFCONF if call.kernel.object(id).is_socket() => list_interfaces(call, Ptr::new(argument)),
         libc::SIOCGIFNAME..=libc::SIOCGIFMAP if call.kernel.object(id).is_socket() => {
             describe_interface(call, request, Ptr::new(argument))
@@ -50,14 +46,6 @@ pub(super) fn ioctl(call: &mut Call<'_>, fd: Fd, request: u32, argument: u64) ->
         _ => Err(call.unsupported(format_args!("ioctl {request:#x}"), ENOTTY)),
     }
     .map(Reply::from)
-}
-
-/// Notes a call that tells whether a file is a terminal. If stdout is none, many programs buffer it.
-pub(super) fn asks_for_terminal(call: &mut Call<'_>, id: FileId) {
-    if let Object::Output(Stream::STDOUT) = call.kernel.object(id) {
-        let program = std::fs::read_link(call.real.proc("exe")).unwrap_or_default();
-        call.kernel.buffers.ask(call.pid, &program.file_name().unwrap_or_default().to_string_lossy());
-    }
 }
 
 /// Returns the bytes that wait to be read, and to be sent.

@@ -6,6 +6,7 @@ use super::{Call, Reply};
 use crate::arch::layout::Pod;
 use crate::disk::{FileSystem, MountPoint, Times};
 use crate::errno::{EINVAL, Result, ensure};
+use crate::kernel::output::Stream;
 use crate::kernel::{Fd, FileId, Object};
 use crate::sys::fs;
 use crate::{EPOCH, SECOND, limits};
@@ -48,7 +49,9 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
     (stat.st_dev, stat.st_nlink, stat.st_blksize) = (VIRTUAL, 1, BLOCK as libc::blksize_t);
     match found {
         Found::Simulated(id) => {
-            super::ioctl::asks_for_terminal(call, *id);
+            if let Object::Output(Stream::STDOUT) = call.kernel.object(*id) {
+                call.kernel.buffers.ask(call.pid, &call.real.proc("exe"));
+            }
             (stat.st_mode, stat.st_ino, _) = identify(call, *id);
         }
         Found::Real(real) => {

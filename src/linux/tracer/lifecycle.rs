@@ -62,7 +62,6 @@ impl Tracer {
         self.tracees.insert(pid, leader);
         kernel.add_thread(pid, pid);
         kernel.exec(pid);
-        kernel.buffers.release(pid);
         if let Err(error) = self.prepare_program(kernel, pid) {
             panic!("cannot give a new program the simulated clock: {error}");
         }
@@ -73,6 +72,7 @@ impl Tracer {
     pub(super) fn prepare_program(&mut self, kernel: &mut Kernel, pid: Pid) -> io::Result<()> {
         let real = self.tracees.real(pid)?;
         self.update_watch(kernel);
+        kernel.buffers.start(pid, &real.proc("exe"));
         self.stops.insert(pid, Stop::Fresh);
         self.tracees.step(real, 1)?;
         let registers = real.registers();

@@ -16,6 +16,7 @@ fn output_that_may_be_in_a_buffer_is_named() {
         |script: &str, faults: &str| place.run(&shell(script, &format!("never_prints = 'lost'\n{faults}")));
     let (buffering, note) = ("(echo lost; sleep 99) | sed s/a/b/", "sed may hold in a buffer");
     expect(run(buffering, ""), 0, note);
+    expect(run("perl -le 'print q(lost); sleep 99'", ""), 0, "perl may hold in a buffer");
     expect(run(&format!("mkdir once && {buffering}; true"), &fault("kill = 'node'")), 0, note);
 
     for script in ["echo a | sed s/a/b/; sleep 99", "(seq 5; sleep 99) | sed -u s/a/b/"] {
