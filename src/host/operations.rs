@@ -29,7 +29,7 @@ pub(crate) struct Operations {
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
     printed: BTreeMap<u64, u64>,
     derived: BTreeMap<Id, u64>,
-    /// Those of them that no longer count.
+    /// The numbers of the open operations that measures leave out.
     withdrawn: BTreeSet<u64>,
     pub(crate) last_success: Option<Time>,
 }

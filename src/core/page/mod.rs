@@ -32,7 +32,7 @@
 //!   recording: {
 //!     end, full, nodes: [{ name, client, folded, capacity }], kinds: [..], texts: [..], minor: [..],
 //!     faults: [{ row, end, kind, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
-//!     measures: { invoked, availability, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
+//!     measures: { invoked, availability, isEstimated, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
 //!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }
 //! ```
 //!

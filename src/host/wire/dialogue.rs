@@ -80,7 +80,7 @@ pub(super) struct Dialogue {
     last: Id,
     /// The operation that began with the SYN, until a request takes it over.
     connecting: Option<Id>,
-    /// That operation, and the request that took it over.
+    /// The operation that began with the SYN, and the text of its request.
     first_request: Option<(Id, String)>,
     transaction: Option<Transaction>,
     /// The client only polls in its transaction, so each of its reads is an operation.

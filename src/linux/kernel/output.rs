@@ -24,7 +24,7 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    /// That of the first process.
+    /// The stdout of the first process.
     pub(crate) const STDOUT: Stream = Stream { process: None, channel: Channel::Stdout };
 }
 
