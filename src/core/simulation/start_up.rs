@@ -51,6 +51,10 @@ impl Engine {
         self.start_up.is_spared
     }
 
+    pub(crate) fn is_in_spared_start_up(&self) -> bool {
+        self.start_up.is_spared && self.world.ready.is_none()
+    }
+
     /// Returns why the system is not ready, or `None` if it is.
     pub(crate) fn why_not_ready(&self) -> Option<String> {
         self.start_up.conditions.iter().find_map(|it| it.ask(&mut it.start(), &self.world).err())

@@ -82,7 +82,7 @@ impl<'e> Spread<'e> {
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         // These faults and delays count from time zero, so they would hit the start-up.
-        if sim.spares_start_up() && sim.world().ready_at().is_none() {
+        if sim.is_in_spared_start_up() {
             return None;
         }
 

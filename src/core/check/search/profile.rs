@@ -11,6 +11,7 @@ use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::LONGEST_TIMEOUT;
 use crate::judging::judge::Checked;
 use crate::observe::record::{Observer, Record, What};
+use crate::simulation::Engine;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -58,8 +59,18 @@ impl Experiment<'_> {
     /// Runs a seed without faults until the nemesis ends, and observes its timers up to `limit`. Returns `None` without a nemesis,
     /// or if the scenario cannot be set up or the run is interrupted.
     pub(super) fn habits(&self, seed: u64, limit: Duration, goes_on: GoesOn<'_>) -> Option<Habits> {
+        self.habits_of(&caught(|| (self.scenario)(seed)).ok()?, seed, limit, goes_on)
+    }
+
+    /// Like [`habits`](Self::habits), for a caller that has the new simulation of `seed`.
+    pub(super) fn habits_of(
+        &self,
+        sim: &Engine,
+        seed: u64,
+        limit: Duration,
+        goes_on: GoesOn<'_>,
+    ) -> Option<Habits> {
         let end = self.faults.nemesis.as_ref()?.end();
-        let sim = caught(|| (self.scenario)(seed)).ok()?;
         let nodes = servers(sim.world());
         // Only readings of a wrong clock are recorded.
         let mut plan = FaultPlan::default();

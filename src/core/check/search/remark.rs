@@ -14,6 +14,8 @@ pub enum Remark {
     NoSlowLinks,
     /// There are no walks of programs, which take too long to start.
     RunsPrograms,
+    /// There are no walks and no delay perturbation of programs whose first start must not be disturbed.
+    SparesStartUp,
     /// There is no exhaustive search if a process reads its clock.
     ReadsClock,
     /// There is no exhaustive search for another reason, such as faults that the scenario schedules itself.
@@ -65,6 +67,9 @@ impl fmt::Display for Remark {
                 f.write_str("no delay perturbation, because the nemesis has no `slow_links`")
             }
             Remark::RunsPrograms => f.write_str("no random walks, because nodes are programs"),
+            Remark::SparesStartUp => f.write_str(
+                "no random walks and no delay perturbation, because the nemesis spares the start-up",
+            ),
             Remark::ReadsClock => f.write_str("no exhaustive search, because a process reads its clock"),
             Remark::Unsearchable { why } => write!(f, "no exhaustive search: {why}"),
             #[cfg(feature = "explorer")]

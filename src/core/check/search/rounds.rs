@@ -8,6 +8,7 @@ use super::perturbation::Spread;
 use super::remark::Remark;
 use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky};
 use super::walks::Walks;
+use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Trial};
@@ -50,6 +51,7 @@ pub struct Rounds<'e> {
     /// The walks, and the numbers of those that were taken.
     walks: Option<(Walks<'e>, Range<u64>)>,
     spread: Option<Spread<'e>>,
+    spares_start_up: bool,
     #[cfg(feature = "explorer")]
     exhaustive: Option<super::exhaustive::Exhaustive<'e>>,
     /// The events of all seeds so far.
@@ -70,7 +72,11 @@ impl<'e> Rounds<'e> {
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Self {
         let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !seeds.is_empty());
-        let habits = nemesis.and_then(|nemesis| experiment.habits(seeds.start, nemesis.end() / 2, goes_on));
+        let sim = nemesis.and_then(|_| caught(|| (experiment.scenario)(seeds.start)).ok());
+        // No strategy suits such programs, and the runs that plan one take as long as five seeds.
+        let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
+        let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
+            .and_then(|(nemesis, sim)| experiment.habits_of(&sim, seeds.start, nemesis.end() / 2, goes_on));
         let (events, in_sample) =
             if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { (0, None) };
         // Sweeps of other seeds take other walks.
@@ -90,6 +96,7 @@ impl<'e> Rounds<'e> {
             events,
             walks,
             spread: habits.and_then(|habits| Spread::new(experiment, habits)),
+            spares_start_up,
             #[cfg(feature = "explorer")]
             exhaustive: Some(super::exhaustive::Exhaustive::new(experiment, states)),
             earned: 0,
@@ -114,6 +121,7 @@ impl<'e> Rounds<'e> {
         match (&self.walks, &self.spread) {
             (Some(_), Some(_)) => None,
             (Some(_), None) => Some(Remark::NoSlowLinks),
+            _ if self.spares_start_up => Some(Remark::SparesStartUp),
             _ if self.events > 0 => Some(Remark::RunsPrograms),
             _ => Some(Remark::NoNemesis),
         }
