@@ -72,7 +72,7 @@ pub(crate) fn save_and_shrink(
 ) -> Option<String> {
     let path = save(found);
     path.iter().for_each(|path| set_best(&found.finding.failure(), Some(&replay_line(path))));
-    if let Some(path) = path.as_ref().filter(|_| search.runs > 0 && !interrupt::is_hurried()) {
+    if let Some(path) = path.as_ref().filter(|_| search.runs > 0 && !interrupt::stops_shrinking()) {
         let (check, origin) = (found.finding.check(), found.finding.origin());
         say_aside(&format!(
             "netsplit: shrinking a violation of `{check}`, found {origin}: {}",
@@ -101,7 +101,7 @@ pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Searc
     let shrinking = Shrinking {
         options,
         progress: &|progress| *latest() = Some(progress),
-        is_stopped: &interrupt::is_hurried,
+        is_stopped: &interrupt::stops_shrinking,
         is_cancelled: &interrupt::is_cancelled,
     };
     report(progress::show(ProgressLog::of_command(), status, || found.shrink(runner, &shrinking)));

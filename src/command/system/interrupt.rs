@@ -33,6 +33,8 @@ static HAPPENED: AtomicBool = AtomicBool::new(false);
 static IS_SUPERVISED: AtomicBool = AtomicBool::new(false);
 static CANCELLED: OnceLock<Instant> = OnceLock::new();
 static TIME_LIMIT: OnceLock<TimeLimit> = OnceLock::new();
+/// The time that the runs for the report need after shrinking.
+static RESERVE: Mutex<Duration> = Mutex::new(Duration::ZERO);
 static BEST: Mutex<String> = Mutex::new(String::new());
 
 /// The time from a signal to the cancellation.
@@ -187,6 +189,23 @@ pub(crate) fn goes_on() -> bool {
 /// Returns whether a signal or the time limit asks for the results so far.
 pub(crate) fn is_hurried() -> bool {
     happened() || TIME_LIMIT.get().is_some_and(TimeLimit::is_up)
+}
+
+/// Calls `run`, and [stops shrinking](stops_shrinking) in time for so many more runs like it.
+pub(crate) fn reserve<T>(runs: u32, run: impl FnOnce() -> T) -> T {
+    // Browsers have neither a time limit nor this clock.
+    let began = TIME_LIMIT.get().map(|_| Instant::now());
+    let result = run();
+    if let Some(began) = began {
+        *RESERVE.lock().unwrap_or_else(PoisonError::into_inner) = runs * began.elapsed();
+    }
+    result
+}
+
+/// Returns whether a signal has come, or the rest of the time is [reserved](reserve).
+pub(crate) fn stops_shrinking() -> bool {
+    let reserve = *RESERVE.lock().unwrap_or_else(PoisonError::into_inner);
+    happened() || TIME_LIMIT.get().is_some_and(|time| time.reserving(reserve).is_up())
 }
 
 /// Returns whether optional runs should end: at a signal, or a second after the time limit was noticed.

@@ -14,6 +14,10 @@ use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::Runner;
 use std::collections::BTreeMap;
 
+/// The runs from the stop of shrinking to the report: the candidate in progress, and the smallest case for its size, its names, its
+/// digest, its page, its trace and its files. One more is a margin.
+const LAST_RUNS: u32 = 8;
+
 /// A row whose failures are examined.
 struct Examination<'e> {
     shared: &'e Shared,
@@ -46,8 +50,8 @@ impl Examination<'_> {
         let runner = self.runner;
         let seed = all[0].finding.seed();
         let has_page = || self.has_page && !interrupt::happened() && !interrupt::is_cancelled();
-        let again =
-            progress::during("repeating the failure", || all[0].rerun(runner, has_page() && seed.is_some()))?;
+        let rerun = || all[0].rerun(runner, has_page() && seed.is_some());
+        let again = interrupt::reserve(LAST_RUNS, || progress::during("repeating the failure", rerun))?;
         if seed.is_some() && self.shared.lock().rows[self.row].has_other_engine {
             all.retain(|found| again.violation_of(found.finding.check()).is_some());
         }

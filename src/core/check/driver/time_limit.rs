@@ -28,12 +28,34 @@ impl TimeLimit {
 
     /// Returns whether the time to finish the runs in progress is up, too: a tenth of the limit, and at least two seconds.
     pub fn is_overdue(&self) -> bool {
-        self.began.elapsed().saturating_sub(self.limit) >= (self.limit / 10).max(Duration::from_secs(2))
+        self.began.elapsed().saturating_sub(self.limit) >= self.grace()
+    }
+
+    /// Returns a limit that is up early enough for work of this duration to end before `self` is overdue.
+    #[must_use]
+    pub fn reserving(self, work: Duration) -> TimeLimit {
+        TimeLimit { limit: self.limit.saturating_sub(work.saturating_sub(self.grace())), ..self }
+    }
+
+    fn grace(&self) -> Duration {
+        (self.limit / 10).max(Duration::from_secs(2))
     }
 
     /// Returns whether no further seed or search may begin.
     pub(super) fn ends_search(&self, has_failed: bool) -> bool {
         let reserved = if has_failed && self.shrinks { self.limit / 4 } else { Duration::ZERO };
         self.began.elapsed() >= self.limit - reserved
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reserve_counts_only_beyond_the_grace() {
+        let time = TimeLimit::start(Duration::from_secs(600), true);
+        let limits = [60, 200, 900].map(|work| time.reserving(Duration::from_secs(work)).limit.as_secs());
+        assert_eq!(limits, [600, 460, 0]);
     }
 }
