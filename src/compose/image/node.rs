@@ -65,8 +65,8 @@ impl Image {
         for name in &node.files {
             volumes.push(writable(directory.join(name), copy(scenario, name)?));
         }
-        for text in &node.volumes {
-            let volume = volume(scenario, &Mount::parse(text)?)?;
+        for mount in Mount::parse_all(&node.volumes)? {
+            let volume = volume(scenario, &mount)?;
             volumes.retain(|declared| declared.target != volume.target);
             volumes.push(volume);
         }

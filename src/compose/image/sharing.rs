@@ -87,13 +87,7 @@ fn shared_mounts(scenario: &Scenario) -> Result<BTreeMap<String, Vec<SharedMount
     let mut uses = Vec::new();
     // A load must not spare the files of its server from crashes.
     for (role, node) in scenario.nodes().into_iter().filter(|(role, _)| !scenario.is_load_copy(role)) {
-        // The last entry for a target wins, as in the list that the trust boundary checks.
-        let mut mounts = Vec::<Mount<'_>>::new();
-        for text in &node.volumes {
-            let mount = Mount::parse(text)?;
-            mounts.retain(|earlier| Path::new(earlier.target) != Path::new(mount.target));
-            mounts.push(mount);
-        }
+        let mounts = Mount::parse_all(&node.volumes)?;
         uses.extend(mounts.into_iter().filter_map(|mount| Use::new(role, node, mount, &scenario.directory)));
     }
     // A directory comes before those inside it. Docker fills a volume when it creates a container, which Compose does in

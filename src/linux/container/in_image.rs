@@ -70,6 +70,7 @@ impl Container {
                     loose.push(target);
                     continue;
                 }
+                _ if volume.source.is_empty_volume() => FileSystem::Disk,
                 Source::Copy(..) => FileSystem::Bind,
                 Source::Image => FileSystem::Disk,
                 Source::Memory => FileSystem::Memory,
@@ -105,7 +106,8 @@ impl Container {
             if matches!(volume.source, Source::Copy(..))
                 || covered.iter().any(|outer| target.starts_with(outer))
             {
-                self.fill(settings, volume, &target, &mut image)?;
+                let follows_links = self.copied_volumes.contains(&volume.target);
+                self.fill(settings, volume, &target, follows_links, &mut image)?;
                 covered.push(target);
             } else {
                 image.insert(&target, Kind::directory(), 0o755);

@@ -16,9 +16,10 @@ use std::path::{Path, PathBuf};
 pub fn real_files(program: &Program) -> io::Result<RealFiles> {
     let mut files = RealFiles::default();
     if let Some(image) = &program.image {
+        let copied = copies::targets(program);
         for volume in &image.volumes {
             let Source::Copy(real, _) = &volume.source else { continue };
-            if copies::targets(program).contains(&volume.target) {
+            if copied.contains(&volume.target) {
                 add_copied(real, &mut files.others);
             } else {
                 // The links below it are resolved in the node.

@@ -15,11 +15,15 @@ impl Container {
         settings: &InImage,
         volume: &Volume,
         at: &Path,
+        follows_links: bool,
         image: &mut Image,
     ) -> io::Result<()> {
         image.replace_with_directory(at, 0o755);
         match &volume.source {
             Source::Memory => {}
+            source if source.is_empty_volume() => {
+                image.own_from(image.find(at).expect("it was just created"), [0; 2])
+            }
             Source::Image => {
                 if let Some(original) = Original::directory(&settings.root, &volume.target) {
                     image.graft(at, original);
@@ -28,14 +32,7 @@ impl Container {
             Source::Copy(real, files) => {
                 let (first, owner) =
                     (image.find(at).expect("it was just created"), settings.user.effective());
-                // The volume of another node may have the same target, and its links have not passed the trust boundary.
-                let is_own = !self
-                    .volumes
-                    .mounts
-                    .iter()
-                    .flat_map(|it| &it.volume.fillers)
-                    .any(|(_, it)| it.target == volume.target);
-                if real.is_dir() && is_own && self.copied_volumes.contains(&volume.target) {
+                if real.is_dir() && follows_links {
                     super::copies::copy(real, at, 0, image)?;
                 } else if real.exists() {
                     image.graft(at, Original::copy(self.volumes.copy_of(real)?, owner));
@@ -58,7 +55,8 @@ impl Container {
                 (Source::Image, Some(original)) => original.is_empty(),
                 _ => false,
             };
-            self.fill(settings, volume, Path::new(SHARED), &mut image)?;
+            // The links in a mount have not passed the trust boundary.
+            self.fill(settings, volume, Path::new(SHARED), false, &mut image)?;
             if !is_empty {
                 break;
             }
@@ -115,5 +113,12 @@ impl Container {
             left_out.extend(self.volumes.disks.export(mount, directory)?);
         }
         Ok(left_out)
+    }
+}
+
+impl Source {
+    /// Returns whether it is a copy of nothing, as for the option `nocopy`.
+    pub(super) fn is_empty_volume(&self) -> bool {
+        matches!(self, Source::Copy(real, files) if real.as_os_str().is_empty() && files.is_empty())
     }
 }

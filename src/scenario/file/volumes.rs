@@ -28,6 +28,17 @@ pub enum Origin<'t> {
 }
 
 impl Mount<'_> {
+    /// Parses the key `volumes`. The last entry for a target replaces the others.
+    pub fn parse_all(texts: &[String]) -> Result<Vec<Mount<'_>>> {
+        let mut mounts = Vec::<Mount<'_>>::new();
+        for text in texts {
+            let mount = Mount::parse(text)?;
+            mounts.retain(|earlier| Path::new(earlier.target) != Path::new(mount.target));
+            mounts.push(mount);
+        }
+        Ok(mounts)
+    }
+
     pub fn parse(text: &str) -> Result<Mount<'_>> {
         let (source, target, options) = match text.split(':').collect::<Vec<_>>()[..] {
             [target] => ("", target, "rw"),

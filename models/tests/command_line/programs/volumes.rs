@@ -86,9 +86,24 @@ fn a_mount_that_a_later_one_replaces_is_not_shared() {
 fn a_read_only_mount_of_a_part_leaves_a_volume_private() {
     let Some(place) = place("private-mount") else { return };
     place.write("below/conf", "");
-    let writer = node("a", "'./below:/v', './below/conf:/conf:ro'", "echo row >> /v/log; sleep 99");
-    let (status, said) = run(&place, &[writer, fault("crash = 'a'")]);
-    assert!(status == 0 && !said.contains("shared volume"), "{said}");
+    let writer = node(
+        "a",
+        "'./below:/v', './below/conf:/conf:ro'",
+        "test -s /v/log || echo empty; echo row >> /v/log; sleep 99",
+    );
+    expect(run(&place, &[writer, fault("crash = 'a'")]), 0, "empty");
+
+    let log = |seed| place.netsplit(&format!("run s.toml --images images --logs --seed {seed}")).1;
+    assert!((0..10).any(|seed| log(seed).matches("| empty").count() == 2), "no crash loses the row");
+}
+
+#[test]
+fn a_volume_without_first_files_belongs_to_root() {
+    let Some(place) = place("nocopy-owner") else { return };
+    for count in [1, 2] {
+        let nodes = node("a", "'v:/v:nocopy'", ": > /v/file") + &format!("user = '7'\ncount = {count}");
+        expect(run(&place, &[nodes]), 1, "Permission denied");
+    }
 }
 
 #[test]
