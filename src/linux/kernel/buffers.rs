@@ -1,14 +1,15 @@
 //! Finds the processes that may hold output in a buffer of their own, where no check sees it.
 //!
-//! Before glibc buffers stdout, it calls `fstat` on it. Other runtimes use an `ioctl` that never stops the program.
+//! Before glibc buffers stdout, it calls `fstat` on it. Other runtimes use an `ioctl` that never stops the program, but musl
+//! shows itself by writing the first line with `writev`.
 
 use super::Pid;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Programs that buffer without asking.
+/// Programs that buffer without such a sign.
 const BUFFERED: [&str; 2] = ["perl", "ruby"];
-/// Programs that ask, but write each line at once. Python does so because nodes set `PYTHONUNBUFFERED`.
+/// Programs that have the sign, but write each line at once. Python does so because nodes set `PYTHONUNBUFFERED`.
 const UNBUFFERED: [&str; 8] = ["python", "pypy", "node", "java", "php", "bash", "dash", "cat"];
 /// A process that has flushed this many lines is taken to flush all. One proves little: it may only say that it is ready.
 const FLUSHES: u8 = 3;
@@ -29,8 +30,8 @@ impl Buffers {
         }
     }
 
-    /// Notes that a process asks what its stdout is.
-    pub(crate) fn ask(&mut self, pid: Pid, exe: &Path) {
+    /// Notes that a process treats its stdout as a C library does.
+    pub(crate) fn suspect(&mut self, pid: Pid, exe: &Path) {
         let program = name(exe);
         if !is_among(&UNBUFFERED, &program) {
             self.0.entry(pid).or_insert((program, 0));

@@ -6,6 +6,7 @@ use super::{Call, Reply, signal, storage};
 use crate::arch::layout::Iovec;
 use crate::errno::{EAGAIN, EINVAL, EOPNOTSUPP, EPIPE, ESPIPE, Result, ensure};
 use crate::kernel::io::{Incoming, Outgoing, Passed};
+use crate::kernel::output::Stream;
 use crate::kernel::{Fd, FileId, Object, Signal};
 use libc::{MSG_DONTWAIT, MSG_NOSIGNAL, MSG_PEEK, MSG_TRUNC, MSG_WAITALL};
 
@@ -201,6 +202,12 @@ pub(super) fn write(call: &mut Call<'_>, fd: Fd, buffer: Ptr<u8>, count: usize) 
 }
 
 pub(super) fn writev(call: &mut Call<'_>, fd: Fd, iov: Ptr<Iovec>, count: u32) -> Result<Reply> {
+    // The two parts are the buffer of musl's stdio, and the new data.
+    if count == 2
+        && call.file(fd).is_some_and(|id| matches!(call.kernel.object(id), Object::Output(Stream::STDOUT)))
+    {
+        call.kernel.buffers.suspect(call.pid, &call.real.proc("exe"));
+    }
     write_from(call, fd, None, 0, |call| Buffers::read(call, iov.0, count as usize))
 }
 

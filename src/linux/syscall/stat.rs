@@ -50,7 +50,7 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
     match found {
         Found::Simulated(id) => {
             if let Object::Output(Stream::STDOUT) = call.kernel.object(*id) {
-                call.kernel.buffers.ask(call.pid, &call.real.proc("exe"));
+                call.kernel.buffers.suspect(call.pid, &call.real.proc("exe"));
             }
             (stat.st_mode, stat.st_ino, _) = identify(call, *id);
         }

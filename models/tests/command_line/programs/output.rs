@@ -1,6 +1,7 @@
 //! Output that a check could miss, or mistake for a history.
 
 use super::{Place, expect, fault, scenario, shell};
+use std::process::Command;
 
 #[test]
 fn colors_do_not_hide_a_line() {
@@ -18,6 +19,15 @@ fn output_that_may_be_in_a_buffer_is_named() {
     expect(run(buffering, ""), 0, note);
     expect(run("perl -le 'print q(lost); sleep 99'", ""), 0, "perl may hold in a buffer");
     expect(run(&format!("mkdir once && {buffering}; true"), &fault("kill = 'node'")), 0, note);
+
+    // As musl's stdio does after its first line.
+    let source =
+        r#"int main() { long parts[] = {(long) "a", 1, (long) "\n", 1}; writev(1, parts, 2); pause(); }"#;
+    place.write("musl.c", source);
+    let status =
+        Command::new("cc").current_dir(&place.0).args(["-w", "-std=gnu89", "musl.c", "-o", "musl"]).status();
+    assert!(status.is_ok_and(|status| status.success()), "cannot compile");
+    expect(place.run(&scenario(&["./musl"], "never_prints = 'lost'")), 0, "musl may hold in a buffer");
 
     for script in ["echo a | sed s/a/b/; sleep 99", "(seq 5; sleep 99) | sed -u s/a/b/"] {
         let (status, said) = run(script, "");
