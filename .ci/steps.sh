@@ -7,9 +7,9 @@ cd "$(dirname "$0")/.." || exit
 export CI=true CARGO_TERM_COLOR=never
 
 # Runs the named steps, or all in the order of the header, and stops at the first that fails. Each has a shell of its own, and
-# an empty directory in $out.
+# an empty directory in $out. When all steps run, those in $BESIDE take the CPU time that the others leave, and report last.
 run_steps() {
-  local steps step scratch TIMEFORMAT
+  local steps step scratch beside=
   mapfile -t steps < <(sed -n 's/^  \([a-z_]\+\)  .*/\1/p' <<< "$header")
   for step; do
     if [[ $step == --help || $step == -h ]]; then
@@ -20,19 +20,48 @@ run_steps() {
       exit 2
     fi
   done
-  [ $# != 0 ] || set -- "${steps[@]}"
 
   scratch=$(mktemp -d)
   # shellcheck disable=SC2064 # the variable is local
   trap "rm -rf '$scratch'" EXIT
-  for step; do
-    printf '\n== %s (after %d s)\n' "$step" $SECONDS
-    # shellcheck disable=SC2034 # steps use it
-    out=$(mktemp -d -p "$scratch")
-    TIMEFORMAT="== $step took %0R s, and %0U + %0S s of CPU time"
-    time ("step_$step")
-  done
+  if [ $# = 0 ]; then
+    for step in "${steps[@]}"; do
+      [[ " ${BESIDE:-} " == *" $step "* ]] || set -- "$@" "$step"
+    done
+    [ -z "${BESIDE:-}" ] || start_beside
+  fi
+
+  for step; do run_step "$step"; done
+  [ -z "$beside" ] || finish_beside
   printf '\n== passed after %d s\n' $SECONDS
+}
+
+run_step() {
+  local TIMEFORMAT="== $1 took %0R s, and %0U + %0S s of CPU time"
+  printf '\n== %s (after %d s)\n' "$1" $SECONDS
+  # shellcheck disable=SC2034 # steps use it
+  out=$(mktemp -d -p "$scratch")
+  time ("step_$1")
+}
+
+# Job control gives these steps a process group, so that all their processes end if another step fails.
+start_beside() {
+  set -m
+  (
+    renice 19 $BASHPID > /dev/null
+    for step in $BESIDE; do run_step "$step"; done
+  ) < /dev/null > "$scratch/beside" 2>&1 &
+  beside=$!
+  set +m
+  # shellcheck disable=SC2064 # the variables are local
+  trap "kill -- -$beside 2> /dev/null || true; rm -rf '$scratch'" EXIT
+}
+
+finish_beside() {
+  local status=0
+  wait "$beside" || status=$?
+  cat "$scratch/beside"
+  return $status
 }
 
 # Prints a command and runs it.
