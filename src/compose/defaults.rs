@@ -22,23 +22,16 @@ pub(crate) fn is_idle(keys: &Table) -> bool {
     has_any(keys, &["load", "final_check"]) && !has_any(keys, &["command", "entrypoint", "ready"])
 }
 
-/// Returns the line with the check that the node `name` gets, if there is one.
-pub(crate) fn check(name: &str, nodes: &BTreeMap<String, Table>, own: &Table) -> Option<&'static str> {
+/// Returns whether the node `name` gets the check `recovers`.
+pub(crate) fn must_recover(name: &str, nodes: &BTreeMap<String, Table>) -> bool {
     let node = &nodes[name];
-    if node.get("client") == Some(&Value::Boolean(true)) {
-        // A client whose only result is its status may be a test, which a duration that nobody has chosen must not cut off.
-        let others =
-            ["ends", "load", "test_commands", "may_fail", "recovers", "prints", "never_prints", "history"];
-        let is_once = node.get("restart").and_then(Value::as_str) == Some("no");
-        return (is_once && !has_any(node, &others) && !own.contains_key("duration"))
-            .then_some("ends = true");
-    }
+    let is_client = node.get("client") == Some(&Value::Boolean(true));
 
     // A job that others wait for has ended when the faults begin, so it cannot be healthy after them.
     let is_job = nodes
         .values()
         .any(|it| it.get("after").and_then(|after| after.get(name)?.as_str()) == Some("exited"));
-    (node.contains_key("ready") && !node.contains_key("recovers") && !is_job).then_some("recovers = true")
+    node.contains_key("ready") && !node.contains_key("recovers") && !is_client && !is_job
 }
 
 fn has_any(node: &Table, keys: &[&str]) -> bool {

@@ -1,9 +1,9 @@
 //! Translates the services of a resolved project into nodes.
 
-use crate::health;
 use crate::keys::Findings;
 use crate::mounts::add_mounts;
 use crate::service::{Service, set};
+use crate::{harness, health};
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,15 +49,16 @@ pub(crate) fn nodes(
     if let Some(subnet) = ranges.find_map(|it| it.as_str()?.split_once('/')?.0.parse().ok()) {
         place_in(subnet, &mut nodes);
     }
-    crate::harness::add_keys(&mut nodes);
     Ok(nodes)
 }
 
 fn node(service: &Service<'_>, config: &dyn Fn(&str) -> Value, warnings: &mut Vec<String>) -> Result<Table> {
     let mut node = service.node(warnings)?;
     add_mounts(service, config, &mut node, warnings)?;
-    let ready = health::ready(service, &config(node["image"].as_str().unwrap_or_default()))?;
-    set(&mut node, "ready", ready);
+
+    let config = config(node["image"].as_str().unwrap_or_default());
+    set(&mut node, "ready", health::ready(service, &config)?);
+    harness::add_keys(&mut node, &service.project["services"][service.name], &config);
     Ok(node)
 }
 

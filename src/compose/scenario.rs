@@ -147,7 +147,9 @@ fn rewrite(
         text.append(&format!("\n[nodes.{}]", toml_key(name)), &place(""));
         node.iter()
             .for_each(|(key, value)| text.append(&format!("{} = {value}", toml_key(key)), &place(key)));
-        defaults::check(name, &nodes, own).into_iter().for_each(|line| text.append(line, &of_service));
+        if defaults::must_recover(name, &nodes) {
+            text.append("recovers = true", &of_service);
+        }
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Warnings about scenarios that run images: what a verdict does not cover, and what a failure file contains.
 
 use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::nodes::{FileEntry, NodeEntry};
+use netsplit_scenario::file::nodes::FileEntry;
 use netsplit_scenario::file::secrets::Secret;
 use netsplit_scenario::file::volumes::{Mount, Origin};
 use std::collections::BTreeSet;
@@ -14,11 +14,7 @@ const LISTED: usize = 10;
 /// Says what a verdict of "holds" would not cover.
 pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
     let nodes = scenario.nodes();
-    let is_client = |name: &str, node: &NodeEntry| node.client || scenario.is_implied_client(name, node);
-    let is_checked = |node: &NodeEntry| node.ready.is_some() || node.recovers.is_some();
-    let servers = nodes
-        .iter()
-        .filter(|(name, node)| !(is_client(name, node) || is_checked(node) || scenario.is_job(name)));
+    let servers = nodes.iter().filter(|(name, node)| scenario.is_unchecked_service(name, node));
     let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
     let mut spots = Vec::new();
     if !unchecked.is_empty() {
@@ -40,18 +36,19 @@ pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
     for (name, node) in nodes {
         if scenario.is_implied_client(name, node) {
             spots.push(format!(
-                "{name} is never killed, since it has test commands, no health check and no dependents; \
+                "{name} is never killed, since it has test commands, but no health check, port or dependents; \
                  if it is a server: --set nodes.{name}.client=false"
             ));
         }
-        let is_once = node.restart.as_ref().is_some_and(|policy| policy.get_ref() == "no");
-        let is_decided = node.ends.is_some()
-            || node.exit_status.is_some()
-            || node.prints.is_some()
-            || node.recovers.is_some();
-        if node.client && is_once && !(is_decided || node.is_idle() || node.test_commands.is_some()) {
+        if node.may_be_test() {
             spots.push(format!(
-                "{name} is cut off if it outlasts `duration`; set nodes.{name}.ends to true for a test, or to false"
+                "each run waits for {name} to end, and takes it for a load if its requests go on; \
+                 set nodes.{name}.ends to true for a test, or to false"
+            ));
+        }
+        if node.is_idle() && node.image.is_none() {
+            spots.push(format!(
+                "{name} is no service and has no `image`, so it gets the programs of this machine"
             ));
         }
     }

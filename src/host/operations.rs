@@ -32,6 +32,9 @@ pub(crate) struct Operations {
     /// The numbers of the open operations that measures leave out.
     withdrawn: BTreeSet<u64>,
     pub(crate) last_success: Option<Time>,
+    /// The numbers of requests that were served, and of those among them with an HTTP status of 4xx.
+    served: u64,
+    rejected: u64,
 }
 
 /// Keepalives and bare connections are the operations of a client only if it has no others, like `redis-cli ping` or `nc -z`.
@@ -47,6 +50,11 @@ impl Operations {
     pub(crate) fn restart(&mut self) {
         self.printed.clear();
         self.derived.clear();
+    }
+
+    /// Returns whether all its successes have an HTTP status of 4xx, as with a wrong URL.
+    pub(crate) fn is_always_rejected(&self) -> bool {
+        self.rejected > 0 && self.rejected == self.served && !self.has_history
     }
 
     /// Records an event of a client's history.
@@ -114,7 +122,11 @@ impl Operations {
     pub(crate) fn record_derived(&mut self, event: Derived, ctx: &mut Context<impl Process>) {
         ctx.report_fact(event.clone());
         match event {
-            Derived::Served if !self.prints => self.last_success = Some(ctx.true_time()),
+            Derived::Served if !self.prints => {
+                self.served += 1;
+                self.last_success = Some(ctx.true_time());
+            }
+            Derived::Rejected if !self.prints => self.rejected += 1,
             Derived::Alive if !self.prints && !self.probes.has_requests => {
                 self.last_success = Some(ctx.true_time());
                 self.advance(&Contact::new(Reach::Answered, ""), ctx);

@@ -144,6 +144,7 @@ struct Life {
     health: Health,
     /// The true time of the last change of `health`.
     changed: Time,
+    relapse: Option<Relapse>,
     /// When the next probe starts, or the running one is killed.
     due: Option<Time>,
     /// The start of the running probe.
@@ -153,6 +154,14 @@ struct Life {
     /// The last line of the current probe, and how the one before it failed.
     printed: String,
     failure: String,
+}
+
+/// A change from healthy to unhealthy.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Relapse {
+    /// The true time of the last probe that has passed.
+    pub(crate) last_passed: Time,
+    pub(crate) healthy_for: Duration,
 }
 
 impl Readiness {
@@ -172,6 +181,10 @@ impl Readiness {
     /// Returns the health, and the true time of its last change.
     pub(crate) fn health(&self) -> (Health, Time) {
         (self.life.health, self.life.changed)
+    }
+
+    pub(crate) fn last_relapse(&self) -> Option<Relapse> {
+        self.life.relapse
     }
 
     pub(crate) fn is_strict(&self) -> bool {
@@ -259,7 +272,8 @@ impl Readiness {
         let is_excused = is_early && life.health == Health::Starting;
         life.failures = if status == 0 || is_excused { 0 } else { life.failures + 1 };
         if life.failures == probe.retries.max(1) {
-            if life.seen.take().is_some() {
+            if let Some(last_passed) = life.seen.take() {
+                life.relapse = Some(Relapse { last_passed, healthy_for: last_passed.since(life.changed) });
                 Note::NoLongerReady(life.failure.clone()).record(ctx);
             } else if probe.is_strict {
                 Note::Unhealthy(life.failure.clone()).record(ctx);

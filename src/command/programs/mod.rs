@@ -216,6 +216,7 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
             scenario.setting_error(&["nodes", role, "secrets"], &format!("secrets: {error:#}"))
         })?;
         let placed = |host: Host| {
+            let host = if scenario.is_unchecked_service(role, node) { host.presumed_service() } else { host };
             let host = secrets.iter().fold(host, |host, (path, content)| host.file(*path, content.clone()));
             policy.into_iter().fold(host.address_book(book.clone()), Host::restart)
         };

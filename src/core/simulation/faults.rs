@@ -233,6 +233,15 @@ impl Engine {
             Fault::HealThrottle { links, bytes_per_second } => Event::HealThrottle(links, bytes_per_second),
             Fault::Link { links, fault } => Event::LinkFault(links, fault),
             Fault::HealLink { links, fault } => Event::HealLink(links, fault),
+            Fault::Crash(node)
+            | Fault::Kill(node)
+            | Fault::Pause(node)
+            | Fault::Wipe(node)
+            | Fault::Terminate { node, .. }
+                if self.is_finished_job(node) =>
+            {
+                return;
+            }
             Fault::Wipe(node) if self.world.is_up(node) => {
                 return [Fault::Crash, Fault::Wipe, Fault::Restart]
                     .iter()

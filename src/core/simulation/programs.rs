@@ -22,6 +22,8 @@ pub struct Programs {
     pub assertions: fn(&World) -> Assertions,
     /// Returns what the checks would miss if the run ended now, for each node.
     pub not_checked: fn(&World) -> Vec<(NodeId, String)>,
+    /// Returns whether a node is a container that has ended well and for good.
+    pub is_finished_job: fn(&World, NodeId) -> bool,
     /// Returns the observer that an account needs, or `None` if a diagram suits these nodes better.
     pub observer: fn(&World) -> Option<Box<dyn Observer>>,
     /// Returns the account of a violation, in the order of time.
@@ -88,6 +90,11 @@ impl Engine {
     #[doc(hidden)]
     pub fn assertions(&self) -> Assertions {
         Programs::of(self.world()).map(|programs| (programs.assertions)(self.world())).unwrap_or_default()
+    }
+
+    /// Returns whether a node has no process that a fault could hit, and never gets one again.
+    pub(super) fn is_finished_job(&self, node: NodeId) -> bool {
+        Programs::of(self.world()).is_some_and(|programs| (programs.is_finished_job)(self.world(), node))
     }
 
     /// Returns the caveats of a run that ends now.

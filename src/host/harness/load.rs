@@ -13,7 +13,7 @@ const GRACE: Duration = Duration::from_secs(1);
 #[derive(Clone)]
 pub(crate) struct Load {
     command: Vec<String>,
-    /// For how long after the start-up it starts, and for how long it may run.
+    /// For how long after the start-up it starts in any case, and for how long it may run.
     starting: Duration,
     duration: Duration,
     /// The earliest time of the next start, or `None` while it runs.
@@ -23,6 +23,7 @@ pub(crate) struct Load {
     pub(crate) is_over: bool,
     /// Whether a request of the node was answered before the load was over.
     pub(crate) was_answered: bool,
+    pub(crate) last_success: Option<Time>,
 }
 
 impl Load {
@@ -37,21 +38,35 @@ impl Load {
             is_measured: true,
             is_over: false,
             was_answered: false,
+            last_success: None,
         }
     }
 
     /// Returns the start or the kill, if one is due in a run whose start-up has ended at `ready`.
     pub(super) fn next(&mut self, ready: Time, now: Time) -> Option<Order> {
-        if now < ready + self.starting && self.due.take_if(|due| *due <= now).is_some() {
+        let end = ready + self.duration;
+
+        // Without further requests, the figures would end in the middle of an outage.
+        let last_start = if self.has_recovered(ready) { ready + self.starting } else { end };
+        if now < last_start && self.due.take_if(|due| *due <= now).is_some() {
             self.runs += 1;
             return Some(Order::Run(LOAD, self.command.clone()));
         }
 
         // The kill also ends the processes that earlier runs have left in the background.
-        let end = ready + self.duration;
         self.is_measured = now < end;
         let is_due = now >= if self.due.is_none() { end + GRACE } else { end };
         (is_due && !std::mem::replace(&mut self.is_over, true)).then_some(Order::Kill(LOAD))
+    }
+
+    /// Returns whether a request has succeeded after `starting`, or in the last quarter of `duration`.
+    fn has_recovered(&self, ready: Time) -> bool {
+        self.last_success >= Some(ready + self.starting.min(self.duration / 4 * 3))
+    }
+
+    /// Returns whether its time is up, and its requests have succeeded only at first.
+    pub(crate) fn has_stalled(&self, ready: Time, now: Time) -> bool {
+        now >= ready + self.duration && self.last_success.is_some() && !self.has_recovered(ready)
     }
 
     pub(super) fn end(&mut self, now: Time) {

@@ -1,7 +1,6 @@
 //! A host as a node of the simulation: its state, its starts, and its handlers.
 
 mod account;
-mod buffered;
 #[doc(hidden)]
 pub mod checks;
 mod defaults;
@@ -13,6 +12,7 @@ mod seen;
 #[doc(hidden)]
 pub mod test_commands;
 mod turn;
+mod unchecked;
 mod write_back;
 
 pub use account::last_lines;
@@ -60,6 +60,7 @@ pub struct Host {
     member: Option<Member>,
     aborts_loops: bool,
     is_output_checked: bool,
+    is_service: bool,
     may_fail: bool,
     expected_status: Option<i32>,
     book: Arc<AddressBook>,
@@ -110,6 +111,7 @@ impl Host {
             member: None,
             aborts_loops: false,
             is_output_checked: false,
+            is_service: false,
             may_fail: false,
             expected_status: None,
             book: Arc::default(),
@@ -195,6 +197,11 @@ impl Host {
     fn has_failed(&self) -> bool {
         let is_unexpected = |status| status != 0 && self.expected_status != Some(status);
         !self.may_fail && self.seen.ended.is_some_and(is_unexpected)
+    }
+
+    /// Returns whether it is a container that has ended well and for good.
+    fn is_finished_job(&self) -> bool {
+        self.program.image.is_some() && self.supervisor.is_finished && self.seen.ended == Some(0)
     }
 
     /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
@@ -316,7 +323,8 @@ impl Process for Host {
         Style::Program(&Programs {
             checks: defaults::checks,
             assertions: checks::assertions,
-            not_checked: buffered::remaining,
+            not_checked: unchecked::at_end,
+            is_finished_job: |world, node| world.get::<Host>(node).is_some_and(Host::is_finished_job),
             observer: account::observer,
             account: account::account,
             is_cancelled,
@@ -340,6 +348,7 @@ impl Clone for Host {
             member: self.member.clone(),
             aborts_loops: self.aborts_loops,
             is_output_checked: self.is_output_checked,
+            is_service: self.is_service,
             may_fail: self.may_fail,
             expected_status: self.expected_status,
             book: self.book.clone(),

@@ -72,17 +72,33 @@ pub fn no_crash_loop() -> Property<'static> {
     })
 }
 
-/// Returns the check that each node of a role ends. It is never violated, since a test that hangs looks like an endless load.
+/// Returns the check that each node of a role ends.
 pub fn ends(role: &str) -> Property<'static> {
+    waits_for_end(&format!("{role} ends"), role, |_, _| false)
+}
+
+/// Like [`ends`], but accepts an endless load: a node whose requests still succeed in the second half of the wait.
+pub fn does_not_hang(role: &str) -> Property<'static> {
+    waits_for_end(&format!("{role} does not hang"), role, |host, halfway| {
+        host.last_success() >= Some(halfway)
+    })
+}
+
+/// The check is never violated, since a test that hangs looks like one that is slow.
+fn waits_for_end(name: &str, role: &str, is_endless: fn(&Host, Time) -> bool) -> Property<'static> {
     let role = role.to_string();
-    Property::at_end(&format!("{role} ends"), (), move |(), world, quiet| {
-        let Some((node, _)) = hosts_of(&role, world).find(|(_, host)| !host.has_finished()) else {
-            return Ok(());
-        };
-        let waited = wait_until(deadline(world, quiet), world, quiet)?;
-        let advice =
-            format!("`within` gives it more time, and `nodes.{role}.ends=false` marks it as endless");
-        Err(Unmet::Inconclusive(Lack::Time, format!("{} still runs; {waited}; {advice}", world.name(node))))
+    Property::at_end(name, (), move |(), world, quiet| {
+        let deadline = deadline(world, quiet);
+        for (node, host) in hosts_of(&role, world).filter(|(_, host)| !host.has_finished()) {
+            let waited = wait_until(deadline, world, quiet)?;
+            if !is_endless(host, quiet.end + deadline.since(quiet.end) / 2) {
+                let advice =
+                    format!("`within` gives it more time, and `nodes.{role}.ends=false` marks it as endless");
+                let why = format!("{} still runs; {waited}; {advice}", world.name(node));
+                return Err(Unmet::Inconclusive(Lack::Time, why));
+            }
+        }
+        Ok(())
     })
 }
 
@@ -99,11 +115,13 @@ impl Host {
 
     pub(super) fn stays_healthy(&self, node: NodeId, world: &World, quiet: Quiet) -> Result<(), Unmet> {
         let listens = |port: u16| self.running.as_ref().is_some_and(|running| running.is_listening(port));
+        // A program that has become unhealthy without a fault may flap, so it must get further than it did then.
+        let relapse = self.readiness.last_relapse().filter(|relapse| relapse.last_passed > quiet.since);
+        let needed = CONFIRMATION + relapse.map(|relapse| relapse.healthy_for).unwrap_or_default();
+
         let missing = match (self.last_ready(), &self.readiness.sign) {
             // This needs no deadline: the next probes either pass, or make the program unhealthy.
-            (Ok(passed), Some(Ready::Probe(_)))
-                if passed < quiet.end.max(self.health_since() + CONFIRMATION) =>
-            {
+            (Ok(passed), Some(Ready::Probe(_))) if passed < quiet.end.max(self.health_since() + needed) => {
                 return Err(Unmet::Pending);
             }
             (Ok(_), Some(sign @ Ready::Port(port))) if !listens(*port) => sign.to_string(),
@@ -112,6 +130,9 @@ impl Host {
         };
 
         let mut how = format!("{} {missing}", world.name(node));
+        if let Some(relapse) = relapse {
+            how = format!("{how} since {:.1}s", relapse.last_passed.as_seconds());
+        }
         if !self.has_finished() {
             how = format!("{how}; {}", wait_until(deadline(world, quiet), world, quiet)?);
         }

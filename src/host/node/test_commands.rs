@@ -61,7 +61,10 @@ impl Host {
         let is_answered = self.last_success().is_some() || self.wire.contact().reach == Reach::Answered;
         if let Some(load) = self.member.as_mut().and_then(|member| member.load.as_mut()) {
             self.operations.derives &= load.is_measured;
-            load.was_answered |= is_answered && !load.is_over;
+            if !load.is_over {
+                load.was_answered |= is_answered && !self.operations.is_always_rejected();
+                load.last_success = self.operations.last_success;
+            }
         }
     }
 }

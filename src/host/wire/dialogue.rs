@@ -52,6 +52,8 @@ pub(crate) enum Derived {
     Respond(Id, bool, Response),
     /// A server has served a request. A connection that is only accepted proves nothing about the program behind it.
     Served,
+    /// The request that is served next has an HTTP status of 4xx.
+    Rejected,
     /// A server has answered a keepalive.
     Alive,
 }
@@ -165,6 +167,11 @@ impl Dialogue {
     /// Marks the oldest request without a response.
     pub(super) fn mark(&mut self, mark: Mark) {
         self.derived.extend(self.waiting.front().and_then(|(_, id, _)| Some(Derived::Mark((*id)?, mark))));
+    }
+
+    /// Notes that the next response blames the client.
+    pub(super) fn reject(&mut self) {
+        self.derived.extend((self.side == Side::Client).then_some(Derived::Rejected));
     }
 
     /// Answers the oldest request, if there is one, and ends its transaction.

@@ -140,6 +140,8 @@ impl Http {
                 let is_refused = matches!(code, 401 | 403 | 407);
                 if is_refused {
                     dialogue.mark(Mark::Refused);
+                } else if is_served(code) && code >= 400 {
+                    dialogue.reject();
                 }
                 dialogue.respond(&text, is_served(code) && !is_refused);
             }

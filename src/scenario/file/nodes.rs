@@ -30,7 +30,7 @@ section! {
         pub command: Vec<String>,
         /// The container image in which the program runs, such as `"redis:7"`. `command` then replaces the image's `CMD`.
         pub image: Option<String>,
-        /// Replaces the image's `ENTRYPOINT`, and discards its `CMD`.
+        /// Replaces the image's `ENTRYPOINT`. Unless it is `[]`, it also discards the image's `CMD`.
         pub entrypoint: Option<Vec<String>>,
         /// Replaces the image's `USER`: `"redis"` or `"1000:1000"`.
         pub user: Option<String>,

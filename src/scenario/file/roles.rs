@@ -18,8 +18,26 @@ impl Scenario {
         node.test_commands.is_some() && !(is_probed || is_awaited() || has_key())
     }
 
+    /// Returns whether a role is neither a client nor a job, and no check would notice that it has stopped working.
+    pub fn is_unchecked_service(&self, role: &str, node: &NodeEntry) -> bool {
+        let is_client = node.client || self.is_implied_client(role, node);
+        let is_job = self.is_job(role) || node.ends == Some(true) || node.exit_status.is_some();
+        !(is_client || is_job || node.ready.is_some() || node.recovers.is_some())
+    }
+
     /// Returns whether a role is the client that runs the `load` of a server.
     pub fn is_load_copy(&self, role: &str) -> bool {
         role.strip_suffix("-load").is_some_and(|_| self.text.find(&["nodes", role]).is_none())
+    }
+}
+
+impl NodeEntry {
+    /// Returns whether it is a container that may be a test or an endless load: a client that runs once, and whose status counts.
+    pub fn may_be_test(&self) -> bool {
+        let is_once = self.restart.as_ref().is_some_and(|policy| policy.get_ref() == "no");
+        let has_own_check =
+            self.ends.is_some() || self.prints.is_some() || self.recovers.is_some() || self.history.is_some();
+        let runs_commands = self.is_idle() || self.test_commands.is_some();
+        self.image.is_some() && self.client && is_once && !(self.may_fail || has_own_check || runs_commands)
     }
 }

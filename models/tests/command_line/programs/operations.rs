@@ -90,7 +90,7 @@ fn a_long_start_up_does_not_lower_the_rate() {
     let client = node("client", script, "client = true\nafter = ['server']");
 
     expect(place.run(&format!("duration = '2s'\n{server}{client}")), 0, "2.00 per second");
-    expect(place.netsplit("sweep s.toml --seeds 1 --search-states 0 --verbose"), 0, "2.00");
+    expect(place.netsplit("sweep s.toml --seeds 1 --search-states 0 --verbose"), 0, "; 2.00 per second");
 }
 
 #[test]

@@ -32,6 +32,19 @@ fn a_slow_start_recovers_but_a_relapse_does_not() {
 }
 
 #[test]
+fn a_service_that_flaps_does_not_recover() {
+    let Some(place) = Place::new("flaps") else { return };
+    let run = |rounds: u32| {
+        let script = format!(
+            "for _ in $(seq {rounds}); do : > up; sleep 20; rm up; sleep 20; done; : > up; sleep 999"
+        );
+        place.run(&format!("duration = '50s'\n{}recovers = true", shell("db", &script, PROBED)))
+    };
+    expect(run(1), 0, "holds     eventually: db recovers");
+    expect(run(9), 1, "db has not passed `test -e up` (status 1) since");
+}
+
+#[test]
 fn a_restart_is_reported_and_a_crash_loop_is_a_violation() {
     let Some(place) = Place::new("crash-loop") else { return };
     let run =
@@ -60,6 +73,32 @@ fn a_load_is_repeated_and_measured_whatever_its_status() {
     expect(sweep(&load(81, ""), "true"), 3, "no request of the load on db-load succeeds");
     expect(sweep("load = 'missing'\n", "true"), 2, "cannot run the load on db-load");
     expect(sweep("load = ' '\n", "true"), 2, "s.toml:4: load: the command is empty");
+}
+
+#[test]
+fn a_load_outlasts_the_nemesis_until_it_succeeds() {
+    let Some(place) = Place::new("late-load") else { return };
+    let run = |server: &str| {
+        let db = shell("db", server, &load(80, ""));
+        place.run(&scenario(&[&db, "[nemesis]\nkinds = ['slow_disks']\nuntil = '3s'"]))
+    };
+
+    expect(run(&format!("sleep 7; {SERVER}")), 0, "1 ok, 3 failed");
+    expect(run(&SERVER.replace("close C", "close C; exit")), 0, "no longer succeed at its end");
+    assert!(!run(SERVER).1.contains("not checked"));
+}
+
+#[test]
+fn a_load_with_a_wrong_url_is_no_evidence() {
+    let Some(place) = Place::new("wrong-url") else { return };
+    let run = |status: &str| {
+        let server = SERVER.replace("done", &format!(r"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r"));
+        let load = load(80, "").replace("echo add", r#"env printf "GET / HTTP/1.1\r\n\r\n""#);
+        place.run(&scenario(&[&shell("db", &server, &format!("{load}final_check = 'true'"))]))
+    };
+    expect(run("404 Not Found"), 0, "all its answers have a status of 4xx");
+    expect(place.netsplit("sweep s.toml --seeds 0..1"), 3, "no request of the load on db-load succeeds");
+    expect(run("200 OK"), 0, "holds     eventually: db passes");
 }
 
 #[test]
@@ -130,8 +169,47 @@ fn a_compose_file_needs_a_service_that_runs_and_waits_for_its_test() {
         place.netsplit("sweep s.toml --images images --seeds 0..1 --no-shrink")
     };
     expect(sweep("echo usage", ""), 3, "all programs exit at once");
-    expect(sweep("sleep 30; exit 4", "nodes.web.client = true"), 1, "web ended with status 4");
+    expect(sweep("sleep 5", ""), 0, "a service that has ended with status 0");
+    assert!(!sweep("sleep 5", "nodes.web.ends = true").1.contains("not checked"));
+
+    let test = "duration = '5s'\nnodes.web.client = true";
+    expect(sweep("sleep 30; exit 4", test), 1, "web ended with status 4");
+    expect(sweep("sleep 999", test), 3, "web still runs");
+    expect(sweep("sleep 999", "nodes.checker.final_check = 'true'"), 0, "checker is no service");
 
     let tester = "nodes.tester = { image = 'tiny', load = ': > seen', final_check = 'test ! -e seen' }";
     expect(sweep("sleep 999", tester), 1, "the command on tester failed");
+}
+
+#[test]
+fn an_endless_client_is_a_load_unless_it_must_end() {
+    let Some(place) = images::place_with("endless-client", &["bash"]) else { return };
+    let script = "while sleep 4; do bash -c 'exec 3<>/dev/tcp/db/80; echo add >&3; read <&3'; done";
+    compose(&place, &[("app", script, json!({}))]);
+    let top = "compose = 'c.json'\nfaults = []\n[nodes.app]\nclient = true\n";
+    place.write("s.toml", &scenario(&[top, &shell("db", SERVER, "")]));
+
+    expect(place.netsplit("run s.toml --images images"), 0, "holds     eventually: app does not hang");
+    expect(place.netsplit("run s.toml --images images --set nodes.app.ends=true"), 3, "app still runs");
+}
+
+#[test]
+fn a_fault_skips_a_container_that_has_finished() {
+    let Some(place) = images::place("finished-job") else { return };
+    place.write("s.toml", &scenario(&["compose = 'c.json'\n", KILL]));
+    for (script, is_killed) in [("sleep 0.5", false), ("sleep 1.5", true)] {
+        compose(&place, &[("db", script, json!({})), ("web", "sleep 999", json!({}))]);
+        let (_, said) = place.netsplit("run s.toml --images images --logs");
+        assert_eq!(said.contains("* kill db"), is_killed, "{said}");
+    }
+}
+
+#[test]
+fn an_empty_entry_point_leaves_the_program_to_the_image() {
+    let Some(place) = images::place("empty-entry-point") else { return };
+    place.write(
+        "s.toml",
+        &scenario(&["nodes.db = { image = 'tiny', entrypoint = [], final_check = 'true' }"]),
+    );
+    expect(place.netsplit("run s.toml --images images"), 2, "the image has no command");
 }

@@ -77,7 +77,7 @@ impl Exchanges {
                 let Some(index) = self.open.remove(&(client, *id)) else { return };
                 self.all[index].end = Some(End { at, is_ok: *is_ok, text: response.text.clone() });
             }
-            Derived::Mark(..) | Derived::Served | Derived::Alive => {}
+            Derived::Mark(..) | Derived::Served | Derived::Rejected | Derived::Alive => {}
         }
     }
 
