@@ -19,7 +19,9 @@ pub(crate) fn add_mounts(
         tmpfs.iter().filter_map(|it| it.split(':').next()).map(str::to_string).collect();
     let mut volumes = Vec::new();
     for mount in volumes_from::volumes(service, config)? {
-        let target = mount["target"].as_str().context("volumes: expected `type`, `source` and `target`")?;
+        let target = mount["target"].as_str().context(
+"volumes: expected `type`, `source` and `target`; a file in JSON must be the output of `docker compose config`",
+)?;
         if mount["type"] == "tmpfs" {
             tmpfs.push(target.to_string());
         } else {

@@ -1,6 +1,8 @@
 //! Lets Compose resolve compose files: variables, anchors, `extends`, `include`, `env_file` and profiles.
 
 use anyhow::{Context, Result, bail};
+use netsplit_scenario::did_you_mean::closest;
+use netsplit_scenario::file::Content;
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
 use serde_json::Value;
 use std::io::Write;
@@ -55,8 +57,11 @@ pub(crate) fn resolve(
                 name.starts_with("COMPOSE_") || words.any(|word| word == name)
             };
             if let Some((name, _)) = variables.iter().find(|(name, _)| !is_used(name)) {
+                let meant = closest(name, &Content::names())
+                    .map(|key| format!("; did you mean \"{key}\"?"))
+                    .unwrap_or_default();
                 bail!(
-                    "{shown}: cannot set {name}: it is neither a key of scenarios nor a variable in this file"
+                    "{shown}: cannot set {name}: it is neither a key of scenarios nor a variable in this file{meant}"
                 );
             }
             call_compose(files, variables, &[], "", warnings)?

@@ -32,9 +32,12 @@ pub(crate) struct Operations {
     /// The numbers of the open operations that measures leave out.
     withdrawn: BTreeSet<u64>,
     pub(crate) last_success: Option<Time>,
-    /// The numbers of requests that were served, and of those among them with an HTTP status of 4xx.
-    served: u64,
-    rejected: u64,
+    /// Like `last_success`, without the responses that have an HTTP status of 4xx.
+    pub(crate) last_accepted: Option<Time>,
+    /// Whether the request that is served next has such a response.
+    is_rejected: bool,
+    /// Whether such responses are no evidence that the node has reached its server.
+    pub(crate) needs_acceptance: bool,
 }
 
 /// Keepalives and bare connections are the operations of a client only if it has no others, like `redis-cli ping` or `nc -z`.
@@ -54,7 +57,7 @@ impl Operations {
 
     /// Returns whether all its successes have an HTTP status of 4xx, as with a wrong URL.
     pub(crate) fn is_always_rejected(&self) -> bool {
-        self.rejected > 0 && self.rejected == self.served && !self.has_history
+        self.last_success.is_some() && self.last_accepted.is_none()
     }
 
     /// Records an event of a client's history.
@@ -86,7 +89,7 @@ impl Operations {
             return;
         };
         if outcome == Outcome::Ok {
-            self.last_success = Some(ctx.true_time());
+            self.succeed(ctx.true_time());
         }
         if outcome == Outcome::Failed && event.f() == "cas" {
             ctx.mark(RequestId { client: ctx.id(), operation }, Mark::Refused);
@@ -105,7 +108,9 @@ impl Operations {
 
     /// Reports how far the traffic of the node has got.
     pub(crate) fn report_traffic(&mut self, contact: &Contact, ctx: &mut Context<impl Process>) {
-        if !self.has_history {
+        if self.needs_acceptance && self.is_always_rejected() {
+            self.advance(&Contact::new(Reach::Failed, "all answers have a status of 4xx"), ctx);
+        } else if !self.has_history {
             self.advance(contact, ctx);
         }
     }
@@ -122,13 +127,10 @@ impl Operations {
     pub(crate) fn record_derived(&mut self, event: Derived, ctx: &mut Context<impl Process>) {
         ctx.report_fact(event.clone());
         match event {
-            Derived::Served if !self.prints => {
-                self.served += 1;
-                self.last_success = Some(ctx.true_time());
-            }
-            Derived::Rejected if !self.prints => self.rejected += 1,
+            Derived::Served if !self.prints => self.succeed(ctx.true_time()),
+            Derived::Rejected if !self.prints => self.is_rejected = true,
             Derived::Alive if !self.prints && !self.probes.has_requests => {
-                self.last_success = Some(ctx.true_time());
+                self.succeed(ctx.true_time());
                 self.advance(&Contact::new(Reach::Answered, ""), ctx);
             }
             Derived::Invoke(id, text) if self.derives && !self.prints => {
@@ -152,6 +154,13 @@ impl Operations {
         }
     }
 
+    fn succeed(&mut self, now: Time) {
+        self.last_success = Some(now);
+        if !std::mem::take(&mut self.is_rejected) {
+            self.last_accepted = Some(now);
+        }
+    }
+
     fn mark(&mut self, id: Id, mark: Mark, ctx: &mut Context<impl Process>) {
         let Some(&operation) = self.derived.get(&id) else { return };
         ctx.mark(RequestId { client: ctx.id(), operation }, mark);
@@ -163,7 +172,8 @@ impl Operations {
     /// Takes back all that probes have shown, at the first request.
     fn forget_probes(&mut self, ctx: &mut Context<impl Process>) {
         self.probes.has_requests = true;
-        (self.last_success, self.reach) = (None, self.reach.min(Reach::Connecting));
+        (self.last_success, self.last_accepted) = (None, None);
+        self.reach = self.reach.min(Reach::Connecting);
 
         // The latest operation is the cheapest to withdraw.
         for operation in self.probes.counted.drain(..).rev() {

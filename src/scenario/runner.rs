@@ -12,7 +12,7 @@ use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Heard, Listener};
-use netsplit::check::tally::{Allowed, Extent, Policy, Tally, Verdict, Verdicts};
+use netsplit::check::tally::{Allowed, CheckTally, Extent, Policy, Tally, Verdict, Verdicts};
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
@@ -248,6 +248,20 @@ impl Runner {
             allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
         }
         tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+    }
+
+    /// Returns whether a check is not worth a line: that of assertions, for a compose file without any sign of them.
+    pub fn is_moot(&self, check: &str, tally: &Tally) -> bool {
+        let content = &self.scenario.content;
+        let is_asked =
+            content.checks.is_some() || content.nodes.values().any(|node| node.test_commands.is_some());
+        let is_unused =
+            |it: &CheckTally| it.name == check && matches!(it.verdict(), Verdict::Inconclusive(_));
+        self.scenario.is_from_compose
+            && check == assertions::CHECK
+            && !is_asked
+            && tally.assertions.is_empty()
+            && tally.checks.iter().any(is_unused)
     }
 
     /// Runs a trial. Fails if its plan or its case does not fit the scenario.

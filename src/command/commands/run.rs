@@ -133,7 +133,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         } else {
             print_summary(&runner, &finished, options.verbose);
             say("");
-            print_verdicts(&finished);
+            print_verdicts(&runner, &finished);
             gaps::print(&verdicts.gaps);
         }
     }
@@ -186,7 +186,7 @@ fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is
     tell(runner, finding, is_verbose);
     if is_verbose || finding.shrunk.is_none() {
         say("\nThe whole run:");
-        print_verdicts(finished);
+        print_verdicts(runner, finished);
         return print_summary(runner, finished, is_verbose);
     }
 
@@ -472,8 +472,8 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     say_caveats([&finished.tally.caveats]);
 }
 
-fn print_verdicts(finished: &Finished) {
-    for check in &finished.checks {
+fn print_verdicts(runner: &Runner, finished: &Finished) {
+    for check in finished.checks.iter().filter(|check| !runner.is_moot(&check.name, &finished.tally)) {
         let reason = Some(finished.reason(check)).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
         say_fitted(&format!(
@@ -510,9 +510,12 @@ pub(crate) fn rounded(span: Duration) -> String {
     format_span(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
 }
 
+/// Explains a count of zero messages beside requests that succeed.
+pub(crate) const NO_MESSAGES: &str = " (clients do not count)";
+
 fn message_counts(metrics: &Metrics) -> String {
     let kinds = Vec::from_iter(metrics.sent_by_kind().iter().map(|(kind, count)| format!("{kind} {count}")));
-    let kinds = if kinds.is_empty() { String::new() } else { format!(" ({})", kinds.join(", ")) };
+    let kinds = if kinds.is_empty() { NO_MESSAGES.to_string() } else { format!(" ({})", kinds.join(", ")) };
     let duplicated = match metrics.duplicated() {
         0 => String::new(),
         count => format!(", {count} duplicated"),

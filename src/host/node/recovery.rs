@@ -78,8 +78,8 @@ pub fn ends(role: &str) -> Property<'static> {
 }
 
 /// Like [`ends`], but accepts an endless load: a node whose requests still succeed in the second half of the wait.
-pub fn does_not_hang(role: &str) -> Property<'static> {
-    waits_for_end(&format!("{role} does not hang"), role, |host, halfway| {
+pub fn ends_or_goes_on(role: &str) -> Property<'static> {
+    waits_for_end(&format!("{role} ends, or goes on as a load"), role, |host, halfway| {
         host.last_success() >= Some(halfway)
     })
 }

@@ -23,6 +23,7 @@ impl Host {
         duration: Duration,
     ) -> Host {
         self.member_of(harness).load = Some(Load::new(command, starting, duration));
+        self.operations.needs_acceptance = true;
         self
     }
 
@@ -63,7 +64,7 @@ impl Host {
             self.operations.derives &= load.is_measured;
             if !load.is_over {
                 load.was_answered |= is_answered && !self.operations.is_always_rejected();
-                load.last_success = self.operations.last_success;
+                load.last_success = self.operations.last_accepted;
             }
         }
     }

@@ -32,9 +32,12 @@ impl Scenario {
 }
 
 impl NodeEntry {
-    /// Returns whether it is a container that may be a test or an endless load: a client that runs once, and whose status counts.
+    /// Returns whether it is a container that may be a test or an endless load: a client that ends once it succeeds, and whose status counts.
     pub fn may_be_test(&self) -> bool {
-        let is_once = self.restart.as_ref().is_some_and(|policy| policy.get_ref() == "no");
+        let is_once = self
+            .restart
+            .as_ref()
+            .is_some_and(|policy| matches!(policy.get_ref().split(':').next(), Some("no" | "on-failure")));
         let has_own_check =
             self.ends.is_some() || self.prints.is_some() || self.recovers.is_some() || self.history.is_some();
         let runs_commands = self.is_idle() || self.test_commands.is_some();

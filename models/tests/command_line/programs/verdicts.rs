@@ -98,6 +98,12 @@ fn a_load_with_a_wrong_url_is_no_evidence() {
     };
     expect(run("404 Not Found"), 0, "all its answers have a status of 4xx");
     expect(place.netsplit("sweep s.toml --seeds 0..1"), 3, "no request of the load on db-load succeeds");
+    expect(
+        place.netsplit("sweep s.toml --seeds 0..1"),
+        3,
+        "under any seed: all answers have a status of 4xx",
+    );
+    expect(run("@{[$n++ ? 404 : 200]} X"), 0, "no longer succeed at its end");
     expect(run("200 OK"), 0, "holds     eventually: db passes");
 }
 
@@ -171,9 +177,18 @@ fn a_compose_file_needs_a_service_that_runs_and_waits_for_its_test() {
     expect(sweep("echo usage", ""), 3, "all programs exit at once");
     expect(sweep("sleep 5", ""), 0, "a service that has ended with status 0");
     assert!(!sweep("sleep 5", "nodes.web.ends = true").1.contains("not checked"));
+    assert!(!sweep("sleep 999", "").1.contains("assertion"));
+
+    let (status, said) = sweep("sleep 999", "nodes.web.ready.port = 80");
+    assert!(status == 1 && !said.contains("allow = "), "{said}");
 
     let test = "duration = '5s'\nnodes.web.client = true";
     expect(sweep("sleep 30; exit 4", test), 1, "web ended with status 4");
+    expect(
+        sweep("sleep 30; exit 4", &format!("{test}\nnodes.web.restart = 'on-failure'")),
+        1,
+        "web has failed",
+    );
     expect(sweep("sleep 999", test), 3, "web still runs");
     expect(sweep("sleep 999", "nodes.checker.final_check = 'true'"), 0, "checker is no service");
 
@@ -189,7 +204,7 @@ fn an_endless_client_is_a_load_unless_it_must_end() {
     let top = "compose = 'c.json'\nfaults = []\n[nodes.app]\nclient = true\n";
     place.write("s.toml", &scenario(&[top, &shell("db", SERVER, "")]));
 
-    expect(place.netsplit("run s.toml --images images"), 0, "holds     eventually: app does not hang");
+    expect(place.netsplit("run s.toml --images images"), 0, "holds     eventually: app ends, or goes on");
     expect(place.netsplit("run s.toml --images images --set nodes.app.ends=true"), 3, "app still runs");
 }
 

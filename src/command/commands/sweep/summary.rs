@@ -5,7 +5,7 @@ use super::state::SweepResults;
 use super::table;
 use super::values::{Stated, latency, ok_per_second, with_band};
 use super::verdicts;
-use crate::commands::run::{RANKS, rounded};
+use crate::commands::run::{NO_MESSAGES, RANKS, rounded};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
 use crate::results::received::Per;
@@ -358,7 +358,8 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     for (index, line) in estimates.iter().enumerate() {
         say_under(if index == 0 { "measures" } else { "" }, [line.clone()]);
     }
-    say_under("messages", [format!("{} between nodes; {} dropped", measured.sent, measured.dropped)]);
+    let note = if measured.sent == 0 { NO_MESSAGES } else { "" };
+    say_under("messages", [format!("{} between nodes{note}; {} dropped", measured.sent, measured.dropped)]);
     if let Some(received) = measured.received.as_ref().filter(|_| is_verbose) {
         say_under("received", received.lines(Per::of(measured.operations, tally.seeds)));
     }

@@ -4,6 +4,7 @@ use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use crate::results::{assertions, gaps};
 use crate::system::terminal::{program, say, say_document, say_fitted};
+use netsplit::check::experiment::BECOMES_READY;
 use netsplit::check::report::Document;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Unjudged, Verdict};
 use netsplit::plot::Measure;
@@ -36,6 +37,7 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
     for &(check @ CheckTally { name, when, .. }, verdict) in &verdicts.checks {
         let (word, detail) = match verdict {
             Verdict::Holds | Verdict::NotRun if sweep.rows.len() > 1 => continue,
+            _ if row.runner.is_moot(name, &row.tally) => continue,
             Verdict::Unreached if sweep.extent() == Extent::Whole => {
                 ("violated", Some("no seed reaches it".to_string()))
             }
@@ -56,6 +58,11 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
                 .iter()
                 .for_each(|line| document.command(format!("{DETAIL}replay  "), line));
         }
+    }
+
+    // A system that never starts has every gap, and their advice would distract from the cause.
+    if row.tally.checks.iter().any(|check| check.name == BECOMES_READY && check.violated == row.tally.seeds) {
+        return document;
     }
 
     // The gaps of checks have their reasons above.
