@@ -20,8 +20,9 @@ pub(crate) fn add_mounts(
     let mut volumes = Vec::new();
     for mount in volumes_from::volumes(service, config)? {
         let target = mount["target"].as_str().context(
-"volumes: expected `type`, `source` and `target`; a file in JSON must be the output of `docker compose config`",
-)?;
+            "volumes: expected `type`, `source` and `target`; \
+             a file in JSON must be the output of `docker compose config`",
+        )?;
         if mount["type"] == "tmpfs" {
             tmpfs.push(target.to_string());
         } else {

@@ -12,7 +12,7 @@ use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Heard, Listener};
-use netsplit::check::tally::{Allowed, CheckTally, Extent, Policy, Tally, Verdict, Verdicts};
+use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, Verdict, Verdicts};
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
@@ -238,7 +238,9 @@ impl Runner {
         // The user has asked for the checks that `checks` names, and for those that the keys of programs add. A compose file cannot
         // tell whether its programs have assertions, and a restart policy asks for no check.
         let is_guessed = |check: &str| {
-            check == NO_CRASH_LOOP || self.scenario.is_from_compose && check == assertions::CHECK
+            check == NO_CRASH_LOOP
+                || self.scenario.is_from_compose && check == assertions::CHECK
+                || self.cannot_wait(check, tally)
         };
         let is_required =
             |check: &str| content.checks.is_some() || !content.nodes.is_empty() && !is_guessed(check);
@@ -248,6 +250,14 @@ impl Runner {
             allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
         }
         tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+    }
+
+    /// Returns whether the implied check of a client has no quiet phase. A scenario may leave its faults unrepaired on purpose.
+    fn cannot_wait(&self, check: &str, tally: &Tally) -> bool {
+        let mut implied =
+            self.scenario.nodes().into_iter().filter_map(|(role, node)| node.implied_check(role));
+        let unjudged = tally.checks.iter().find(|it| it.name == check).and_then(|it| it.unjudged.as_ref());
+        implied.any(|name| name == check) && unjudged.is_some_and(|it| it.lack == Lack::Repair)
     }
 
     /// Returns whether a check is not worth a line: that of assertions, for a compose file without any sign of them.

@@ -28,7 +28,7 @@ pub(super) fn properties(nodes: &[(&str, &NodeEntry)]) -> Vec<Property<'static>>
     for (role, node) in nodes {
         properties.extend(recovers(role, node));
         properties.extend((node.ends == Some(true)).then(|| recovery::ends(role)));
-        properties.extend(node.may_be_test().then(|| recovery::ends_or_goes_on(role)));
+        properties.extend(node.implied_check(role).map(|name| recovery::ends_or_goes_on(&name, role)));
         properties.extend(node.final_check.as_ref().map(|_| passes_final_check(role)));
     }
     properties

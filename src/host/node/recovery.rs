@@ -78,10 +78,8 @@ pub fn ends(role: &str) -> Property<'static> {
 }
 
 /// Like [`ends`], but accepts an endless load: a node whose requests still succeed in the second half of the wait.
-pub fn ends_or_goes_on(role: &str) -> Property<'static> {
-    waits_for_end(&format!("{role} ends, or goes on as a load"), role, |host, halfway| {
-        host.last_success() >= Some(halfway)
-    })
+pub fn ends_or_goes_on(name: &str, role: &str) -> Property<'static> {
+    waits_for_end(name, role, |host, halfway| host.last_success() >= Some(halfway))
 }
 
 /// The check is never violated, since a test that hangs looks like one that is slow.

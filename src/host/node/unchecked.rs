@@ -6,6 +6,12 @@ use netsplit::node::NodeId;
 use netsplit::process::{Caveat, Context};
 use netsplit::world::World;
 
+const HAS_QUIT: &str =
+    "a service that has ended with status 0; give it a health check, or `ends = true` if it is a job";
+const HAS_STALLED: &str =
+    "a load whose requests no longer succeed at its end; a `final_check` in a client can wait for that";
+const IS_REJECTED: &str = "the server's work, since all its answers have a status of 4xx; check the URL";
+
 impl Host {
     /// Declares that a check reads its output, so that the run says if some may be missing.
     #[doc(hidden)]
@@ -42,18 +48,15 @@ pub(super) fn at_end(world: &World) -> Vec<(NodeId, String)> {
         host.buffers().for_each(|what| add(&what));
 
         if host.is_service && host.is_finished_job() {
-            add(
-                "a service that has ended with status 0; give it a health check, or `ends = true` if it is a job",
-            );
+            add(HAS_QUIT);
         }
-        if host.load().zip(world.ready_at()).is_some_and(|(load, ready)| load.has_stalled(ready, world.now()))
+        if let Some((load, ready)) = host.load().zip(world.ready_at())
+            && load.has_stalled(ready, world.now())
         {
-            add(
-                "a load whose requests no longer succeed at its end; a `final_check` in a client can wait for that",
-            );
+            add(HAS_STALLED);
         }
         if world.is_client(node) && host.operations.is_always_rejected() {
-            add("the server's work, since all its answers have a status of 4xx; check the URL");
+            add(IS_REJECTED);
         }
     }
     all

@@ -32,6 +32,11 @@ impl Scenario {
 }
 
 impl NodeEntry {
+    /// Returns the name of the check that it gets if it [may be a test](Self::may_be_test).
+    pub fn implied_check(&self, role: &str) -> Option<String> {
+        self.may_be_test().then(|| format!("{role} ends, or goes on as a load"))
+    }
+
     /// Returns whether it is a container that may be a test or an endless load: a client that ends once it succeeds, and whose status counts.
     pub fn may_be_test(&self) -> bool {
         let is_once = self

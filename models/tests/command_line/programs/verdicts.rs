@@ -206,6 +206,14 @@ fn an_endless_client_is_a_load_unless_it_must_end() {
 
     expect(place.netsplit("run s.toml --images images"), 0, "holds     eventually: app ends, or goes on");
     expect(place.netsplit("run s.toml --images images --set nodes.app.ends=true"), 3, "app still runs");
+
+    let top = top.replace("[]", "[{ at = '9s', crash = 'db' }]");
+    place.write("s.toml", &scenario(&[&top, &shell("db", SERVER, "")]));
+    expect(
+        place.netsplit("sweep s.toml --images images --seeds 0..1"),
+        0,
+        "inconclusive eventually: app ends",
+    );
 }
 
 #[test]
