@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 /// An IP packet. Only IPv4 packets leave a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Packet {
     /// The sender.
     pub from: SocketAddr,
@@ -14,7 +14,7 @@ pub struct Packet {
 }
 
 /// The content of a [`Packet`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Payload {
     /// A TCP segment.
     Tcp(Segment),
@@ -25,7 +25,7 @@ pub enum Payload {
 }
 
 /// A TCP segment (RFC 9293). Sequence numbers have 64 bits, so they never wrap.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Segment {
     /// The SYN flag.
     pub syn: bool,

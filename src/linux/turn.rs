@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 pub const RECORDS: &str = "/dev/sdk.jsonl";
 
 /// The state of the world at the start of a turn.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub struct Input {
     /// The monotonic clock, in nanoseconds.
     pub now: u64,
@@ -22,7 +22,7 @@ pub struct Input {
 }
 
 /// The cause of a turn.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub enum Event {
     /// The node has started, or [`Turn::wake`] is due.
     Timer,
@@ -56,7 +56,7 @@ pub enum Event {
 }
 
 /// The settings and faults of a disk.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Hash)]
 pub struct DiskState {
     /// The duration of a sync, in nanoseconds.
     pub sync_latency: u64,
@@ -71,7 +71,7 @@ pub struct DiskState {
 }
 
 /// A call that depended on the [`DiskState`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DiskUse {
     /// A sync has begun.
     Sync,
@@ -84,7 +84,7 @@ pub enum DiskUse {
 }
 
 /// A line of output.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Line {
     /// The further process to whose output it went, or `None` for the output of the first.
     pub process: Option<u64>,
@@ -95,7 +95,7 @@ pub struct Line {
 }
 
 /// A way in which a run departs from Linux. Each is reported once for each boot.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Note {
     /// A program used a syscall, flag or option that is not simulated.
     Unsupported(String),
@@ -105,7 +105,7 @@ pub enum Note {
 
 /// A TCP connection with another node that has been closed. Packets do not always tell: a FIN may be a half-close, and a timeout sends
 /// nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Closed {
     /// The address of this end.
     pub local: SocketAddr,
@@ -116,7 +116,7 @@ pub struct Closed {
 }
 
 /// A limit on computing that a program has exceeded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Overrun {
     /// [`BUSY_SECONDS`](crate::limits::BUSY_SECONDS).
@@ -126,7 +126,7 @@ pub enum Overrun {
 }
 
 /// The result of a turn.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Turn {
     /// The lines that were completed.
     pub lines: Vec<Line>,
