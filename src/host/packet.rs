@@ -2,6 +2,8 @@
 
 use crate::message;
 use crate::wire::describe;
+use netsplit::node::NodeId;
+use netsplit::simulation::programs::Moment;
 use netsplit_linux::internal::Event;
 use netsplit_linux::{self as linux, Payload};
 use serde::{Deserialize, Serialize};
@@ -93,6 +95,18 @@ impl Packet {
         match &self.content {
             Content::Segment(segment) => Some(segment),
             Content::Datagram(_) | Content::Line(_) => None,
+        }
+    }
+
+    pub(crate) fn has_data(&self) -> bool {
+        self.segment().is_none_or(|segment| segment.purpose() == Purpose::Data)
+    }
+
+    /// Returns the moment that its arrival is for a nemesis.
+    pub(crate) fn arrival(&self, from: NodeId) -> Option<Moment> {
+        match self.segment().map(Segment::purpose) {
+            Some(Purpose::Accept) => Some(Moment::Connect(from)),
+            _ => self.has_data().then_some(Moment::Data(from)),
         }
     }
 

@@ -158,6 +158,8 @@ pub struct Turn {
     pub notes: Vec<Note>,
     /// The calls that depended on the state of the disk.
     pub disk: Vec<DiskUse>,
+    /// Whether a file or directory was renamed.
+    pub has_renamed: bool,
     /// The syscalls that stopped a thread, if [`Input::lists_calls`] is set.
     pub calls: Vec<String>,
 }

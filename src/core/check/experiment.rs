@@ -237,6 +237,7 @@ impl Experiment<'_> {
         plan.extend(&sim.resolved());
         drawn.count_from(sim.world().ready_at().unwrap_or(Time::ZERO));
         drawn.origins.extend(sim.sampled_failures());
+        drawn.origins.extend_from_slice(&sim.ambushed().origins);
         Ok((Run { sim, plan, drawn, checks, story }, evidence))
     }
 

@@ -6,6 +6,7 @@ use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
+use crate::simulation::programs::Programs;
 use crate::simulation::{Engine, Target};
 use crate::world::World;
 use std::collections::BTreeMap;
@@ -100,11 +101,17 @@ impl FaultSchedule {
             drawn.plan.extend(&nemesis.draw_lasting(seed, &servers(sim.world()), &sim.quorums));
         }
 
+        let is_starting = sim.world().ready_at().is_none() && from == Time::ZERO;
+        let strikes_start_up = is_starting && !sim.spares_start_up() && drawn.strike_start_up(seed);
+        if from == Time::ZERO && !strikes_start_up && Programs::of(sim.world()).is_some() {
+            sim.set_ambushes(drawn.take_ambushes());
+        }
+
         let mut plan = self.plan.clone();
         plan.extend(&sim.sample_failures(seed));
-        if sim.world().ready_at().is_none() && from == Time::ZERO {
+        if is_starting {
             sim.postpone(&std::mem::take(&mut plan));
-            if sim.spares_start_up() || !drawn.strike_start_up(seed) {
+            if !strikes_start_up {
                 sim.postpone(&std::mem::take(&mut drawn.plan));
             }
         }

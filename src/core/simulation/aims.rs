@@ -147,7 +147,9 @@ impl Engine {
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
     /// instead of the aimed faults gives the same run.
     pub fn resolved(&self) -> FaultPlan {
-        self.with_resolved(self.postponed())
+        let mut plan = self.postponed();
+        plan.extend(&self.ambushed().plan);
+        self.with_resolved(plan)
     }
 
     fn with_resolved(&self, mut plan: FaultPlan) -> FaultPlan {

@@ -124,9 +124,11 @@ impl Engine {
             Pending::Synced(node) => format!("sync of {}", name(*node)),
             Pending::Processed(node) => format!("processing at {}", name(*node)),
             Pending::Periodic(_) => "periodic message".to_string(),
-            Pending::Fault(_) | Pending::Aim(_) | Pending::GraceEnds(_) | Pending::Reseed(_) => {
-                "scheduled fault".to_string()
-            }
+            Pending::Fault(_)
+            | Pending::Aim(_)
+            | Pending::Ambush(_)
+            | Pending::GraceEnds(_)
+            | Pending::Reseed(_) => "scheduled fault".to_string(),
         }
     }
 }

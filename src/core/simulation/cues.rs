@@ -1,6 +1,7 @@
 //! Cues: faults and edits that wait for an event, such as the third `Vote` that a node receives.
 
 use super::Engine;
+use super::ambushes::Ambushes;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
@@ -149,7 +150,8 @@ pub(super) struct Cues {
     all: Vec<Cue>,
     /// The number of those that still wait for their event.
     waiting: usize,
-    /// The time of their last fault or repair so far.
+    pub(super) ambushes: Ambushes,
+    /// The time of the last fault or repair of cues and ambushes so far.
     last: Option<Time>,
 }
 
@@ -157,6 +159,15 @@ impl Cues {
     #[inline(always)]
     pub(super) fn are_waiting(&self) -> bool {
         self.waiting > 0
+    }
+
+    pub(super) fn need_events(&self) -> bool {
+        self.are_waiting() || self.ambushes.are_waiting()
+    }
+
+    /// Notes that a fault or a repair has been scheduled.
+    pub(super) fn expect_fault(&mut self, at: Time) {
+        self.last = self.last.max(Some(at));
     }
 
     pub(super) fn have_faults(&self) -> bool {
@@ -171,6 +182,7 @@ impl Cues {
     /// Ignores all later events.
     pub(super) fn close(&mut self) {
         self.waiting = 0;
+        self.ambushes.close();
     }
 
     /// Returns the event of each cue, and whether it has occurred.
@@ -266,7 +278,7 @@ impl Engine {
     }
 
     pub(super) fn keep_cues_informed(&mut self) {
-        if self.cues.are_waiting() && self.observers.is_empty() {
+        if self.cues.need_events() && self.observers.is_empty() {
             self.observers.push(Box::new(Placeholder));
         }
     }
@@ -312,7 +324,7 @@ impl Engine {
                 Reaction::Faults { find, lasting } if due >= cue.armed_from => {
                     let (target, delay) = (describe(&cue.text), cue.delay);
                     self.aim(target, delay, lasting, Box::new(move |world| find(world)));
-                    self.cues.last = self.cues.last.max(Some(due + lasting.unwrap_or_default()));
+                    self.cues.expect_fault(due + lasting.unwrap_or_default());
                 }
                 Reaction::Faults { .. } => {}
             }

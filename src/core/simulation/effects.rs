@@ -7,6 +7,7 @@ use crate::base::clock::Clock;
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
 use crate::faults::event::Verb;
+use crate::faults::nemesis::Moment;
 use crate::observe::record::{Record, What};
 use crate::protocol::disk::DiskEvent;
 use crate::protocol::effect::{Effect, Mark, Other};
@@ -114,6 +115,11 @@ impl Engine {
                     self.observers
                         .iter_mut()
                         .for_each(|observer| observer.observe_fact(self.now, node, &*fact));
+                    if self.cues.ambushes.are_waiting()
+                        && let Some(moment) = fact.downcast_ref()
+                    {
+                        self.sight(node, *moment);
+                    }
                 }
                 Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
                 Other::Mark(operation, mark) => {
@@ -141,6 +147,9 @@ impl Engine {
     }
 
     fn record_disk(&mut self, node: NodeId, event: DiskEvent) {
+        if event == DiskEvent::Sync && self.cues.ambushes.are_waiting() {
+            self.sight(node, Moment::Sync);
+        }
         // A sync that is ignored does not wait for a slow disk.
         let is_ignored = event == DiskEvent::Sync && self.disks.ignores_syncs;
         if !is_ignored && !self.disks.faults.is_empty() {

@@ -91,6 +91,7 @@ impl Engine {
                 self.apply(&fault);
             }
             Pending::Aim(number) => self.apply_aimed(number),
+            Pending::Ambush(number) => self.end_ambush(number),
             Pending::GraceEnds(node) => self.end_grace(node),
             Pending::Reseed(seed) => self.reseed(seed),
             Pending::Periodic(interval) => self.send_periodic(interval),

@@ -13,7 +13,7 @@ impl Engine {
             resolve.is_none().then_some(AimedFaults { target, at, until, resolve: None, resolved })
         };
         let aimed = self.aimed.iter().map(aimed).collect::<Option<Vec<AimedFaults>>>()?;
-        let is_waiting = !self.triggers.is_empty() || self.cues.are_waiting();
+        let is_waiting = !self.triggers.is_empty() || self.cues.need_events();
         // The conditions of a start-up may have state of their own.
         (!is_waiting && self.world.ready.is_some() && self.world.is_copyable()).then(|| Engine {
             random: self.random.clone(),

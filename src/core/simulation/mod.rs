@@ -27,6 +27,7 @@
 //! - **An aimed fault** chooses its node when it happens. It is saved as an ordinary fault of that node.
 
 mod aims;
+mod ambushes;
 mod backlog;
 mod bounds;
 mod caller;

@@ -11,6 +11,8 @@ use crate::protocol::process::{Caveat, Style};
 use crate::world::World;
 use std::any::Any;
 
+pub use crate::faults::nemesis::ambush::Moment;
+
 /// The name of the check that comes with a restart policy.
 pub const NO_CRASH_LOOP: &str = "no program is in a crash loop";
 

@@ -66,6 +66,7 @@ impl Engine {
             // Not at this instant: replayed from a plan, a fault would come before the event that made the system ready.
             self.world.ready = Some(self.now.after(1));
             self.schedule_plan(&self.postponed());
+            self.schedule_ambushes();
         }
         self.world.ready.is_some()
     }

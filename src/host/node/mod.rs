@@ -258,6 +258,9 @@ impl Process for Host {
         if self.machine.is_none() {
             return Host::refuse(&packet).into_iter().for_each(|refusal| ctx.send(from, refusal));
         }
+        if let Some(moment) = packet.arrival(from) {
+            ctx.report_fact(moment);
+        }
         match &mut self.streams {
             Some(streams) => streams.receive(packet),
             None => self.turn(packet.into_event(), ctx),

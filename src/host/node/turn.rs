@@ -8,6 +8,7 @@ use crate::wire::Label;
 use crate::{history, inspection};
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent};
+use netsplit::simulation::programs::Moment;
 use netsplit::time::{Time, nanoseconds_of};
 use netsplit_linux::internal::{Event, Input, Turn};
 use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH};
@@ -58,6 +59,9 @@ impl Host {
         self.write_back_after_turn(&turn).unwrap_or_else(|error| self.fail(error, ctx));
         self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
         self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
+        if turn.has_renamed {
+            ctx.report_fact(Moment::Rename);
+        }
         let Turn {
             lines,
             unfinished,
@@ -201,6 +205,9 @@ impl Host {
 }
 
 fn send_to(node: NodeId, (packet, label): (Packet, Option<Label>), ctx: &mut Context<Host>) {
+    if packet.has_data() {
+        ctx.report_fact(Moment::Data(node));
+    }
     match label {
         Some(label) => ctx.send_labelled(node, packet, label),
         None => ctx.send(node, packet),

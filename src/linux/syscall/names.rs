@@ -144,7 +144,9 @@ pub(super) fn renameat(
     let new = entry_at(call, new_from, &new.read(call)?)?;
     let (Some(old), Some(new)) = (old, new) else { return Ok(Reply::Native) };
     call.check_rename(&old, &new)?;
-    change(call, &[old, new], |call| call.native()).map(Reply::from)
+    let result = change(call, &[old, new], |call| call.native());
+    call.kernel.turn.has_renamed |= call.progress.changes_disk;
+    result.map(Reply::from)
 }
 
 pub(super) fn chdir(call: &mut Call<'_>, path: PathPtr) -> Result<Reply> {

@@ -1,5 +1,6 @@
 //! The nemesis for real programs, whose runs are expensive: few faults in each, and every kind within a few seeds.
 
+use super::ambush::{Ambush, Strike};
 use super::kind::{AnyKind, Kind, magnitude, one_of};
 use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
 use crate::base::node::NodeId;
@@ -13,6 +14,10 @@ const SECOND: u64 = 1_000 * MILLISECOND;
 const LONGEST: u64 = 90 * SECOND;
 /// The range of the delay that a distant node has on its links.
 const DISTANCES: (u64, u64) = (2 * MILLISECOND, 64 * MILLISECOND);
+/// The max number of resets that a seed adds at reconnects.
+const SECOND_BREAKS: usize = 3;
+/// The address of the random numbers of ambushes.
+const AIMING: u64 = CHOICE - 16;
 
 /// The kinds, each with its weight, and whether it hits clients.
 const KINDS: [(AnyKind, u64, bool); 10] = [
@@ -33,6 +38,9 @@ const KINDS: [(AnyKind, u64, bool); 10] = [
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
 /// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout.
+///
+/// Some faults are [aimed](crate::guide::faults#aimed-faults-of-programs) at reconnects, requests, renames and syncs, and a kind that
+/// cannot affect a node yields to another.
 pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
     let mut all = [servers, clients].concat();
     all.sort();
@@ -46,7 +54,7 @@ pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
 
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
 pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
-    let weight = |action: &Action| action.weight.filter(|_| !action.nodes(&[]).is_empty()).unwrap_or(0);
+    let weight = |action: &Action| action.weight.filter(|_| has_victims(action)).unwrap_or(0);
     // The heavier kinds come first, for short sweeps.
     let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);
     let turns: Vec<&Action> =
@@ -60,23 +68,60 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
         Some(every) => (whole / nanoseconds_of(every)).clamp(1, 1_000),
         None => stream.between(2, 6),
     };
+
+    let aiming = &mut Stream::new(random, Domain::Nemesis, AIMING);
+    let reliable =
+        Vec::from_iter(turns.iter().copied().filter(|it| it.kind.need().is_none() && it.target.is_none()));
+    let reserve = (!reliable.is_empty()).then(|| one_of(&reliable, aiming));
     for number in 0..count {
         let action = if number == 0 || stream.below(3) > 0 { favourite } else { one_of(&turns, stream) };
         let (shortest, longest) = spans(action, whole, stream);
         let lasting = magnitude(stream, shortest, longest).min(whole - 1);
-        let at = stream.between(1, whole - lasting);
-        let mut faults = action.faults(stream, &[]);
-        if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(2) == 0 {
-            let (fault, node) = (faults[0].clone(), faults[0].nodes()[0]);
-            faults = action.nodes(&[]).iter().map(|other| fault.swapped(node, *other)).collect();
+        let at = Time::from_nanoseconds(stream.between(1, whole - lasting));
+        let strike = draw_strike(action, lasting, stream);
+        drawn.extend(strike.at(at));
+
+        if action.target.is_none() {
+            let substitute = action.kind.need().and(reserve).map(|it| draw_strike(it, lasting, aiming));
+            drawn.ambushes.extend(Ambush::draw(strike, substitute, at, whole, aiming));
         }
-        let (at, until) = (Time::from_nanoseconds(at), Time::from_nanoseconds(at + lasting));
-        faults.iter().for_each(|fault| drawn.add(at, until, fault, action));
     }
+    add_second_breaks(&turns, whole, aiming, drawn);
+
     let is_slow =
         |action: &&&Action| action.kind == AnyKind::Listed(Kind::SlowLinks) && action.lasting.is_none();
     if let Some(action) = turns.iter().find(is_slow).filter(|_| !random.seed().is_multiple_of(3)) {
         add_distance(action, whole, stream, drawn);
+    }
+}
+
+/// Returns whether the system has the nodes or the links that `action` hits.
+fn has_victims(action: &Action) -> bool {
+    let needs_peer = matches!(
+        action.kind.fault(),
+        FaultKind::Partition | FaultKind::SlowLinks | FaultKind::Throttle | FaultKind::Reset
+    );
+    action.victims.as_ref().is_some_and(|it| !it.nodes.is_empty() && (!needs_peer || it.all.len() > 1))
+}
+
+fn draw_strike(action: &Action, lasting: u64, stream: &mut Stream<'_>) -> Strike {
+    let mut faults = action.faults(stream, &[]);
+    if matches!(action.kind.fault(), FaultKind::Kill | FaultKind::Crash) && stream.below(2) == 0 {
+        let (fault, node) = (faults[0].clone(), faults[0].nodes()[0]);
+        faults = action.nodes(&[]).iter().map(|other| fault.swapped(node, *other)).collect();
+    }
+    Strike { action: action.clone(), faults, lasting: Duration::from_nanos(lasting) }
+}
+
+/// Lets resets wait for the reconnects that other faults cause. They restart no program, so they cost little.
+///
+/// Half of the seeds have none, since a reset also frees a program that hangs on a dead connection.
+fn add_second_breaks(turns: &[&Action], whole: u64, stream: &mut Stream<'_>, drawn: &mut Drawn) {
+    let resets =
+        turns.iter().find(|it| it.kind == AnyKind::Resets && it.every.is_none() && it.target.is_none());
+    let Some(resets) = resets.filter(|_| stream.below(2) == 0) else { return };
+    for _ in 0..SECOND_BREAKS {
+        drawn.ambushes.push(Ambush::at_reconnect(draw_strike(resets, 0, stream), whole, stream));
     }
 }
 

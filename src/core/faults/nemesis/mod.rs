@@ -11,6 +11,7 @@
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
 mod allowed;
+pub(crate) mod ambush;
 mod few;
 mod kind;
 mod lasting;
@@ -18,6 +19,7 @@ mod mishaps;
 mod reactive;
 
 pub(crate) use allowed::AllowedFaults;
+pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
 pub use few::for_programs;
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
@@ -234,6 +236,8 @@ pub struct Drawn {
     pub(crate) plan: FaultPlan,
     /// The faults with a target.
     pub(crate) aimed: Vec<AimedFault>,
+    /// The faults that can adapt to a run of programs. The timed ones are in the plan, too, until they are taken out.
+    ambushes: Vec<Ambush>,
     /// One for each fault.
     pub origins: Vec<Origin>,
 }
