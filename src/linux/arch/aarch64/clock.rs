@@ -4,8 +4,9 @@ use crate::arch::page::offset_of;
 use crate::arch::vdso::{Patches, SYMBOLS};
 use std::arch::global_asm;
 
-/// The address of the page in a program. Some kernels have only 39 bits of addresses.
-pub(crate) const ADDRESS: u64 = 0x30_0000_0000;
+/// The address of the page in a program. Kernels have 39 to 48 bits of addresses, and only the first 4 GiB are open to mappings in
+/// ThreadSanitizer's layouts for all of them.
+pub(crate) const ADDRESS: u64 = 0xffff_0000;
 
 global_asm!(
     ".pushsection .rodata

@@ -4,8 +4,9 @@ use crate::arch::page::offset_of;
 use crate::arch::vdso::{Patches, SYMBOLS};
 use std::arch::global_asm;
 
-/// The address of the page in a program. The code below repeats it.
-pub(crate) const ADDRESS: u64 = 0x1000_0000_0000;
+/// The address of the page in a program: just below a position-independent executable. ThreadSanitizer refuses to start with a mapping
+/// outside a few ranges, and the other sanitizers reserve most of the rest.
+pub(crate) const ADDRESS: u64 = 0x5555_0000_0000;
 pub(super) const SYSCALL: [u8; 2] = [0x0f, 0x05];
 
 global_asm!(
@@ -37,7 +38,7 @@ global_asm!(
     5:  mov eax, 228 // CPU clocks and rare ones make the syscall.
         syscall
         ret
-    6:  movabs rdx, 0x100000000000
+    6:  movabs rdx, {address}
         dec qword ptr [rdx + 16]
         jnz 4f
         mov eax, 24
@@ -61,7 +62,7 @@ global_asm!(
     netsplit_gettimeofday:
         test rdi, rdi
         je 2f
-        movabs rdx, 0x100000000000
+        movabs rdx, {address}
         mov eax, 50
         lock xadd [rdx], rax
         add rax, 50
@@ -78,7 +79,7 @@ global_asm!(
     2:  xor eax, eax
         ret
     netsplit_time:
-        movabs rdx, 0x100000000000
+        movabs rdx, {address}
         mov rax, [rdx]
         add rax, [rdx + 8]
         xor edx, edx
@@ -105,7 +106,8 @@ global_asm!(
         mov rax, -38
         ret
     netsplit_end:
-    .popsection"
+    .popsection",
+    address = const ADDRESS,
 );
 
 unsafe extern "C" {
