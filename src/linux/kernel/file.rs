@@ -3,9 +3,10 @@
 use super::{Descriptor, Fd, FileId, Kernel, Object, Pid, Signal};
 
 use super::process::Wait;
-use super::timer::Countdown;
+use super::timer::TimerFd;
 
 use crate::disk::Ino;
+use crate::errno::Result;
 use crate::net::options::Options;
 use crate::net::{SocketId, when};
 use libc::{EPOLLIN, EPOLLOUT, EPOLLRDNORM, EPOLLWRNORM};
@@ -95,6 +96,22 @@ impl Kernel {
         }
     }
 
+    /// Returns for how long `close` may wait, if it drops the last reference to a socket with `SO_LINGER`.
+    pub(crate) fn linger_time(&self, id: FileId) -> Option<u64> {
+        let File { object: Object::Inet(socket), references: 1, .. } = self.files[&id] else { return None };
+        self.net.get(socket).linger_time()
+    }
+
+    /// Ends the use of a socket that only a waiting `close` refers to.
+    pub(crate) fn begin_lingering(&mut self, id: FileId) -> Result<()> {
+        self.forget_watches(id);
+        if let Object::Inet(socket) = *self.object(id) {
+            self.net.shut_down_tcp(socket, true, true)?;
+        }
+        self.settle_network();
+        Ok(())
+    }
+
     pub(crate) fn hold(&mut self, id: FileId) {
         self.file(id).references += 1;
     }
@@ -105,7 +122,7 @@ impl Kernel {
             return;
         }
         self.forget_watches(id);
-        self.set_timerfd(id, Countdown::default());
+        self.set_timerfd(id, TimerFd::default());
         match self.files.remove(&id).expect("it exists").object {
             Object::Pipe(end) => self.close_pipe(id, end),
             Object::Unix(socket) => self.close_unix(id, *socket),
@@ -136,7 +153,7 @@ impl Kernel {
                 return when(*count > 0, EPOLLIN) | when(*count < u64::MAX - 1, EPOLLOUT);
             }
             Object::TimerFd(timer) => {
-                return when(timer.countdown.is_due(self.now), EPOLLIN);
+                return when(timer.is_readable(self.now), EPOLLIN);
             }
             Object::SignalFd { mask, pending, .. } => return when(mask & pending != 0, EPOLLIN),
             Object::Inotify(inotify) => when(inotify.has_events(), EPOLLIN),

@@ -6,7 +6,7 @@ use super::output::Stream;
 use super::{FileId, Kernel, Object, Pid};
 use crate::Note;
 use crate::arch::layout::{Pod, bytes};
-use crate::errno::{EAGAIN, EBADF, EINVAL, Result, ensure};
+use crate::errno::{EAGAIN, EBADF, ECANCELED, EINVAL, Result, ensure};
 use crate::net::netlink;
 use crate::net::options::Options;
 use std::net::{IpAddr, SocketAddr};
@@ -47,6 +47,8 @@ pub(crate) struct Outgoing<'a> {
     pub(crate) to_inet: Option<SocketAddr>,
     pub(crate) to_unix: Option<FileId>,
     pub(crate) passed: Vec<Passed>,
+    /// `MSG_MORE`.
+    pub(crate) expects_more: bool,
 }
 
 impl Kernel {
@@ -95,7 +97,11 @@ impl Kernel {
             Object::EventFd { count, is_semaphore } => {
                 counter(if *is_semaphore { 1.min(*count) } else { *count })?
             }
-            Object::TimerFd(timer) => counter({ timer.countdown }.advance(self.now))?,
+            Object::TimerFd(timer) if timer.is_cancelled && max >= 8 => {
+                self.consume(id, 0);
+                return Err(ECANCELED);
+            }
+            Object::TimerFd(timer) => counter({ *timer }.take_expirations(self.now))?,
             Object::Inotify(inotify) => inotify.peek(max)?,
             Object::Random => self.random.bytes(max),
             _ => return Err(EINVAL),
@@ -116,10 +122,10 @@ impl Kernel {
                 *count = if is_semaphore { *count - 1 } else { 0 };
                 self.notify(id, libc::EPOLLOUT);
             }
-            Object::TimerFd(ref timer) => {
-                let mut countdown = timer.countdown;
-                countdown.advance(now);
-                self.set_timerfd(id, countdown);
+            Object::TimerFd(mut timer) => {
+                timer.take_expirations(now);
+                timer.is_cancelled = false;
+                self.set_timerfd(id, timer);
             }
             Object::Inotify(ref mut inotify) => inotify.consume(count),
             _ => {}
@@ -142,7 +148,7 @@ impl Kernel {
             }
             Object::Pipe(end) => self.write_pipe(end.pipe, data)?,
             Object::Unix(_) => self.send_unix(id, outgoing)?,
-            Object::Inet(socket) if is_stream => self.net.send_tcp(socket, data)?,
+            Object::Inet(socket) if is_stream => self.net.send_tcp(socket, data, outgoing.expects_more)?,
             Object::Inet(socket) => self.net.send_udp(socket, data, outgoing.to_inet)?,
             Object::Netlink(ref mut socket) => {
                 socket.port = if socket.port == 0 { outgoing.pid as u32 } else { socket.port };

@@ -12,6 +12,7 @@ pub(crate) mod process;
 pub(crate) mod timer;
 pub(crate) mod unix;
 mod waits;
+mod wall_clock;
 
 use crate::disk::{Disk, Image, Ino, Stored};
 use crate::internal::{Event, Input, Turn};
@@ -246,6 +247,11 @@ impl Kernel {
         }
     }
 
+    /// Tells the user that an option or a flag is accepted, but not simulated.
+    pub(crate) fn note_ignored(&mut self, what: &str) {
+        self.note(Note::Unsupported(format!("{what}, which has no effect")));
+    }
+
     /// Tells the user that something works only within a node, if the file is on a shared volume.
     pub(crate) fn note_if_shared(&mut self, ino: Ino, what: &str) {
         if let Some(name) = self.disk.sharing.name_of(ino) {
@@ -264,7 +270,8 @@ impl Kernel {
     pub(crate) fn begin_turn(&mut self, input: Input) -> bool {
         self.disk.sharing.begin_turn();
         self.advance_to(input.now);
-        (self.wall_offset, self.disk_state) = (input.wall_offset, input.disk);
+        self.set_wall_offset(input.wall_offset);
+        self.disk_state = input.disk;
         match input.event {
             Event::Timer => {}
             Event::Packet(packet) => self.net.receive(&packet),
@@ -287,6 +294,9 @@ impl Kernel {
 
     pub(crate) fn end_turn(&mut self) -> Turn {
         self.disk.sharing.end_turn();
+        if self.was_killed {
+            self.net.end_backoffs();
+        }
         self.turn.packets = self.net.take_packets();
         self.turn.closed = std::mem::take(&mut self.net.closed);
         self.output.drain_into(&mut self.turn, self.processes.is_empty());

@@ -81,6 +81,8 @@ pub(crate) struct Thread {
     /// `None` if it is ready or running.
     pub(crate) wait: Option<Wait>,
     pub(super) deadline: Option<u64>,
+    /// The time of the wall clock for which its deadline stands, if any.
+    pub(crate) wall_deadline: Option<u64>,
     /// When it last blocked.
     pub(super) blocked_at: u64,
     /// Its position among all waiters.
@@ -157,6 +159,7 @@ impl Kernel {
                 pid,
                 wait,
                 deadline,
+                wall_deadline: None,
                 blocked_at: 0,
                 waiting_since: 0,
                 is_woken: false,
@@ -243,21 +246,28 @@ impl Kernel {
     /// Makes a thread wait that is not in [`ready`](Kernel::ready).
     pub(crate) fn block(&mut self, tid: Tid, wait: Wait, deadline: Option<u64>) {
         let since = self.next_number();
-        // Longer timeouts would overflow the simulation's clock.
-        let deadline = deadline.filter(|deadline| *deadline < 1 << 62);
         self.thread(tid).blocked_at = self.now;
         let thread = self.thread(tid);
-        (thread.wait, thread.deadline, thread.waiting_since) = (Some(wait), deadline, since);
+        (thread.wait, thread.waiting_since) = (Some(wait), since);
+        self.set_deadline(tid, deadline);
+    }
+
+    pub(super) fn set_deadline(&mut self, tid: Tid, deadline: Option<u64>) {
+        // Longer timeouts would overflow the simulation's clock.
+        let deadline = deadline.filter(|deadline| *deadline < 1 << 62);
+        if let Some(old) = std::mem::replace(&mut self.thread(tid).deadline, deadline) {
+            self.timers.remove(&(old, Timer::Thread(tid)));
+        }
         self.timers.extend(deadline.map(|deadline| (deadline, Timer::Thread(tid))));
     }
 
     /// Ends the wait of a thread without making it ready. Returns whether it waited.
     pub(crate) fn unblock(&mut self, tid: Tid) -> bool {
         let Some(thread) = self.threads.get_mut(&tid) else { return false };
-        if let Some(deadline) = thread.deadline.take() {
-            self.timers.remove(&(deadline, Timer::Thread(tid)));
-        }
-        thread.wait.take().is_some()
+        let has_waited = thread.wait.take().is_some();
+        thread.wall_deadline = None;
+        self.set_deadline(tid, None);
+        has_waited
     }
 
     pub(crate) fn wake(&mut self, tid: Tid) {

@@ -25,6 +25,8 @@ pub(crate) struct Countdown {
     pub(crate) deadline: Option<i128>,
     /// 0 for a timer that expires once.
     pub(crate) interval: u64,
+    /// It was set to a time of the wall clock, so a step of that clock moves it.
+    pub(crate) follows_wall_clock: bool,
 }
 
 impl Countdown {
@@ -36,7 +38,7 @@ impl Countdown {
         1 + more.unwrap_or(0) as u64
     }
 
-    pub(super) fn is_due(&self, now: u64) -> bool {
+    fn is_due(&self, now: u64) -> bool {
         self.deadline.is_some_and(|deadline| deadline <= now.into())
     }
 
@@ -44,6 +46,11 @@ impl Countdown {
     pub(crate) fn reading(mut self, now: u64) -> [u64; 2] {
         self.advance(now);
         [self.interval, self.deadline.map_or(0, |deadline| (deadline - i128::from(now)) as u64)]
+    }
+
+    /// Returns the setting after the wall clock has stepped ahead by `step` nanoseconds.
+    pub(super) fn stepped(self, step: i128) -> Countdown {
+        Countdown { deadline: self.deadline.map(|deadline| deadline - step), ..self }
     }
 
     fn entry(&self, timer: Timer) -> Option<(u64, Timer)> {
@@ -62,9 +69,27 @@ pub(crate) struct ProcessTimer {
 }
 
 /// A timerfd counts its expirations only when it is read, so one that nobody reads causes no events.
+#[derive(Clone, Copy, Default)]
 pub(crate) struct TimerFd {
     pub(crate) countdown: Countdown,
     pub(crate) is_wall_clock: bool,
+    /// The unread expirations from before the last step of the wall clock.
+    pub(crate) earlier: u64,
+    /// `TFD_TIMER_CANCEL_ON_SET`.
+    pub(crate) cancels_on_step: bool,
+    /// The next read fails with `ECANCELED`.
+    pub(crate) is_cancelled: bool,
+}
+
+impl TimerFd {
+    pub(super) fn is_readable(&self, now: u64) -> bool {
+        self.is_cancelled || self.earlier > 0 || self.countdown.is_due(now)
+    }
+
+    /// Returns the number of unread expirations, and forgets them.
+    pub(super) fn take_expirations(&mut self, now: u64) -> u64 {
+        std::mem::take(&mut self.earlier) + self.countdown.advance(now)
+    }
 }
 
 impl Kernel {
@@ -131,9 +156,9 @@ impl Kernel {
         }
     }
 
-    pub(crate) fn set_timerfd(&mut self, id: FileId, new: Countdown) {
+    pub(crate) fn set_timerfd(&mut self, id: FileId, new: TimerFd) {
         let Object::TimerFd(timer) = &mut self.file(id).object else { return };
-        let old = std::mem::replace(&mut timer.countdown, new);
-        self.reschedule(Timer::File(id), old, new);
+        let old = std::mem::replace(timer, new);
+        self.reschedule(Timer::File(id), old.countdown, new.countdown);
     }
 }

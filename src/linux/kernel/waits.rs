@@ -66,6 +66,9 @@ impl Kernel {
             Some(Wait::Sleep | Wait::Delay | Wait::Exited) => "in a sleep".to_string(),
         };
         match thread.deadline {
+            Some(deadline) if thread.wall_deadline.is_some() => {
+                format!("{cause} until {} (a deadline on the wall clock)", seconds(deadline))
+            }
             Some(deadline) => format!("{cause} until {}", seconds(deadline)),
             None => format!("{cause} with no timeout"),
         }

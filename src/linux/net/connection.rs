@@ -1,16 +1,15 @@
-//! One end of a TCP connection (RFC 9293), with the timeouts of Linux's defaults. There is no congestion control and no urgent data.
+//! One end of a TCP connection (RFC 9293), with the timeouts of Linux's defaults. There is no congestion window and no urgent data.
 
+use super::acks::Acks;
+use super::nagle::Nagle;
 use super::options::Options;
+use super::tuning::{MSS, Tuning};
 use crate::errno::{ECONNREFUSED, ECONNRESET, EPIPE, ETIMEDOUT, Errno};
 use crate::random::Random;
 use crate::{SECOND, Segment};
 use libc::{IPPROTO_TCP as TCP, SOL_SOCKET};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The bytes that a socket buffers in each direction, unless the program sets a size.
-const BUFFER: usize = 1 << 18;
-/// The payload of an Ethernet frame.
-const MSS: usize = 1_448;
 const MILLISECOND: u64 = SECOND / 1_000;
 const MAX_RTO: u64 = 120 * SECOND;
 /// The duration of TIME-WAIT, and of FIN-WAIT-2 for a closed socket.
@@ -32,8 +31,7 @@ pub(super) struct Connection {
     pub(super) error: Option<Errno>,
     /// No fd refers to it.
     pub(super) is_orphan: bool,
-    receive_buffer: usize,
-    send_buffer: usize,
+    pub(super) tuning: Tuning,
 
     pub(super) incoming: VecDeque<u8>,
     pub(super) fin_received: bool,
@@ -41,7 +39,7 @@ pub(super) struct Connection {
     rcv_nxt: u64,
     /// The right edge of the window that the peer knows.
     advertised: u64,
-    is_ack_due: bool,
+    pub(super) acks: Acks,
 
     /// The bytes from `snd_una` on.
     pub(super) outgoing: VecDeque<u8>,
@@ -54,9 +52,12 @@ pub(super) struct Connection {
     snd_max: u64,
     /// The right edge of the peer's window.
     snd_limit: u64,
+    nagle: Nagle,
 
     retransmit_at: Option<u64>,
     retransmissions: u32,
+    /// After a timeout, no new data leaves until the next ACK (RFC 5681, 3.1).
+    pub(super) is_backing_off: bool,
     rtt: u64,
     /// The end of a segment whose ACK measures the RTT, and when it was sent.
     timed: Option<(u64, u64)>,
@@ -69,19 +70,18 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Returns a connection that is about to send a SYN, or to answer `syn`.
-    pub(super) fn new(isn: u64, syn: Option<&Segment>, now: u64) -> Connection {
+    pub(super) fn new(isn: u64, syn: Option<&Segment>, tuning: Tuning, now: u64) -> Connection {
         Connection {
             state: if syn.is_some() { State::SynReceived } else { State::SynSent },
             error: None,
             is_orphan: false,
-            receive_buffer: BUFFER,
-            send_buffer: BUFFER,
+            tuning,
             incoming: VecDeque::new(),
             fin_received: false,
             out_of_order: BTreeMap::new(),
             rcv_nxt: syn.map_or(0, |syn| syn.seq.saturating_add(1)),
             advertised: 0,
-            is_ack_due: false,
+            acks: Acks::default(),
             outgoing: VecDeque::new(),
             fin_queued: false,
             fin_acked: false,
@@ -90,8 +90,10 @@ impl Connection {
             snd_nxt: isn,
             snd_max: isn,
             snd_limit: isn + 1,
+            nagle: Nagle::new(isn + 1),
             retransmit_at: None,
             retransmissions: 0,
+            is_backing_off: false,
             rtt: 0,
             timed: None,
             waiting_since: now,
@@ -109,17 +111,55 @@ impl Connection {
         matches!(self.state, State::TimeWait | State::Closed)
     }
 
-    pub(super) fn set_buffers(&mut self, options: &Options) {
-        let size = |name| options.explicit((SOL_SOCKET, name)).map_or(BUFFER, |size| size as usize);
-        (self.receive_buffer, self.send_buffer) = (size(libc::SO_RCVBUF), size(libc::SO_SNDBUF));
+    /// Returns the sequence number after the data that the program has written.
+    fn end(&self) -> u64 {
+        self.snd_una + u64::from(self.is_opening()) + self.outgoing.len() as u64
+    }
+
+    /// Returns the sequence number up to which the peer and the network take data.
+    fn send_limit(&self) -> u64 {
+        let limit = if self.is_backing_off { self.snd_limit.min(self.snd_max) } else { self.snd_limit };
+        // A closed window is probed with one byte.
+        limit.max(self.snd_una + u64::from(self.retransmissions > 0))
     }
 
     pub(super) fn room(&self) -> usize {
-        self.send_buffer.saturating_sub(self.outgoing.len())
+        // Linux checks `TCP_NOTSENT_LOWAT` only when it begins a segment.
+        let max_unsent = self.tuning.max_unsent.max(self.tuning.mss);
+        let max_queued = max_unsent.saturating_add((self.send_limit() - self.snd_una) as usize);
+        self.tuning.send_buffer.min(max_queued).saturating_sub(self.outgoing.len())
     }
 
     pub(super) fn is_writable(&self) -> bool {
-        self.room() >= self.send_buffer / 3
+        let Tuning { send_buffer, max_unsent, .. } = self.tuning;
+        let unsent = self.end().saturating_sub(self.send_limit().min(self.nagle.released)) as usize;
+        send_buffer.saturating_sub(self.outgoing.len()) >= send_buffer / 3 && 2 * unsent < max_unsent
+    }
+
+    pub(super) fn is_readable(&self) -> bool {
+        self.incoming.len() >= self.tuning.min_readable
+    }
+
+    pub(super) fn write(&mut self, data: &[u8], expects_more: bool, now: u64) {
+        self.outgoing.extend(data);
+        self.release(expects_more, now);
+    }
+
+    /// Decides how much of the written data may leave.
+    pub(super) fn release(&mut self, expects_more: bool, now: u64) {
+        // Nothing can be added to a full buffer, and data behind a closed window is merged anyway.
+        if self.fin_queued || self.room() == 0 || self.nagle.released > self.send_limit() {
+            self.flush();
+        } else if self.state == State::Established {
+            self.nagle.release(self.snd_una..self.end(), &self.tuning, expects_more, now + self.rto());
+        }
+    }
+
+    /// Lets all written data leave.
+    pub(super) fn flush(&mut self) {
+        if self.state == State::Established {
+            self.nagle.flush(self.end(), &self.tuning);
+        }
     }
 
     pub(super) fn has_unacked(&self) -> bool {
@@ -132,18 +172,23 @@ impl Connection {
     }
 
     fn window(&self) -> u64 {
-        self.receive_buffer.saturating_sub(self.incoming.len()) as u64
+        self.tuning.receive_buffer.saturating_sub(self.incoming.len()) as u64
     }
 
     pub(super) fn consume(&mut self, count: usize) {
         self.incoming.drain(..count);
-        self.is_ack_due |= self.rcv_nxt + self.window() >= self.advertised + self.receive_buffer as u64 / 2;
+        if self.rcv_nxt + self.window() >= self.advertised + self.tuning.receive_buffer as u64 / 2 {
+            self.acks.demand();
+        } else if self.incoming.is_empty() {
+            self.acks.on_drained();
+        }
     }
 
     /// Sends a FIN after the data.
     pub(super) fn shut_down(&mut self) {
         if !std::mem::replace(&mut self.fin_queued, true) {
             self.closed_first = !self.fin_received;
+            self.flush();
         }
     }
 
@@ -163,7 +208,8 @@ impl Connection {
     }
 
     fn segment(&mut self, segment: Segment) -> Segment {
-        (self.advertised, self.is_ack_due) = (self.rcv_nxt + self.window(), false);
+        self.advertised = self.rcv_nxt + self.window();
+        self.acks.on_sent();
         Segment {
             ack: (self.state != State::SynSent).then_some(self.rcv_nxt),
             window: self.window() as u32,
@@ -178,10 +224,10 @@ impl Connection {
             segments.push(self.send(Segment { syn: true, seq: self.snd_una, ..Segment::default() }, now));
         }
         if self.state == State::Established {
-            let end = self.snd_una + self.outgoing.len() as u64;
-            // A closed window is probed with one byte.
-            let limit = end.min(self.snd_limit.max(self.snd_una + u64::from(self.retransmissions > 0)));
-            while self.snd_nxt < limit || (self.fin_queued && !self.fin_acked && self.snd_nxt == end) {
+            let (end, limit) = (self.end(), self.nagle.released.min(self.send_limit()));
+            let sends_fin =
+                self.fin_queued && !self.fin_acked && (!self.is_backing_off || self.snd_max > end);
+            while self.snd_nxt < limit || (sends_fin && self.snd_nxt == end) {
                 let (start, available) =
                     ((self.snd_nxt - self.snd_una) as usize, limit.saturating_sub(self.snd_nxt) as usize);
                 let length = match &mut wire {
@@ -192,14 +238,14 @@ impl Connection {
                     None => 1 << 16,
                 };
                 let data = super::bytes_of(&self.outgoing, start..start + length.min(available));
-                let fin = self.fin_queued && start + data.len() == self.outgoing.len();
+                let fin = sends_fin && start + data.len() == self.outgoing.len();
                 segments.push(self.send(Segment { data, fin, seq: self.snd_nxt, ..Segment::default() }, now));
             }
-            if self.snd_nxt < end {
+            if self.snd_nxt < self.nagle.released {
                 self.start_timer(now);
             }
         }
-        if self.is_ack_due && matches!(self.state, State::Established | State::TimeWait) {
+        if self.acks.is_due() && matches!(self.state, State::Established | State::TimeWait) {
             segments.push(self.segment(Segment { seq: self.snd_max, ..Segment::default() }));
         }
         segments
@@ -212,7 +258,14 @@ impl Connection {
         if self.retransmissions == 0 {
             self.timed.get_or_insert((self.snd_nxt, now));
         }
+        if !segment.data.is_empty() && self.tuning.delays_acks {
+            self.acks.on_data_sent(now);
+        }
         self.segment(segment)
+    }
+
+    fn rto(&self) -> u64 {
+        if self.is_opening() { SECOND } else { 200 * MILLISECOND + 2 * self.rtt }
     }
 
     fn start_timer(&mut self, now: u64) {
@@ -220,22 +273,31 @@ impl Connection {
             if self.retransmissions == 0 {
                 self.waiting_since = now;
             }
-            let rto = if self.is_opening() { SECOND } else { 200 * MILLISECOND + 2 * self.rtt };
-            self.retransmit_at = Some(now + (rto << self.retransmissions.min(20)).min(MAX_RTO));
+            self.retransmit_at = Some(now + (self.rto() << self.retransmissions.min(20)).min(MAX_RTO));
         }
     }
 
-    fn user_timeout(options: &Options) -> Option<u64> {
-        Some(options.get((TCP, libc::TCP_USER_TIMEOUT)) as u64 * MILLISECOND).filter(|timeout| *timeout > 0)
+    fn stop_timer(&mut self) {
+        (self.retransmissions, self.retransmit_at, self.is_backing_off) = (0, None, false);
+    }
+
+    fn user_timeout(&self, options: &Options) -> Option<u64> {
+        let timeout = options.get((TCP, libc::TCP_USER_TIMEOUT)) as u64 * MILLISECOND;
+        (timeout > 0 && self.state != State::SynReceived).then_some(timeout)
     }
 
     /// Returns when [`expire`](Self::expire) is due.
     pub(super) fn deadline(&self, options: &Options) -> Option<u64> {
+        [self.timeout(options), self.acks.deadline(), self.nagle.deadline].into_iter().flatten().min()
+    }
+
+    /// Returns until when the connection waits for its peer.
+    fn timeout(&self, options: &Options) -> Option<u64> {
         let seconds = |name| options.get((TCP, name)) as u64 * SECOND;
         match (self.state, self.retransmit_at) {
             (State::Closed, _) => None,
             (_, Some(at)) => {
-                Some(Self::user_timeout(options).map_or(at, |timeout| at.min(self.waiting_since + timeout)))
+                Some(self.user_timeout(options).map_or(at, |timeout| at.min(self.waiting_since + timeout)))
             }
             (State::TimeWait, _) => Some(self.last_heard + LINGER),
             _ if self.is_orphan => Some(self.last_heard + LINGER),
@@ -247,7 +309,16 @@ impl Connection {
 
     /// Handles the deadline. Returns a keepalive probe, or the RST after the last one.
     pub(super) fn expire(&mut self, now: u64, options: &Options) -> Option<Segment> {
-        let has_waited = |since: u64| Self::user_timeout(options).map(|timeout| now >= since + timeout);
+        self.acks.expire(now);
+        if self.nagle.deadline.take_if(|deadline| *deadline <= now).is_some() {
+            self.flush();
+        }
+        self.timeout(options).filter(|timeout| *timeout <= now).and_then(|_| self.time_out(now, options))
+    }
+
+    fn time_out(&mut self, now: u64, options: &Options) -> Option<Segment> {
+        let user_timeout = self.user_timeout(options);
+        let has_waited = |since: u64| user_timeout.map(|timeout| now >= since + timeout);
         if self.retransmit_at.take().is_some() {
             let max_retransmissions = match self.state {
                 State::SynSent => options.get((TCP, libc::TCP_SYNCNT)) as u32,
@@ -259,6 +330,7 @@ impl Connection {
                 self.close(Some(ETIMEDOUT));
             }
             (self.retransmissions, self.timed, self.snd_nxt) = (self.retransmissions + 1, None, self.snd_una);
+            self.is_backing_off = true;
             return None;
         }
         if self.state == State::TimeWait || self.is_orphan {
@@ -280,6 +352,7 @@ impl Connection {
     pub(super) fn receive(&mut self, segment: &Segment, is_read_shut: bool, now: u64) -> bool {
         let has_new_data =
             !segment.data.is_empty() && segment.seq.saturating_add(segment.data.len() as u64) > self.rcv_nxt;
+        let is_bare = segment.end() == segment.seq;
         let is_ack_valid =
             segment.ack.map(|ack| ack <= self.snd_max && (ack > self.snd_una || !self.is_opening()));
         match self.state {
@@ -287,7 +360,8 @@ impl Connection {
             State::SynSent if is_ack_valid == Some(false) => return true,
             State::SynSent if is_ack_valid.is_some() && segment.rst => self.close(Some(ECONNREFUSED)),
             State::SynSent if is_ack_valid.is_some() && segment.syn => {
-                (self.rcv_nxt, self.is_ack_due) = (segment.seq.saturating_add(1), true);
+                self.rcv_nxt = segment.seq.saturating_add(1);
+                self.acks.on_syn_ack(now);
                 self.acknowledge(segment, now);
             }
             State::SynSent => {}
@@ -301,16 +375,22 @@ impl Connection {
             }
             State::SynReceived if segment.syn => self.snd_nxt = self.snd_una,
             State::SynReceived if is_ack_valid != Some(true) => return is_ack_valid.is_some(),
+            // `TCP_DEFER_ACCEPT` drops ACKs without data. At its end, another SYN-ACK asks for one.
+            State::SynReceived if is_bare && now < self.waiting_since + self.tuning.deferral => {
+                (self.retransmit_at, self.timed) = (Some(self.waiting_since + self.tuning.deferral), None);
+            }
             // A peer that has lost the connection answers this challenge ACK with a RST (RFC 5961).
-            _ if segment.syn => self.is_ack_due = true,
-            _ if is_ack_valid != Some(true) => self.is_ack_due |= segment.end() > segment.seq,
+            _ if segment.syn => self.acks.demand(),
+            _ if is_ack_valid != Some(true) && is_bare => {}
+            _ if is_ack_valid != Some(true) => self.acks.demand(),
             _ if has_new_data && (self.is_orphan || is_read_shut && self.fin_queued) => {
                 self.close(Some(ECONNRESET));
                 return true;
             }
             _ => {
                 self.acknowledge(segment, now);
-                self.reassemble(segment);
+                self.reassemble(segment, now);
+                self.release(false, now);
                 if self.fin_received && self.fin_acked && self.state == State::Established {
                     self.state = if self.closed_first { State::TimeWait } else { State::Closed };
                 }
@@ -331,6 +411,7 @@ impl Connection {
             } else if was_closed {
                 // The probe's byte was not taken.
                 self.snd_nxt = self.snd_una;
+                self.stop_timer();
             }
             return;
         }
@@ -345,18 +426,24 @@ impl Connection {
         if let Some((_, sent)) = self.timed.take_if(|(end, _)| *end <= ack) {
             self.rtt = now.saturating_sub(sent);
         }
-        (self.retransmissions, self.retransmit_at) = (0, None);
+        self.stop_timer();
         if self.snd_nxt > self.snd_una {
             self.start_timer(now);
         }
     }
 
-    fn reassemble(&mut self, segment: &Segment) {
+    fn reassemble(&mut self, segment: &Segment, now: u64) {
         if segment.end() == segment.seq {
             return;
         }
-        self.is_ack_due = true;
+
         let fits = segment.data.is_empty() || segment.seq < self.rcv_nxt + self.window();
+        if fits && segment.seq == self.rcv_nxt && self.out_of_order.is_empty() && !segment.fin {
+            self.acks.on_data(segment.data.len(), self.tuning.mss, now);
+        } else {
+            self.acks.demand();
+        }
+
         if fits && self.out_of_order.get(&segment.seq).is_none_or(|known| known.end() < segment.end()) {
             self.out_of_order.insert(segment.seq, segment.clone());
         }

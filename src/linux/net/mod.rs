@@ -2,12 +2,15 @@
 //!
 //! Calls never block, and return `EAGAIN` instead. An IPv4-mapped address of an IPv6 socket is stored as the IPv4 address.
 
+mod acks;
 mod connection;
 pub(crate) mod dns;
+mod nagle;
 pub(crate) mod netlink;
 pub(crate) mod options;
 pub(crate) mod stack;
 mod tcp;
+mod tuning;
 mod udp;
 
 use crate::errno::{EACCES, EADDRINUSE, EADDRNOTAVAIL, EINVAL, ENETUNREACH, ENOTCONN, Errno, Result, ensure};

@@ -46,7 +46,9 @@ impl TcpStack {
     }
 
     pub fn open(&mut self) -> u64 {
-        self.0.create(true, false).0
+        let id = self.0.create(true, false);
+        self.0.socket(id).options.never_delays = true;
+        id.0
     }
 
     pub fn close(&mut self, socket: u64) {
@@ -69,7 +71,7 @@ impl TcpStack {
     }
 
     pub fn write(&mut self, socket: u64, data: &[u8]) -> Poll<io::Result<usize>> {
-        poll(self.0.send_tcp(SocketId(socket), data))
+        poll(self.0.send_tcp(SocketId(socket), data, false))
     }
 
     /// Returns all bytes that have arrived, or none at the end of the stream.

@@ -1,13 +1,15 @@
 //! TCP sockets: listening, connecting, and the calls on a [`Connection`].
 
 use super::connection::{Connection, State};
+use super::options::Key;
+use super::tuning::Tuning;
 use super::{Kind, Network, SOMAXCONN, Socket, SocketId, bytes_of, on_port, when};
 use crate::errno::{
     EADDRINUSE, EADDRNOTAVAIL, EAGAIN, EALREADY, ECONNABORTED, ECONNRESET, EINPROGRESS, EINVAL, EISCONN,
     ENOTCONN, EPIPE, Result, ensure,
 };
-use crate::{Packet, Payload, Segment};
-use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP};
+use crate::{Packet, Payload, SECOND, Segment};
+use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP, IPPROTO_TCP as TCP};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
@@ -19,12 +21,29 @@ pub(super) fn poll(connection: &Connection, is_read_shut: bool) -> i32 {
     let is_write_shut = connection.fin_queued || connection.is_closed();
     when(is_read_shut && is_write_shut, EPOLLHUP)
         | when(is_read_shut, EPOLLIN | EPOLLRDHUP)
-        | when(!connection.incoming.is_empty(), EPOLLIN)
+        | when(connection.is_readable(), EPOLLIN)
         | when(!connection.is_opening() && (is_write_shut || connection.is_writable()), EPOLLOUT)
         | when(connection.error.is_some(), EPOLLERR)
 }
 
 impl Socket {
+    /// Returns the value of `TCP_QUICKACK`, which a connection changes by itself.
+    pub(crate) fn acks_quickly(&self) -> bool {
+        match &self.kind {
+            Kind::Connection { connection, .. } => !connection.acks.is_interactive,
+            _ => self.options.is_on((TCP, libc::TCP_QUICKACK)),
+        }
+    }
+
+    /// Returns for how many nanoseconds `SO_LINGER` makes `close` wait, if there is an ACK to wait for.
+    pub(crate) fn linger_time(&self) -> Option<u64> {
+        let Kind::Connection { connection, .. } = &self.kind else { return None };
+        let (is_on, seconds) = self.options.linger;
+        let is_orderly = connection.state == State::Established && connection.incoming.is_empty();
+        (is_on && seconds != 0 && is_orderly && !connection.fin_acked)
+            .then(|| u64::from(seconds as u32) * SECOND)
+    }
+
     /// Returns the `TCP_*` state of Linux.
     pub(crate) fn state(&self) -> u8 {
         let connection = match &self.kind {
@@ -126,9 +145,13 @@ impl Network {
     }
 
     fn open(&mut self, id: SocketId, (local, remote): (SocketAddr, SocketAddr), syn: Option<&Segment>) {
-        let mut connection = Box::new(Connection::new((self.random.number() >> 24) + 1, syn, self.now));
+        let tuning = Tuning::new(&self.get(id).options, !self.is_local(remote.ip()));
+        let mut connection =
+            Box::new(Connection::new((self.random.number() >> 24) + 1, syn, tuning, self.now));
         connection.is_orphan = syn.is_some();
-        connection.set_buffers(&self.get(id).options);
+        connection.acks.is_interactive =
+            syn.is_none() && (tuning.deferral > 0 || !self.get(id).acks_quickly());
+
         self.set_local(id, local);
         let socket = self.socket(id);
         (socket.kind, socket.remote) =
@@ -219,8 +242,28 @@ impl Network {
         self.transmit(id);
     }
 
-    /// Applies the options of a connection, updates its timer, and releases what a closed one no longer needs.
-    pub(crate) fn settle(&mut self, id: SocketId) {
+    /// Applies an option that the program has set.
+    pub(crate) fn apply_option(&mut self, id: SocketId, key: Key) {
+        let (now, options) = (self.now, &self.get(id).options);
+        let (tuning, is_on) = (Tuning::new(options, self.is_on_wire(id)), options.is_on(key));
+        let Some(connection) = self.socket(id).connection() else { return };
+        let ready = poll(connection, false);
+
+        connection.tuning = tuning;
+        match key {
+            (TCP, libc::TCP_NODELAY) if is_on => connection.flush(),
+            (TCP, libc::TCP_CORK) => connection.release(false, now),
+            (TCP, libc::TCP_QUICKACK) => connection.acks.is_interactive = !is_on,
+            _ => {}
+        }
+
+        let events = poll(connection, false) & !ready;
+        self.changed.extend((events != 0).then_some((id, events)));
+        self.transmit_soon(id);
+    }
+
+    /// Updates the timer of a connection, and releases what a closed one no longer needs.
+    pub(super) fn settle(&mut self, id: SocketId) {
         let socket = self.sockets.get_mut(&id).expect("it exists");
         let Kind::Connection { connection, .. } = &mut socket.kind else { return };
         if connection.state == State::Closed {
@@ -230,7 +273,6 @@ impl Network {
             self.bound.remove(&(socket.local.port(), id));
             return self.disconnect(id);
         }
-        connection.set_buffers(&socket.options);
         let deadline = connection.deadline(&socket.options);
         if let Some(old) = std::mem::replace(&mut socket.timer, deadline) {
             self.timers.remove(&(old, id));
@@ -245,9 +287,12 @@ impl Network {
             let Kind::Connection { connection, .. } = &mut socket.kind else {
                 unreachable!("it has a timer")
             };
+            let was_writable = connection.is_writable();
             let segment = connection.expire(self.now, &socket.options);
             if connection.is_closed() {
                 self.changed.push((id, !0));
+            } else if connection.is_writable() && !was_writable {
+                self.changed.push((id, EPOLLOUT));
             }
             segment.into_iter().for_each(|segment| self.emit_segment(id, segment));
             self.transmit(id);
@@ -334,14 +379,15 @@ impl Network {
         self.transmit_soon(id);
     }
 
-    pub(crate) fn send_tcp(&mut self, id: SocketId, data: &[u8]) -> Result<usize> {
+    pub(crate) fn send_tcp(&mut self, id: SocketId, data: &[u8], expects_more: bool) -> Result<usize> {
+        let now = self.now;
         let connection = self.socket(id).connection().ok_or(EPIPE)?;
         connection.error.take().map_or(Ok(()), Err)?;
         ensure(!connection.fin_queued && !connection.is_closed(), EPIPE)?;
         let count = data.len().min(connection.room());
         ensure(!connection.is_opening() && (count > 0 || data.is_empty()), EAGAIN)?;
-        connection.outgoing.extend(&data[..count]);
-        // The first write leaves at once, and later ones are merged, much as with Nagle's algorithm.
+        connection.write(&data[..count], expects_more, now);
+        // The first write leaves at once, and later ones of the turn are merged, much as by Linux's autocorking.
         if connection.has_unacked() {
             self.transmit_soon(id)
         } else {
@@ -393,6 +439,14 @@ impl Network {
         }
         connection.shut_down();
         self.transmit(id);
+    }
+
+    /// Lets all connections send their last data and their FINs at a kill, since the stack then rests until the restart.
+    pub(crate) fn end_backoffs(&mut self) {
+        for id in self.connections.values().copied().collect::<Vec<_>>() {
+            self.socket(id).connection().expect("it is in the table").is_backing_off = false;
+            self.transmit_soon(id);
+        }
     }
 
     /// Prepares the stack of a node whose processes were killed for their restart. It heard nothing meanwhile.

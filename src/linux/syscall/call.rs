@@ -28,6 +28,8 @@ pub(crate) struct Progress {
     /// A signal is pending, so this attempt must not block.
     pub(crate) is_interrupted: bool,
     pub(crate) deadline: Option<u64>,
+    /// The time of the wall clock for which the deadline stands, if any.
+    pub(super) wall_deadline: Option<u64>,
     /// The bytes that it has transferred.
     pub(crate) moved: usize,
     /// The file that it has blocked on. That stays open even if another thread closes the fd.
@@ -165,7 +167,11 @@ impl Call<'_> {
 
     /// Waits, or fails with `interrupted` if there is a signal.
     pub(super) fn block(&mut self, wait: Wait, interrupted: Errno) -> Result<Reply> {
-        if self.progress.is_interrupted { Err(interrupted) } else { Ok(Reply::Block(wait)) }
+        if self.progress.is_interrupted {
+            return Err(interrupted);
+        }
+        self.kernel.thread(self.tid).wall_deadline = self.progress.wall_deadline;
+        Ok(Reply::Block(wait))
     }
 
     pub(super) fn hold(&mut self, id: FileId) {

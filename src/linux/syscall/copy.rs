@@ -75,6 +75,7 @@ fn copy_chunk(
     from: &End,
     to: &End,
     max: usize,
+    expects_more: bool,
 ) -> Result<std::result::Result<usize, FileId>> {
     let (from_offset, to_offset) = (from.offset(call)?, to.offset(call)?);
     let data = match from {
@@ -91,8 +92,8 @@ fn copy_chunk(
     let count = match to {
         _ if data.is_empty() => 0,
         End::Simulated(id) => {
-            match call.kernel.write(*id, &mut Outgoing { data: &data, pid: call.pid, ..Outgoing::default() })
-            {
+            let mut outgoing = Outgoing { data: &data, pid: call.pid, expects_more, ..Outgoing::default() };
+            match call.kernel.write(*id, &mut outgoing) {
                 Err(EAGAIN) => return Ok(Err(*id)),
                 Err(EPIPE) => {
                     raise_sigpipe(call);
@@ -119,12 +120,14 @@ fn copy_chunk(
 }
 
 /// Copies from a real file until `count` is reached, and from a simulated one what is there.
-fn copy(call: &mut Call<'_>, from: &End, to: &End, count: usize, pipes_block: bool) -> Result<Reply> {
+fn copy(call: &mut Call<'_>, from: &End, to: &End, count: usize, splice_flags: u32) -> Result<Reply> {
+    let pipes_block = splice_flags & libc::SPLICE_F_NONBLOCK == 0;
+    let expects_more = splice_flags & libc::SPLICE_F_MORE != 0;
     if call.progress.sync.is_some() {
         return storage::await_sync(call);
     }
     while call.progress.moved < count {
-        match copy_chunk(call, from, to, CHUNK.min(count - call.progress.moved)) {
+        match copy_chunk(call, from, to, CHUNK.min(count - call.progress.moved), expects_more) {
             Ok(Ok(0)) => break,
             Ok(Ok(copied)) => call.progress.moved += copied,
             Ok(Err(id))
@@ -158,7 +161,7 @@ pub(super) fn sendfile(
     let to = End::new(call, to, Ptr::new(0), libc::O_RDONLY)?;
     ensure(matches!(from, End::Real { .. }) || to.is_pipe(call) && !from.is_pipe(call), EINVAL)?;
     ensure(isize::try_from(count).is_ok(), EINVAL)?;
-    copy(call, &from, &to, count, true)
+    copy(call, &from, &to, count, 0)
 }
 
 pub(super) fn splice(
@@ -175,7 +178,7 @@ pub(super) fn splice(
     let to = End::new(call, to, to_offset, libc::O_RDONLY)?;
     ensure(from.is_pipe(call) || to.is_pipe(call), EINVAL)?;
     ensure(from.inode(call)? != to.inode(call)?, EINVAL)?;
-    copy(call, &from, &to, count, flags & libc::SPLICE_F_NONBLOCK == 0)
+    copy(call, &from, &to, count, flags)
 }
 
 pub(super) fn copy_file_range(
@@ -196,5 +199,5 @@ pub(super) fn copy_file_range(
         from.inode(call)? != to.inode(call)? || from.offset(call)?.abs_diff(to.offset(call)?) >= count as u64,
         EINVAL,
     )?;
-    copy(call, &from, &to, count, false)
+    copy(call, &from, &to, count, libc::SPLICE_F_NONBLOCK)
 }

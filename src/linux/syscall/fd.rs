@@ -3,13 +3,32 @@
 use super::args::Ptr;
 use super::{Call, Reply, locks};
 use crate::errno::{EBADF, EINVAL, Result};
+use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
 use libc::{O_CLOEXEC, O_NONBLOCK};
 
 pub(super) fn close(call: &mut Call<'_>, fd: Fd) -> Result<Reply> {
+    if let Some(id) = call.progress.held {
+        return Ok(linger(call, id));
+    }
+
+    let lingering = call.file(fd).filter(|id| call.kernel.linger_time(*id).is_some());
+    lingering.into_iter().for_each(|id| call.hold(id));
     call.kernel.close(call.pid, fd);
     call.kernel.wake_lock_waiters();
-    Ok(Reply::Native)
+    let Some(id) = lingering else { return Ok(Reply::Native) };
+
+    // The fd is free while the call waits.
+    call.native()?;
+    call.kernel.begin_lingering(id)?;
+    Ok(linger(call, id))
+}
+
+/// Waits for the ACK of a FIN, even on a nonblocking socket. Neither the timeout nor a signal is an error.
+fn linger(call: &mut Call<'_>, id: FileId) -> Reply {
+    let time = call.kernel.linger_time(id);
+    let is_over = time.is_none() || call.times_out(time) || call.progress.is_interrupted;
+    if is_over { 0.into() } else { Reply::Block(Wait::Files(vec![id])) }
 }
 
 pub(super) fn close_range(call: &mut Call<'_>, first: u32, last: u32, flags: u32) -> Result<()> {

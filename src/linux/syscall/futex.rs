@@ -78,7 +78,7 @@ pub(super) fn futex(call: &mut Call<'_>, word: Ptr<u32>, operation: i32, value: 
     };
     let timeout = |call: &mut Call<'_>| -> Result<Option<u64>> {
         let time = TimePtr(Ptr::new(fourth)).read(call)?;
-        Ok(time.map(|time| if command == libc::FUTEX_WAIT { time } else { call.time_until(clock, time) }))
+        Ok(time.map(|time| if command == libc::FUTEX_WAIT { time } else { call.timeout_at(clock, time) }))
     };
     match command {
         libc::FUTEX_WAIT_BITSET | libc::FUTEX_WAKE_BITSET if last == 0 => Err(EINVAL),

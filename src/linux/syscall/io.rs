@@ -32,12 +32,24 @@ fn leaves_error(call: &Call<'_>, id: FileId) -> bool {
         && call.kernel.poll(id) & libc::EPOLLERR != 0
 }
 
+/// Returns the number of bytes for which a read waits, if its buffers hold them.
+fn wanted(call: &mut Call<'_>, id: FileId, flags: i32) -> usize {
+    if !call.kernel.is_stream(id) {
+        0
+    } else if flags & MSG_WAITALL != 0 || matches!(call.kernel.object(id), Object::Random) {
+        usize::MAX
+    } else {
+        call.kernel
+            .options(id)
+            .map_or(0, |options| options.get((libc::SOL_SOCKET, libc::SO_RCVLOWAT)) as usize)
+    }
+}
+
 /// Reads from a simulated file. `flags` are those of `recv`.
 pub(super) fn receive(call: &mut Call<'_>, id: FileId, buffers: &Buffers, flags: i32) -> Result<Received> {
     let (is_stream, blocks) = (call.kernel.is_stream(id), flags & MSG_DONTWAIT == 0 && call.is_blocking(id));
     let is_tcp = is_stream && matches!(call.kernel.object(id), Object::Inet(_));
-    let is_random = matches!(call.kernel.object(id), Object::Random);
-    let wants_all = is_stream && flags & (MSG_WAITALL | MSG_PEEK) == MSG_WAITALL || is_random;
+    let wanted = wanted(call, id, flags).min(buffers.length());
     loop {
         let moved = call.progress.moved;
         let partial =
@@ -56,8 +68,7 @@ pub(super) fn receive(call: &mut Call<'_>, id: FileId, buffers: &Buffers, flags:
             }
         };
         let length = incoming.data.len();
-        let is_short_peek = flags & (MSG_WAITALL | MSG_PEEK) == MSG_WAITALL | MSG_PEEK
-            && length < buffers.length().min(CHUNK);
+        let is_short_peek = flags & MSG_PEEK != 0 && length < wanted.min(CHUNK);
         let is_open = |call: &Call<'_>| call.kernel.poll(id) & (libc::EPOLLRDHUP | libc::EPOLLERR) == 0;
         if is_short_peek
             && is_tcp
@@ -71,7 +82,7 @@ pub(super) fn receive(call: &mut Call<'_>, id: FileId, buffers: &Buffers, flags:
         let count = if discards { length } else { buffers.scatter(call, moved, &incoming.data)? };
         let passed = if flags & MSG_PEEK == 0 { call.kernel.consume(id, length) } else { Vec::new() };
         call.progress.moved += count;
-        if !wants_all || count == 0 || !passed.is_empty() || call.progress.moved == buffers.length() {
+        if flags & MSG_PEEK != 0 || count == 0 || !passed.is_empty() || call.progress.moved >= wanted {
             let is_cut = count < length;
             let count = if flags & MSG_TRUNC != 0 { moved + length } else { moved + count };
             return Ok(Received::Done { count, is_cut, incoming, passed });
@@ -93,7 +104,11 @@ pub(super) fn send(
             Err(error) => return call.or_partial(Err(error)),
         };
         let passed = std::mem::take(&mut outgoing.passed);
-        match call.kernel.write(id, &mut Outgoing { data: &data, pid: call.pid, passed, ..outgoing }) {
+        let expects_more = outgoing.expects_more || call.progress.moved + data.len() < buffers.length();
+        match call
+            .kernel
+            .write(id, &mut Outgoing { data: &data, pid: call.pid, passed, expects_more, ..outgoing })
+        {
             Ok(count) => call.progress.moved += count,
             Err(EAGAIN) if flags & MSG_DONTWAIT == 0 => {
                 let result = call.wait_for(id, true);

@@ -1,7 +1,7 @@
 //! Generates the manual's page of syscalls from the tables, and checks that the committed page is current.
 
 use super::table::{Action, FAMILIES};
-use crate::net::options::{Known, SIMULATED, WITHOUT_EFFECT};
+use crate::net::options::{Known, NOT_SIMULATED, SIMULATED, WITHOUT_EFFECT};
 
 const MARKER: &str = "<!-- The rest of this page is generated from the tables in netsplit-linux. -->\n";
 
@@ -33,9 +33,11 @@ fn tables() -> String {
     }
     let options = |known: &'static [Known]| list(known.iter().map(|option| option.name));
     page + &format!(
-        "\n## Socket options with integer values\n\n- **Simulated**: {}\n- **Without effect**: {}\n",
+        "\n## Socket options with integer values\n\n- **Simulated**: {}\n- **Without effect**: {}\n\
+         - **Without effect, and listed under \"not simulated\"**: {}\n",
         options(SIMULATED),
-        options(WITHOUT_EFFECT)
+        options(WITHOUT_EFFECT),
+        options(NOT_SIMULATED)
     )
 }
 

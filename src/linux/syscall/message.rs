@@ -44,7 +44,7 @@ fn send(
     passed: Vec<Passed>,
 ) -> Result<Reply> {
     check_flags(call, flags)?;
-    let mut outgoing = Outgoing { passed, ..Outgoing::default() };
+    let mut outgoing = Outgoing { passed, expects_more: flags & libc::MSG_MORE != 0, ..Outgoing::default() };
     let is_tcp = matches!(call.kernel.object(id), Object::Inet(_)) && call.kernel.is_stream(id);
     if to.0.given().is_some() && to.1 != 0 && !is_tcp {
         match address::read(call, id, to.0, to.1)? {
@@ -59,7 +59,21 @@ fn send(
             Address::Unspecified | Address::Netlink(_) => {}
         }
     }
+    note_ignored_by_udp(call, id, &outgoing);
     io::send(call, id, buffers, flags, outgoing)
+}
+
+fn note_ignored_by_udp(call: &mut Call<'_>, id: FileId, outgoing: &Outgoing<'_>) {
+    let Object::Inet(socket) = call.kernel.object(id) else { return };
+    match call.kernel.net.get(*socket) {
+        socket if socket.is_tcp() => {}
+        _ if outgoing.expects_more => call.kernel.note_ignored("MSG_MORE on a UDP socket"),
+        // A connected socket gets its errors anyway. The resolver of glibc sets the option on one.
+        socket if !socket.has_peer() && socket.options.wants_error_queue() => {
+            call.kernel.note_ignored("IP_RECVERR")
+        }
+        _ => {}
+    }
 }
 
 pub(super) fn sendto(
@@ -118,7 +132,12 @@ fn read_control(call: &mut Call<'_>, id: FileId, header: &Msghdr) -> Result<Vec<
 
 fn receive(call: &mut Call<'_>, id: FileId, buffers: &Buffers, flags: i32) -> Result<Received> {
     check_flags(call, flags).map_err(|_| EINVAL)?;
-    ensure(flags & libc::MSG_ERRQUEUE == 0, EAGAIN)?;
+    if flags & libc::MSG_ERRQUEUE != 0 {
+        if call.kernel.options(id).is_some_and(|options| options.wants_error_queue()) {
+            call.kernel.note_ignored("IP_RECVERR");
+        }
+        return Err(EAGAIN);
+    }
     io::receive(call, id, buffers, flags)
 }
 

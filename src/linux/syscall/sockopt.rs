@@ -6,7 +6,7 @@ use crate::SECOND;
 use crate::arch::layout::{Pod, Time, bytes};
 use crate::errno::{EDOM, EINVAL, ENOENT, ENOPROTOOPT, EOPNOTSUPP, Errno, Result, ensure};
 use crate::kernel::{Fd, FileId, Object};
-use crate::net::options::{self, Key, Options, Values};
+use crate::net::options::{self, Key, Options};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use std::net::IpAddr;
 
@@ -103,22 +103,22 @@ pub(super) fn setsockopt(
             call.kernel.net.set_membership(socket, group, name == libc::IP_ADD_MEMBERSHIP)?;
         }
         ((IPPROTO_TCP, libc::TCP_CONGESTION), _) => {
-            ensure(bytes.starts_with(CONGESTION) || bytes.starts_with(b"reno"), ENOENT)?
+            ensure(bytes.starts_with(CONGESTION) || bytes.starts_with(b"reno"), ENOENT)?;
+            call.kernel.note_ignored("TCP_CONGESTION");
         }
         _ => {
             let known = options::find(key).ok_or_else(|| unknown(call, key))?;
             at_least(if level == IPPROTO_IP { 1 } else { 4 })?;
             let is_bound = socket.is_some_and(|socket| call.kernel.net.get(socket).local.port() != 0);
             ensure(!(is_bound && key == (IPPROTO_IPV6, libc::IPV6_V6ONLY)), EINVAL)?;
-            let value = i32::from_bytes(&bytes);
-            let value = match known.values {
-                Values::Flag => i32::from(value != 0),
-                Values::Between(min, max) => ensure((min..=max).contains(&value), EINVAL).map(|()| value)?,
-                Values::Buffer => (2 * (value as u32).min(known.default as u32) as i32).max(4_608),
-            };
+            let value = known.normalize(i32::from_bytes(&bytes)).ok_or(EINVAL)?;
             options(call, id).set(key, value);
+            if known.ignores(value) {
+                call.kernel.note_ignored(known.name);
+            }
 
-            socket.into_iter().for_each(|socket| call.kernel.net.settle(socket));
+            socket.into_iter().for_each(|socket| call.kernel.net.apply_option(socket, key));
+            call.kernel.settle_network();
             if key == (SOL_SOCKET, libc::SO_SNDBUF) {
                 call.kernel.notify(id, libc::EPOLLOUT);
             }
@@ -145,7 +145,7 @@ pub(super) fn getsockopt(
         ((SOL_SOCKET, libc::SO_DOMAIN), _) => bytes![family],
         ((SOL_SOCKET, libc::SO_TYPE), _) => bytes![kind],
         ((SOL_SOCKET, libc::SO_PROTOCOL), _) => bytes![protocol],
-        ((SOL_SOCKET, libc::SO_RCVLOWAT | libc::SO_SNDLOWAT), _) => bytes![1_i32],
+        ((SOL_SOCKET, libc::SO_SNDLOWAT), _) => bytes![1_i32],
         ((SOL_SOCKET, libc::SO_RCVTIMEO), _) => timeval(options(call, id).receive_timeout),
         ((SOL_SOCKET, libc::SO_SNDTIMEO), _) => timeval(options(call, id).send_timeout),
         ((SOL_SOCKET, libc::SO_LINGER), _) => {
@@ -175,6 +175,9 @@ pub(super) fn getsockopt(
         // Source routes, which servers check for.
         ((IPPROTO_IP, libc::IP_OPTIONS), _) => Vec::new(),
         ((IPPROTO_TCP, libc::TCP_CONGESTION), _) => <[u8; 16]>::from_bytes(CONGESTION).into(),
+        ((IPPROTO_TCP, libc::TCP_QUICKACK), Object::Inet(socket)) => {
+            bytes![i32::from(call.kernel.net.get(*socket).acks_quickly())]
+        }
         // Only the state, which is the first byte.
         ((IPPROTO_TCP, libc::TCP_INFO), Object::Inet(socket)) => {
             <[u8; 232]>::from_bytes(&[call.kernel.net.get(*socket).state()]).into()

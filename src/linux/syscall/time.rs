@@ -50,8 +50,12 @@ impl Call<'_> {
         }
     }
 
-    /// Returns the time until a clock shows `time`. A later jump of the wall clock does not change a timeout that has begun.
-    pub(super) fn time_until(&mut self, clock: Clock, time: u64) -> u64 {
+    /// Returns the timeout of a call that waits until a clock shows `time`. The call's deadline then follows steps of the wall clock.
+    pub(super) fn timeout_at(&mut self, clock: Clock, time: u64) -> u64 {
+        if clock == Clock::Wall {
+            let time = *self.progress.wall_deadline.get_or_insert(time);
+            self.progress.deadline = Some(self.kernel.monotonic_time_of(time));
+        }
         time.saturating_sub(self.read_clock(clock))
     }
 }
@@ -107,7 +111,7 @@ pub(super) fn clock_nanosleep(
     if clock == Clock::Cpu {
         return Err(call.unsupported("sleeps on a CPU clock", EOPNOTSUPP));
     }
-    let mut duration = if is_absolute { call.time_until(clock, time) } else { time };
+    let mut duration = if is_absolute { call.timeout_at(clock, time) } else { time };
     if !is_absolute && (1..=NAP).contains(&duration) {
         // Naps with no other call between them get longer.
         let last = call.progress.last_nap;

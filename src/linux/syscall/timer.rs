@@ -5,7 +5,7 @@ use super::args::Ptr;
 use super::time::Clock;
 use crate::SECOND;
 use crate::arch::layout::{Sigevent, Time};
-use crate::errno::{EINVAL, Result, ensure};
+use crate::errno::{ECANCELED, EINVAL, Result, ensure};
 use crate::kernel::timer::{Countdown, ProcessTimer, TimerFd, TimerId};
 use crate::kernel::{Fd, FileId, Object, Signal};
 use libc::{timespec, timeval};
@@ -22,7 +22,11 @@ fn read<T: Time>(call: &mut Call<'_>, setting: Setting<T>, absolute: Option<Cloc
         Some(_) => time.into(),
         None => call.kernel.now.saturating_add(time).into(),
     };
-    Ok(Countdown { deadline: (time != 0).then_some(deadline), interval })
+    Ok(Countdown {
+        deadline: (time != 0).then_some(deadline),
+        interval,
+        follows_wall_clock: absolute == Some(Clock::Wall),
+    })
 }
 
 fn write<T: Time>(call: &Call<'_>, to: Setting<T>, countdown: Countdown) -> Result<()> {
@@ -52,7 +56,7 @@ fn set_alarm(call: &mut Call<'_>, new: Countdown) -> Countdown {
 
 pub(super) fn alarm(call: &mut Call<'_>, seconds: u32) -> Result<u64> {
     let deadline = (seconds > 0).then(|| (call.kernel.now + u64::from(seconds) * SECOND).into());
-    let [_, left] = set_alarm(call, Countdown { deadline, interval: 0 }).reading(call.kernel.now);
+    let [_, left] = set_alarm(call, Countdown { deadline, ..Countdown::default() }).reading(call.kernel.now);
     Ok((left.saturating_add(SECOND / 2) / SECOND).max((left > 0).into()))
 }
 
@@ -158,20 +162,13 @@ pub(super) fn timerfd_create(call: &mut Call<'_>, clock: i32, flags: i32) -> Res
     call.check_flags(flags, libc::TFD_CLOEXEC | libc::TFD_NONBLOCK)?;
     ensure(matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME), EINVAL)?;
     call.create(flags, |_| {
-        Object::TimerFd(TimerFd {
-            countdown: Countdown::default(),
-            is_wall_clock: clock == libc::CLOCK_REALTIME,
-        })
+        Object::TimerFd(TimerFd { is_wall_clock: clock == libc::CLOCK_REALTIME, ..TimerFd::default() })
     })
 }
 
-fn timerfd(call: &mut Call<'_>, fd: Fd) -> Result<(FileId, Countdown, bool)> {
+fn timerfd(call: &mut Call<'_>, fd: Fd) -> Result<(FileId, TimerFd)> {
     let id = call.file_or(fd, EINVAL)?;
-    if let Object::TimerFd(timer) = call.kernel.object(id) {
-        Ok((id, timer.countdown, timer.is_wall_clock))
-    } else {
-        Err(EINVAL)
-    }
+    if let Object::TimerFd(timer) = call.kernel.object(id) { Ok((id, *timer)) } else { Err(EINVAL) }
 }
 
 pub(super) fn timerfd_settime(
@@ -182,17 +179,19 @@ pub(super) fn timerfd_settime(
     old: Setting<timespec>,
 ) -> Result<()> {
     call.check_flags(flags, libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET)?;
-    if flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 {
-        call.unsupported("TFD_TIMER_CANCEL_ON_SET, which never cancels", EINVAL);
-    }
-    let (id, previous, is_wall_clock) = timerfd(call, fd)?;
-    let new = read(call, new, absolute(flags, is_wall_clock))?;
-    call.kernel.set_timerfd(id, new);
+    let (id, previous) = timerfd(call, fd)?;
+    let countdown = read(call, new, absolute(flags, previous.is_wall_clock))?;
+    let cancels_on_step = countdown.follows_wall_clock && flags & libc::TFD_TIMER_CANCEL_ON_SET != 0;
+    call.kernel
+        .set_timerfd(id, TimerFd { countdown, cancels_on_step, earlier: 0, is_cancelled: false, ..previous });
     call.kernel.expire();
-    write(call, old, previous)
+
+    // Linux reports a step that no read has reported, although it has set the timer.
+    ensure(!(previous.is_cancelled && cancels_on_step && countdown.deadline.is_some()), ECANCELED)?;
+    write(call, old, previous.countdown)
 }
 
 pub(super) fn timerfd_gettime(call: &mut Call<'_>, fd: Fd, to: Setting<timespec>) -> Result<()> {
-    let (_, countdown, _) = timerfd(call, fd)?;
-    write(call, to, countdown)
+    let (_, timer) = timerfd(call, fd)?;
+    write(call, to, timer.countdown)
 }

@@ -163,11 +163,11 @@ static void await_carrier(int host) {
 }
 
 // A wrong static ARP entry drops packets silently, like a partition. A link that is down would report errors.
-static void set_reachable(bool reachable) {
+static void set_reachable(bool from_first, bool from_second) {
     for (int host = 0; host < 2; host++) {
         struct arpreq entry = {
             .arp_pa = ipv4(ADDRESSES[!host]),
-            .arp_ha = mac(reachable ? !host : 9),
+            .arp_ha = mac((host == 0 ? from_first : from_second) ? !host : 9),
             .arp_flags = ATF_PERM | ATF_COM,
             .arp_dev = "eth0",
         };
@@ -234,7 +234,7 @@ int main(int argc, char **argv) {
         configure_eth0(1);
         await_carrier(0);
         await_carrier(1);
-        set_reachable(true);
+        set_reachable(true, true);
     }
     reset_process();
 
@@ -243,9 +243,9 @@ int main(int argc, char **argv) {
     for (int host = 0; host <= two_hosts; host++)
         start(host, argv, two_hosts ? control[1] : -1);
     close(control[1]);
-    // A host sends 'c' to cut the network or 'h' to heal it, and waits for the echo.
+    // A host sends 'c' to cut the network, 'm' to mute the first host or 'h' to heal, and waits for the echo.
     for (char command; read(control[0], &command, 1) == 1;) {
-        set_reachable(command == 'h');
+        set_reachable(command == 'h', command != 'c');
         MUST(write(control[0], &command, 1));
     }
     bool failed = false;

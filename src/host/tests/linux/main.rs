@@ -49,6 +49,7 @@ families!(
     processes,
     signals,
     tcp,
+    tcp_timing,
     timers,
     transfers,
     udp,

@@ -268,6 +268,40 @@ NETWORK_CASE(retransmission) {
     POLL(datagrams);
 }
 
+// Only the server's packets are dropped. Both hosts act meanwhile, and a datagram follows the last write.
+NETWORK_CASE(sender_without_acks_stops) {
+    int datagrams = bound(SOCK_DGRAM, any(PORT)), fd = establish();
+    enum { BEATS = 30 };
+    if (SERVER) {
+        READ(datagrams);
+        int heard = ioctl_value(fd, FIONREAD);
+        heal();
+        SHOW(heard > 0 && heard < BEATS);
+        SHOW(drain(fd));
+        return;
+    }
+    MUST(set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1));
+    change_network("mute");
+    for (int beat = 0; beat < BEATS; beat++) {
+        MUST(put(fd, "x"));
+        sleep_ms(40);
+    }
+    close(fd);
+    MUST(send_to(datagrams, "done", server(PORT)));
+}
+
+NETWORK_CASE(syn_count) {
+    if (SERVER)
+        return;
+    cut();
+    int fd = tcp();
+    MUST(set_option(fd, IPPROTO_TCP, TCP_SYNCNT, 1));
+    long start = now_ms();
+    SHOW(connect_to(fd, server(PORT)));
+    SHOW(now_ms() - start >= 1900 && now_ms() - start < 20000);
+    heal();
+}
+
 NETWORK_CASE(keepalive_times_out) {
     int fd = establish();
     if (SERVER)

@@ -123,6 +123,7 @@ impl Case<'_> {
                 for line in new {
                     match line.text.as_str() {
                         "network: cut" => sim.partition(nodes[0], nodes[1]),
+                        "network: mute" => sim.partition_one_way(nodes[0], nodes[1]),
                         "network: heal" => sim.heal(),
                         _ => {}
                     }
