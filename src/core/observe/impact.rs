@@ -13,6 +13,7 @@
 //! - A node reads a clock that drifts, or sets a timer on it.
 //! - A node is terminated, has a connection that is reset, or sends on a throttled link.
 //! - A node syncs on a slow disk, or gets an error from a faulty or full one.
+//! - A program looks up a name that has a fault, or has a packet on a silent connection or for a node with a new address.
 //!
 //! Repairs, such as heal and restart, do not count as faults.
 
@@ -23,6 +24,7 @@ use crate::faults::nemesis::Origin;
 use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What};
 use crate::protocol::disk::DiskEvent;
+use crate::protocol::value::AnyValue;
 use std::collections::BTreeMap;
 
 /// A fault that happened. Faults that changed nothing at their time, such as a crash of a crashed node, are left out.
@@ -35,6 +37,11 @@ pub struct Applied {
     /// Whether it had an effect.
     pub touched: bool,
 }
+
+/// The [fact](crate::process::Context::report_fact) that a fault has had an effect inside the host of a program.
+#[derive(Clone, Debug, Hash)]
+#[doc(hidden)]
+pub struct Hit(pub Fault);
 
 /// An observer that records all faults and whether they had an effect.
 #[derive(Clone, Debug, Default)]
@@ -147,6 +154,15 @@ impl Observer for Impact {
             }),
             What::Slowed { address } => self.touch_link(FaultKind::SlowLinks, address),
             _ => {}
+        }
+    }
+
+    fn observe_fact(&mut self, _: Time, _: NodeId, fact: &dyn AnyValue) {
+        let Some(Hit(fault)) = fact.downcast_ref() else { return };
+        if fault.repair().is_some() {
+            self.touch(fault.node(), |other| other == fault);
+        } else if let Some(last) = self.applied.iter_mut().rfind(|applied| applied.fault == *fault) {
+            last.touched = true;
         }
     }
 

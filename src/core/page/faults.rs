@@ -2,7 +2,7 @@
 
 use super::json::Json;
 use crate::base::time::format_span;
-use crate::faults::fault::{DiskFault, Fault, FaultKind, LinkFault};
+use crate::faults::fault::{DiskFault, DnsFault, Fault, FaultKind, LinkFault};
 
 /// A fault or a repair in a recording.
 #[derive(Clone)]
@@ -68,5 +68,11 @@ fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
         Fault::Disk { fault: DiskFault::SyncErrors, .. } => ("syncErrors", None),
         Fault::Disk { fault: DiskFault::Full, .. } => ("fullDisk", None),
         Fault::RepairDisk { .. } => ("repairDisk", None),
+        Fault::Dns { fault: DnsFault::Missing, .. } => ("missingName", None),
+        Fault::Dns { fault: DnsFault::Slow(by), .. } => ("slowLookups", Some(format_span(*by))),
+        Fault::Dns { fault: DnsFault::Unanswered, .. } => ("unansweredLookups", None),
+        Fault::RepairDns { .. } => ("repairDns", None),
+        Fault::Readdress(_) => ("readdress", None),
+        Fault::Silence(_) => ("silence", None),
     }
 }

@@ -9,6 +9,7 @@ use super::value::AnyValue;
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::faults::fault::Fault;
 use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
@@ -160,6 +161,10 @@ pub(crate) trait Environment {
     /// Returns how the node's disk behaves now.
     fn disk(&self) -> Disk {
         Disk::default()
+    }
+    /// See [`Context::ip_faults`](super::process::Context::ip_faults).
+    fn ip_faults(&self) -> &[Fault] {
+        &[]
     }
     /// Returns a number below `bound`, which is at least 1.
     fn choose(&mut self, bound: u32) -> u32;

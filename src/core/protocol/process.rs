@@ -506,6 +506,12 @@ impl<P: Process> Context<'_, P> {
         }
     }
 
+    /// Returns the DNS faults in force, and all new addresses and silences so far: those of all nodes, oldest first.
+    #[doc(hidden)]
+    pub fn ip_faults(&self) -> &[crate::faults::fault::Fault] {
+        self.core.environment.ip_faults()
+    }
+
     /// Returns the record `name` as last written, durable or not, or `None` if it was never written.
     ///
     /// # Errors

@@ -1,11 +1,13 @@
 //! The environment that handlers see in simulation: clocks and random numbers.
 
 use super::disks::Disks;
+use super::ip_faults::IpFaults;
 use crate::base::clock::Offset;
 use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
 use crate::base::random::{Domain, Random, scale};
 use crate::base::time::Time;
+use crate::faults::fault::Fault;
 use crate::protocol::disk::Disk;
 use crate::protocol::effect::Environment;
 use crate::protocol::forecast::{Forecast, Numbers};
@@ -25,6 +27,7 @@ pub(super) struct NodeEnvironment<'a> {
     pub(super) misled: Cell<bool>,
     random: &'a Random,
     disks: &'a Disks,
+    pub(super) ip_faults: Option<&'a IpFaults>,
     key: NodeKey,
     /// The number of random numbers that the node has drawn.
     pub(super) draws: u64,
@@ -64,6 +67,7 @@ impl<'a> NodeEnvironment<'a> {
             now,
             wall_offset,
             disks,
+            ip_faults: None,
             monotonic_clock,
             gain,
             misled,
@@ -86,6 +90,7 @@ impl<'a> NodeEnvironment<'a> {
             wall_offset: Offset::default(),
             monotonic_clock: now,
             disks,
+            ip_faults: None,
             gain: Offset::default(),
             misled,
             random,
@@ -137,6 +142,9 @@ impl Environment for NodeEnvironment<'_> {
         // `Context::sync` uses the first number of each pair.
         let [_, number] = self.random.at(Domain::Sync, self.key.place(), self.now.as_nanoseconds());
         self.disks.of(self.node, number)
+    }
+    fn ip_faults(&self) -> &[Fault] {
+        self.ip_faults.map_or(&[], |faults| &faults.0)
     }
     fn monotonic(&self) -> Option<Time> {
         self.misled.set(self.misled.get() || self.monotonic_clock != self.now);

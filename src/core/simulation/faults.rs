@@ -6,7 +6,7 @@ use crate::base::clock::Offset;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::random::{Domain, scale};
 use crate::base::time::Time;
-use crate::faults::fault::{Fault, FaultPlan, LinkFault, Nesting};
+use crate::faults::fault::{Fault, FaultKind, FaultPlan, LinkFault, Nesting};
 use crate::network::links::Links;
 use crate::observe::record::{DropReason, What};
 use crate::protocol::process::Notice;
@@ -259,6 +259,8 @@ impl Engine {
                 Event::Notice(node, Notice::Terminate)
             }
             Fault::Reset(_) | Fault::Terminate { .. } => return,
+            Fault::Dns { .. } | Fault::RepairDns { .. } => return self.apply_ip_fault(fault),
+            Fault::Readdress(_) | Fault::Silence(_) => return self.apply_ip_fault(fault),
             Fault::Request { node, request } => return self.make_request(fault, node, &request),
             Fault::FireEarly { node, timer } => return self.fire_early(fault, node, &timer),
             Fault::JumpClock { node, by } => Event::Clock { node, clock: Some(clock(node).jumped(by)) },
@@ -270,10 +272,10 @@ impl Engine {
             Fault::SetClock(node) => Event::Clock { node, clock: None },
             Fault::Disk { node, fault } => {
                 self.disks.faults.push((node, fault));
-                Event::DiskFault(node)
+                Event::Impair(node, FaultKind::Disk)
             }
             Fault::RepairDisk { node, fault } => match self.disks.repair(node, fault) {
-                true => Event::RepairDisk(node),
+                true => Event::Repair(node, FaultKind::Disk),
                 false => return,
             },
             Fault::Crash(node) if self.world.is_up(node) => {
@@ -293,6 +295,12 @@ impl Engine {
                 return;
             }
         };
+        self.record_fault(fault, lost_writes, lost_state);
+        self.transition_by_fault(event);
+    }
+
+    /// Records a fault or a repair, before it changes the world.
+    pub(super) fn record_fault(&mut self, fault: &Fault, lost_writes: usize, lost_state: bool) {
         if fault.kind().is_some() {
             self.world.begin_fault(self.now);
         }
@@ -300,7 +308,6 @@ impl Engine {
             self.last_fault_change = self.now;
         }
         self.record(What::Fault { fault, lost_writes, lost_state });
-        self.transition_by_fault(event);
     }
 
     /// Applies the event of a fault to the world, and adapts what is scheduled to it.
@@ -330,7 +337,7 @@ impl Engine {
         }
     }
 
-    /// Schedules repairs of all links, clocks, disks and nodes at the current time. The loss rate of the network stays.
+    /// Schedules repairs of all links, clocks, disks, names and nodes at the current time. The loss rate of the network stays.
     pub(crate) fn schedule_repairs(&mut self) {
         self.cues.close();
         self.nesting = Nesting::default();
@@ -340,6 +347,9 @@ impl Engine {
         }
         for (node, fault) in self.disks.faults.clone() {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
+        }
+        for repair in Vec::from_iter(self.ip_faults.0.iter().filter_map(Fault::repair)) {
+            self.schedule(Duration::ZERO, repair);
         }
         for node in self.world.ids() {
             if !self.world.is_up(node) || self.world.is_terminating(node) {

@@ -84,7 +84,7 @@ impl World {
     /// Makes all links fast, all disks sound and all clocks right, for exhaustive search, which has no time.
     pub(crate) fn forget_time(&mut self) {
         self.slow.clear();
-        self.faulty_disks.clear();
+        self.impaired.clear();
         self.clocks.clear();
         self.gains.clear();
         (self.now, self.last_fault) = (None, None);

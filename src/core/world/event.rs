@@ -3,7 +3,7 @@
 use crate::base::clock::Clock;
 use crate::base::node::NodeId;
 use crate::base::time::Duration;
-use crate::faults::fault::LinkFault;
+use crate::faults::fault::{FaultKind, LinkFault};
 use crate::network::links::Links;
 use crate::protocol::mail::Letter;
 use crate::protocol::process::Notice;
@@ -44,9 +44,9 @@ pub(crate) enum Event {
         node: NodeId,
         clock: Option<Clock>,
     },
-    /// A fault of the node's disk begins. The simulation knows which one.
-    DiskFault(NodeId),
-    RepairDisk(NodeId),
+    /// A fault of the node's disk or names begins. The simulation knows which one.
+    Impair(NodeId, FaultKind),
+    Repair(NodeId, FaultKind),
     Partition(Links),
     Slow(Links, Duration),
     /// Repairs all links.
@@ -62,7 +62,7 @@ pub(crate) enum Event {
 }
 
 impl Event {
-    /// Returns the node that the event changes, or `None` if it changes only links, clocks or disks.
+    /// Returns the node that the event changes, or `None` if it changes only links, clocks, disks or names.
     pub(crate) fn node(&self) -> Option<NodeId> {
         match self {
             Event::Start(node) | Event::Synced(node) | Event::Restart(node) => Some(*node),
@@ -76,7 +76,7 @@ impl Event {
             }
             Event::Clock { .. } | Event::Partition(_) | Event::Slow(..) => None,
             Event::Heal | Event::HealPartition(_) | Event::HealSlow(..) => None,
-            Event::DiskFault(_) | Event::RepairDisk(_) => None,
+            Event::Impair(..) | Event::Repair(..) => None,
         }
     }
 }

@@ -83,7 +83,7 @@ impl World {
         !self.nodes[node.index()].is_absent()
             && !self.is_terminating(node)
             && !self.clocks.contains_key(&node)
-            && !self.faulty_disks.contains(&node)
+            && self.impaired.iter().all(|(other, _)| *other != node)
     }
 
     fn is_intact(&self, from: NodeId, to: NodeId) -> bool {

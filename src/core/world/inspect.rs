@@ -90,7 +90,7 @@ impl World {
         faults.extend(self.throttles.iter().map(|(links, _)| (FaultKind::Throttle, smaller_side(links))));
         faults.extend(self.link_faults.iter().map(|(links, fault)| (fault.kind(), smaller_side(links))));
         faults.extend(self.wrong_clocks().map(|node| (FaultKind::Clock, vec![node])));
-        faults.extend(self.faulty_disks.iter().map(|node| (FaultKind::Disk, vec![*node])));
+        faults.extend(self.impaired.iter().map(|(node, kind)| (*kind, vec![*node])));
         describe(faults, &|node| self.name(node).to_string())
     }
 
@@ -142,6 +142,10 @@ impl World {
     /// Returns the styles of the processes that nodes run.
     pub(crate) fn styles(&self) -> impl Iterator<Item = Style> {
         self.roster.styles()
+    }
+
+    pub(crate) fn is_program(&self, node: NodeId) -> bool {
+        matches!(self.roster.style_of(node.index()), Style::Program(_))
     }
 
     pub(crate) fn role_of(&self, node: NodeId) -> &str {

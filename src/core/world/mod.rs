@@ -22,7 +22,7 @@ use crate::base::clock::{Clock, Offset};
 use crate::base::node::{Handle, NodeId, NodeKey};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
-use crate::faults::fault::LinkFault;
+use crate::faults::fault::{FaultKind, LinkFault};
 use crate::network::links::Links;
 use crate::protocol::effect::{Core, Effect, Environment, Synced};
 use crate::protocol::mail::{AnyMail, Letter};
@@ -63,8 +63,8 @@ pub struct World {
     link_faults: Vec<(Links, LinkFault)>,
     /// The nodes that were asked to exit, and are not killed yet.
     terminating: Set<NodeId>,
-    /// The node of each disk fault in force. Always empty under exhaustive search.
-    faulty_disks: Vec<NodeId>,
+    /// The faults of disks and names in force. Always empty under exhaustive search.
+    impaired: Vec<(NodeId, FaultKind)>,
     /// The clocks that faults have changed and that were not reset. Always empty under exhaustive search.
     clocks: Map<NodeId, Clock>,
     /// The offset that past drifts have left on each monotonic clock.
@@ -95,7 +95,7 @@ impl World {
             throttles: Vec::new(),
             link_faults: Vec::new(),
             terminating: Set::new(),
-            faulty_disks: Vec::new(),
+            impaired: Vec::new(),
             clocks: Map::new(),
             gains: Map::new(),
             killed: Set::new(),
@@ -186,7 +186,7 @@ impl World {
     }
 
     /// Returns whether no fault is in force: no node is crashed or paused, no link has a fault, every clock is
-    /// right, and no disk has a fault.
+    /// right, and no disk or name has a fault.
     pub fn is_whole(&self) -> bool {
         self.absent == 0
             && self.partitions.is_empty()
@@ -195,7 +195,7 @@ impl World {
             && self.link_faults.is_empty()
             && self.terminating.is_empty()
             && self.clocks.is_empty()
-            && self.faulty_disks.is_empty()
+            && self.impaired.is_empty()
     }
 
     /// Returns the storage of the node.
@@ -424,10 +424,10 @@ impl World {
             Event::Clock { node, clock: None } => {
                 self.clocks.remove(&node);
             }
-            Event::DiskFault(id) => self.faulty_disks.push(id),
-            Event::RepairDisk(id) => {
-                let place = self.faulty_disks.iter().position(|other| *other == id);
-                place.map(|place| self.faulty_disks.swap_remove(place));
+            Event::Impair(id, kind) => self.impaired.push((id, kind)),
+            Event::Repair(id, kind) => {
+                let place = self.impaired.iter().position(|other| *other == (id, kind));
+                place.map(|place| self.impaired.swap_remove(place));
             }
             Event::Partition(links) => self.partitions.push(links),
             Event::Slow(links, by) => self.slow.push((links, by)),

@@ -1,8 +1,8 @@
 //! The top level of a scenario file, its small sections, and the list of all sections.
 
 use super::entries::{
-    ClockEntry, DiskEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry, ThrottleEntry,
-    UnreliableEntry,
+    ClockEntry, DiskEntry, DnsEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry,
+    ThrottleEntry, UnreliableEntry,
 };
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 24] = [
+pub const SECTIONS: [(&str, &[Key]); 25] = [
     ("", Content::KEYS),
     ("[network]", NetworkEntry::KEYS),
     ("[[links]]", LinksEntry::KEYS),
@@ -35,6 +35,7 @@ pub const SECTIONS: [(&str, &[Key]); 24] = [
     ("[faults.throttle]", ThrottleEntry::KEYS),
     ("[faults.clock]", ClockEntry::KEYS),
     ("[faults.disk]", DiskEntry::KEYS),
+    ("[faults.dns]", DnsEntry::KEYS),
     ("[[failures]]", FailuresEntry::KEYS),
     ("[nemesis]", NemesisEntry::KEYS),
     ("[nodes.NAME]", NodeEntry::KEYS),

@@ -34,6 +34,12 @@ section! {
         pub grace: Option<Spanned<String>>,
         /// Programs whose TCP connections are reset.
         reset: Option<Names>,
+        /// Programs whose TCP connections go silent for good. New ones work.
+        silence: Option<Names>,
+        /// Programs that get a new IP address. One that is up is killed and restarts at once.
+        readdress: Option<Names>,
+        /// Programs whose names resolve slowly or not at all.
+        dns: Option<DnsEntry>,
         /// Links of programs with limited bandwidth.
         throttle: Option<ThrottleEntry>,
         /// Nodes that start again.
@@ -77,7 +83,7 @@ section! {
         /// `true` repairs all links.
         #[serde(default)]
         heal: bool,
-        /// `true` ends the fault of links or disks that the other keys describe, and leaves other faults in force.
+        /// `true` ends the fault of links, disks or DNS that the other keys describe, and leaves other faults in force.
         #[serde(default)]
         pub repair: bool,
         /// `"allowed"` accepts that the fault has no effect, which otherwise fails the run.
@@ -97,6 +103,7 @@ pub enum Action<'e> {
     Clock(&'e ClockEntry),
     Slow(&'e SlowEntry),
     Disk(&'e DiskEntry),
+    Dns(&'e DnsEntry),
     Unreliable(&'e UnreliableEntry, LinkFault),
     /// A change of one message: its key, and the duration that it may need.
     Edit(&'static str, Option<&'e Spanned<String>>, fn(Duration) -> Change),
@@ -234,6 +241,22 @@ impl DiskEntry {
     }
 }
 
+section! {
+    /// Faults of the lookups of some nodes' names.
+    pub struct DnsEntry {
+        /// The nodes that are looked up. Required.
+        pub node: Names,
+        /// `true` removes their records, so that lookups fail with NXDOMAIN.
+        #[serde(default)]
+        pub missing: bool,
+        /// The time that is added to each answer.
+        pub slow: Option<Spanned<String>>,
+        /// `true` drops the queries, so that lookups time out.
+        #[serde(default)]
+        pub unanswered: bool,
+    }
+}
+
 /// Names of nodes, roles or `@targets`.
 pub type Names = Spanned<NameList>;
 
@@ -294,6 +317,9 @@ impl FaultEntry {
             nodes(&self.resume, Fault::Resume),
             nodes(&self.set_clock, Fault::SetClock),
             nodes(&self.reset, Fault::Reset),
+            nodes(&self.silence, Fault::Silence),
+            nodes(&self.readdress, Fault::Readdress),
+            self.dns.as_ref().map(Action::Dns),
             self.terminate.as_ref().map(Action::Terminate),
             self.throttle.as_ref().map(Action::Throttle),
             self.isolate.as_ref().map(Action::Isolate),
@@ -321,6 +347,7 @@ impl FaultEntry {
             Action::Clock(_) => Some(FaultKind::Clock),
             Action::Slow(_) => Some(FaultKind::SlowLinks),
             Action::Disk(_) => Some(FaultKind::Disk),
+            Action::Dns(_) => Some(FaultKind::Dns),
             Action::Terminate(_) => Some(FaultKind::Terminate),
             Action::Throttle(_) => Some(FaultKind::Throttle),
             Action::Unreliable(_, LinkFault::Loss(_)) => Some(FaultKind::Loss),
@@ -338,7 +365,9 @@ impl FaultEntry {
     fn names(&self) -> Option<&Names> {
         match *self.actions().first()? {
             Action::Nodes(names, _) | Action::Isolate(names) | Action::Terminate(names) => Some(names),
-            Action::Clock(ClockEntry { node, .. }) | Action::Disk(DiskEntry { node, .. }) => Some(node),
+            Action::Clock(ClockEntry { node, .. })
+            | Action::Disk(DiskEntry { node, .. })
+            | Action::Dns(DnsEntry { node, .. }) => Some(node),
             Action::Slow(SlowEntry { node, .. })
             | Action::Throttle(ThrottleEntry { node, .. })
             | Action::Unreliable(UnreliableEntry { node, .. }, _) => node.as_ref(),
@@ -457,6 +486,16 @@ pub struct DrawnKind {
     pub target: Option<String>,
 }
 
+/// Returns the kinds that change the answers of DNS.
+pub(super) fn kinds_of_names() -> [Nemesis; 4] {
+    [
+        nemesis::missing_names(),
+        nemesis::slow_lookups(),
+        nemesis::unanswered_lookups(),
+        nemesis::new_addresses(),
+    ]
+}
+
 impl<'de> Deserialize<'de> for DrawnKind {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
@@ -479,8 +518,9 @@ impl<'de> Deserialize<'de> for DrawnKind {
             nemesis::losses,
             nemesis::duplicates,
             nemesis::wipes,
+            nemesis::silences,
         ];
-        let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new())].concat();
+        let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new()), &kinds_of_names()].concat();
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
             return Ok(DrawnKind { untargeted: Some(untargeted.clone()), hits_one_node: true, target });
         }

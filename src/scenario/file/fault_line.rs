@@ -9,7 +9,7 @@ use netsplit::time::{Duration, format_span, parse_span};
 use toml::{Table, Value};
 
 /// The first word of each fault, and an example of the others.
-const FORMS: [(&str, &str); 22] = [
+const FORMS: [(&str, &str); 25] = [
     ("crash", "NODE at 1s for 2s"),
     ("kill", "NODE at 1s for 2s"),
     ("pause", "NODE at 1s for 2s"),
@@ -26,6 +26,9 @@ const FORMS: [(&str, &str); 22] = [
     ("duplicate", "50ms when NODE sends KIND"),
     ("terminate", "NODE within 10s at 1s"),
     ("reset", "NODE at 1s"),
+    ("silence", "NODE at 1s"),
+    ("readdress", "NODE at 1s"),
+    ("dns", "NODE missing at 1s for 2s"),
     ("throttle", "NODE | NODE to 1000B/s at 1s for 2s"),
     ("restart", "NODE at 3s"),
     ("resume", "NODE at 3s"),
@@ -77,7 +80,8 @@ impl FaultLine {
         let (start, duration) = times(time)?.with_context(expected)?;
 
         // Reports print `, at 1s` for a fault that is repaired at once.
-        let has_repair = !["reset", "restart", "resume", "set", "heal", "repair"].contains(&kind);
+        let has_repair =
+            !["reset", "silence", "readdress", "restart", "resume", "set", "heal", "repair"].contains(&kind);
         let is_instant = kind == "wipe" || has_repair && matches!(time, [",", "at", _]);
         let duration = duration.or(is_instant.then_some(Duration::ZERO));
         Ok(FaultLine { what: what.join(" "), action, start, duration })
@@ -161,14 +165,17 @@ fn action(words: &[&str]) -> Option<Table> {
         ("terminate", [names @ .., "within", grace]) => {
             Some(table([(kind, nodes(names)?), ("grace", (*grace).into())]))
         }
-        ("crash" | "kill" | "pause" | "isolate" | "terminate" | "reset" | "restart" | "resume", names) => {
-            Some(table([(kind, nodes(names)?)]))
-        }
+        (
+            "crash" | "kill" | "pause" | "isolate" | "terminate" | "reset" | "silence" | "readdress"
+            | "restart" | "resume",
+            names,
+        ) => Some(table([(kind, nodes(names)?)])),
         ("set", ["clock", names @ ..]) => Some(table([("set_clock", nodes(names)?)])),
         ("heal" | "drop", []) => Some(table([(kind, true.into())])),
-        ("heal" | "repair", ["partition" | "slow" | "loss" | "duplication" | "throttle" | "disk", ..]) => {
-            repair(rest)
-        }
+        (
+            "heal" | "repair",
+            ["partition" | "slow" | "loss" | "duplication" | "throttle" | "disk" | "dns", ..],
+        ) => repair(rest),
         ("heal", links) => repair(&[&["partition"], links].concat()),
         ("delay" | "duplicate", [duration]) => Some(table([(kind, (*duration).into())])),
 
@@ -190,7 +197,8 @@ fn action(words: &[&str]) -> Option<Table> {
             Some(drift) => of_nodes(names, "drift", Value::Integer(drift.parse().ok()?)),
             None => of_nodes(names, "jump", (*change).into()),
         },
-        ("disk", [names @ .., "slow", by]) => of_nodes(names, "slow", added(by)),
+        ("dns", [names @ .., key @ ("missing" | "unanswered")]) => of_nodes(names, key, true.into()),
+        ("disk" | "dns", [names @ .., "slow", by]) => of_nodes(names, "slow", added(by)),
         ("disk", [names @ .., "write", "errors"]) => of_nodes(names, "write_errors", true.into()),
         ("disk", [names @ .., "sync", "errors"]) => of_nodes(names, "sync_errors", true.into()),
         ("disk", [names @ .., "full"]) => of_nodes(names, "full", true.into()),

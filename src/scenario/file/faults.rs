@@ -1,13 +1,14 @@
 //! Turns the section `faults` of a scenario into faults of its nodes.
 
 use super::entries::{
-    Action, ClockEntry, DiskEntry, FaultEntry, Names, SlowEntry, ThrottleEntry, UnreliableEntry,
+    Action, ClockEntry, DiskEntry, DnsEntry, FaultEntry, Names, SlowEntry, ThrottleEntry, UnreliableEntry,
+    kinds_of_names,
 };
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
-use netsplit::fault::{DiskFault, Fault, FaultKind};
+use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::links::Links;
 use netsplit::node::NodeId;
 use netsplit::simulation::Target;
@@ -92,8 +93,10 @@ impl Scenario {
                 return Err(self.error(entry.span(), problem));
             }
         }
-        if until.is_some() && kind == Some(FaultKind::Reset) {
-            return Err(self.error(entry.span(), "a reset takes no time, so it has no `for`"));
+        if let (Some(_), Some(kind @ (FaultKind::Reset | FaultKind::Silence | FaultKind::Readdress))) =
+            (until, kind)
+        {
+            return Err(self.error(entry.span(), format!("a {kind} takes no time, so it has no `for`")));
         }
         if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
             return Err(self.error(entry.span(), "`grace` needs `terminate`"));
@@ -106,7 +109,7 @@ impl Scenario {
         let make = match fault.actions()[0] {
             _ if !fault.repair => make,
             Action::Nodes(..) | Action::Terminate(_) | Action::Clock(_) | Action::Edit(..) | Action::Heal => {
-                return Err(self.error(entry.span(), "`repair` needs a fault of links or disks"));
+                return Err(self.error(entry.span(), "`repair` needs a fault of links, disks or DNS"));
             }
             _ => repairs(make),
         };
@@ -165,7 +168,8 @@ impl Scenario {
         let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
         let [action] = actions[..] else {
             let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
-                            reset, throttle, loss, duplication, drop, delay, duplicate, restart, resume, set_clock and heal = true";
+                            reset, silence, readdress, dns, throttle, loss, duplication, drop, delay, duplicate, \
+                            restart, resume, set_clock and heal = true";
             return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
         };
         if one_way
@@ -236,6 +240,7 @@ impl Scenario {
                     faults.iter().map(|&fault| Fault::Disk { node, fault }).collect()
                 })
             }
+            Action::Dns(dns) => each(find(&dns.node)?, self.dns_faults(dns)?),
             Action::Heal => Arc::new(|_: &World| vec![Fault::Heal]),
         };
         Ok((make, is_aimed))
@@ -266,8 +271,14 @@ impl Scenario {
     /// Refuses the faults that only programs can notice.
     pub(crate) fn refuse_faults_of_programs(&self) -> Result<()> {
         for entry in &self.content.faults {
-            if let Some(kind @ (FaultKind::Terminate | FaultKind::Reset | FaultKind::Throttle)) =
-                entry.get_ref().kind()
+            if let Some(
+                kind @ (FaultKind::Terminate
+                | FaultKind::Reset
+                | FaultKind::Throttle
+                | FaultKind::Silence
+                | FaultKind::Readdress
+                | FaultKind::Dns),
+            ) = entry.get_ref().kind()
             {
                 return Err(self.error(
                     entry.span(),
@@ -293,6 +304,37 @@ impl Scenario {
             return Ok(faults);
         };
         Err(self.error(entry.node.span(), problem))
+    }
+
+    /// Returns what makes the DNS faults of a node.
+    fn dns_faults(&self, entry: &DnsEntry) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
+        let slow = entry.slow.as_ref().map(|by| self.span(by)).transpose()?;
+        let faults = [
+            entry.missing.then_some(DnsFault::Missing),
+            slow.map(DnsFault::Slow),
+            entry.unanswered.then_some(DnsFault::Unanswered),
+        ];
+
+        let problem = match (entry.missing || slow.is_some(), entry.unanswered) {
+            (false, false) => "dns: expected `slow`, or `missing` or `unanswered` set to true",
+            (true, true) => "dns: `missing` and `slow` change an answer, and `unanswered` leaves none",
+            _ if slow == Some(Duration::ZERO) => "dns: expected `slow` to be above 0s",
+            _ => {
+                return Ok(move |node| {
+                    faults.iter().flatten().map(|&fault| Fault::Dns { node, fault }).collect()
+                });
+            }
+        };
+        Err(self.error(entry.node.span(), problem))
+    }
+
+    /// Returns whether an entry, or a kind that the nemesis lists, changes the answers of DNS.
+    #[doc(hidden)]
+    pub fn tests_dns(&self) -> bool {
+        let mut written = self.content.faults.iter().filter_map(|entry| entry.get_ref().kind());
+        let listed = self.content.nemesis.iter().flat_map(|entry| &entry.get_ref().kinds).flatten();
+        written.any(|kind| matches!(kind, FaultKind::Dns | FaultKind::Readdress))
+            || listed.flat_map(|kind| &kind.get_ref().untargeted).any(|it| kinds_of_names().contains(it))
     }
 
     /// Resolves names of nodes, roles and `@targets`.

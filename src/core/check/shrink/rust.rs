@@ -4,7 +4,7 @@ use super::{Base, Case, Drawn, Redraw};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, DiskFault, Edit, Fault, LinkFault};
+use crate::faults::fault::{Change, DiskFault, DnsFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use std::time::Duration;
 
@@ -54,8 +54,9 @@ pub fn commands(case: &Case) -> Vec<String> {
 /// which the needed imports are derived.
 pub fn test(name: &str, how: &str, lines: &[String]) -> String {
     let are_used = |used: &[&str]| used.iter().any(|used| lines.iter().any(|line| line.contains(used)));
-    let paths: [(&str, &[&str]); 8] = [
+    let paths: [(&str, &[&str]); 9] = [
         ("fault::DiskFault", &["DiskFault::"]),
+        ("fault::DnsFault", &["DnsFault::"]),
         ("fault::Edit", &["Edit::"]),
         ("fault::Fault", &["Fault::"]),
         ("fault::LinkFault", &["LinkFault::"]),
@@ -116,6 +117,14 @@ fn offset(offset: Offset) -> String {
     format!("Offset::{}({size})", if text.starts_with('-') { "behind" } else { "ahead" })
 }
 
+fn dns(name: &str, id: NodeId, fault: DnsFault) -> String {
+    let fault = match fault {
+        DnsFault::Slow(by) => format!("Slow({})", span(by)),
+        other => format!("{other:?}"),
+    };
+    format!("Fault::{name} {{ node: {}, fault: DnsFault::{fault} }}", node(id))
+}
+
 fn fault(fault: &Fault) -> String {
     let one = |name: &str, id: &NodeId| format!("Fault::{name}({})", node(*id));
     let disk = |name: &str, id: &NodeId, fault: &DiskFault| {
@@ -150,6 +159,10 @@ fn fault(fault: &Fault) -> String {
         Fault::Crash(id) => one("Crash", id),
         Fault::Kill(id) => one("Kill", id),
         Fault::Reset(id) => one("Reset", id),
+        Fault::Silence(id) => one("Silence", id),
+        Fault::Readdress(id) => one("Readdress", id),
+        &Fault::Dns { node, fault } => dns("Dns", node, fault),
+        &Fault::RepairDns { node, fault } => dns("RepairDns", node, fault),
         Fault::Terminate { node: id, grace } => {
             format!("Fault::Terminate {{ node: {}, grace: {} }}", node(*id), span(*grace))
         }

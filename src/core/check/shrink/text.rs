@@ -4,7 +4,7 @@ use super::{Base, Case, Drawn, Redraw, Spell};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
-use crate::faults::fault::{Change, DiskFault, Edit, Fault, LinkFault};
+use crate::faults::fault::{Change, DiskFault, DnsFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use std::fmt;
 use std::str::FromStr;
@@ -194,6 +194,8 @@ fn read_fault(text: &str) -> Option<Fault> {
         "crash" => Fault::Crash(rest.parse().ok()?),
         "kill" => Fault::Kill(rest.parse().ok()?),
         "reset" => Fault::Reset(rest.parse().ok()?),
+        "silence" => Fault::Silence(rest.parse().ok()?),
+        "readdress" => Fault::Readdress(rest.parse().ok()?),
         "wipe" => Fault::Wipe(rest.parse().ok()?),
         "request" => node_and_text(rest).map(|(node, request)| Fault::Request { node, request })?,
         "fire" => node_and_text(rest).map(|(node, timer)| Fault::FireEarly { node, timer })?,
@@ -210,6 +212,10 @@ fn read_fault(text: &str) -> Option<Fault> {
             Fault::Throttle { links: links(sides)?, bytes_per_second: rate.parse().ok()? }
         }
         "pause" => Fault::Pause(rest.parse().ok()?),
+        "dns" => {
+            let (node, fault) = rest.split_once(' ')?;
+            Fault::Dns { node: node.parse().ok()?, fault: DnsFault::parse(fault)? }
+        }
         "disk" => {
             let (node, fault) = rest.split_once(' ')?;
             Fault::Disk { node: node.parse().ok()?, fault: DiskFault::parse(fault)? }

@@ -24,6 +24,7 @@ impl<T> InForce<T> {
                 | Fault::HealThrottle { .. }
                 | Fault::HealLink { .. }
                 | Fault::RepairDisk { .. }
+                | Fault::RepairDns { .. }
         );
         let faults = self.faults.entry(fault.node()).or_default();
         let mut ended = Vec::new();

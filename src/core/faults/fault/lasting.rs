@@ -23,6 +23,7 @@ pub(crate) fn describe(mut faults: Vec<Lasting>, name: &dyn Fn(NodeId) -> String
         let kind = match kind {
             FaultKind::Clock => "wrong clock".to_string(),
             FaultKind::Disk => "disk fault".to_string(),
+            FaultKind::Dns => "DNS fault".to_string(),
             FaultKind::SlowLinks => "slow links".to_string(),
             FaultKind::Terminate => "termination".to_string(),
             FaultKind::Loss | FaultKind::Duplication => format!("{kind} on the links"),

@@ -1,6 +1,7 @@
 //! Faults, fault plans, and edits of single messages.
 
 mod disk;
+mod dns;
 mod failures;
 mod in_force;
 mod lasting;
@@ -8,6 +9,7 @@ mod link;
 mod nesting;
 
 pub use disk::DiskFault;
+pub use dns::DnsFault;
 pub use failures::Failures;
 pub(crate) use in_force::InForce;
 pub(crate) use lasting::{Lasting, describe, smaller_side};
@@ -98,6 +100,16 @@ pub enum Fault {
     /// Fires the timer with this `Debug` text before it is due, which no correct clock does. It has no effect if the timer is not
     /// set, or the node is paused or busy.
     FireEarly { node: NodeId, timer: String },
+    /// Makes the lookups of a node's names fail or take longer.
+    Dns { node: NodeId, fault: DnsFault },
+    /// Ends one [`Dns`](Self::Dns) fault with exactly these values.
+    RepairDns { node: NodeId, fault: DnsFault },
+    /// Gives a real program a new IP address for good, unless it has a fixed one. Its names follow, and packets to the old address
+    /// are lost. A node that is up is killed and restarts at once.
+    Readdress(NodeId),
+    /// Drops all further packets of the TCP connections that a node has now, as a firewall does that has forgotten them. New
+    /// connections work. It takes no time, and has no repair.
+    Silence(NodeId),
 }
 
 /// The kind of a fault.
@@ -134,6 +146,12 @@ pub enum FaultKind {
     Request,
     /// A timer that fires before it is due.
     EarlyTimer,
+    /// Lookups that fail or are slow.
+    Dns,
+    /// A new IP address.
+    Readdress,
+    /// Connections that go silent.
+    Silence,
 }
 
 impl fmt::Display for FaultKind {
@@ -152,6 +170,9 @@ impl fmt::Display for FaultKind {
             FaultKind::Loss => "loss",
             FaultKind::Duplication => "duplication",
             FaultKind::Wipe => "wipe",
+            FaultKind::Dns => "dns",
+            FaultKind::Readdress => "readdress",
+            FaultKind::Silence => "silence",
             FaultKind::Request => "request",
             FaultKind::EarlyTimer => "early timer",
         })
@@ -177,9 +198,12 @@ impl Fault {
             Fault::Throttle { .. } => Some(FaultKind::Throttle),
             Fault::Link { fault, .. } => Some(fault.kind()),
             Fault::Wipe(_) => Some(FaultKind::Wipe),
+            Fault::Dns { .. } => Some(FaultKind::Dns),
+            Fault::Readdress(_) => Some(FaultKind::Readdress),
+            Fault::Silence(_) => Some(FaultKind::Silence),
             Fault::Request { .. } => Some(FaultKind::Request),
             Fault::FireEarly { .. } => Some(FaultKind::EarlyTimer),
-            Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
+            Fault::HealThrottle { .. } | Fault::HealLink { .. } | Fault::RepairDns { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
         }
@@ -200,6 +224,8 @@ impl Fault {
                 Some(Fault::HealThrottle { links: links.clone(), bytes_per_second })
             }
             Fault::Link { links, fault } => Some(Fault::HealLink { links: links.clone(), fault: *fault }),
+            &Fault::Dns { node, fault } => Some(Fault::RepairDns { node, fault }),
+            Fault::RepairDns { .. } | Fault::Readdress(_) | Fault::Silence(_) => None,
             Fault::Request { .. } | Fault::FireEarly { .. } => None,
             Fault::Reset(_) | Fault::Wipe(_) | Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
@@ -218,6 +244,8 @@ impl Fault {
             Fault::Request { node, .. } | Fault::FireEarly { node, .. } => Some(*node),
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => Some(*node),
             Fault::Pause(node) | Fault::Resume(node) => Some(*node),
+            Fault::Dns { node, .. } | Fault::RepairDns { node, .. } => Some(*node),
+            Fault::Readdress(node) | Fault::Silence(node) => Some(*node),
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } => Some(*node),
             Fault::SetClock(node) | Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => Some(*node),
         }
@@ -256,6 +284,8 @@ impl Fault {
             Fault::Request { node, .. } | Fault::FireEarly { node, .. } => vec![node],
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => vec![node],
             Fault::Pause(node) | Fault::Resume(node) => vec![node],
+            Fault::Dns { node, .. } | Fault::RepairDns { node, .. } => vec![node],
+            Fault::Readdress(node) | Fault::Silence(node) => vec![node],
             Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => vec![node],
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } | Fault::SetClock(node) => {
                 vec![node]
@@ -290,6 +320,9 @@ impl Fault {
             }
             Fault::Disk { fault: DiskFault::Slow(Duration::ZERO), .. } => {
                 Some("a slow disk must add more than 0s".to_string())
+            }
+            Fault::Dns { fault: DnsFault::Slow(Duration::ZERO), .. } => {
+                Some("a slow lookup must add more than 0s".to_string())
             }
             Fault::Throttle { bytes_per_second: 0, .. } => Some("a bandwidth must not be zero".to_string()),
             Fault::Link { fault, .. } | Fault::HealLink { fault, .. } => {
@@ -337,6 +370,10 @@ impl fmt::Display for Fault {
             Fault::Terminate { node, grace } => write!(f, "terminate {node} within {}", format_span(*grace)),
             Fault::Reset(node) => write!(f, "reset {node}"),
             Fault::Wipe(node) => write!(f, "wipe {node}"),
+            Fault::Dns { node, fault } => write!(f, "dns {node} {fault}"),
+            Fault::RepairDns { node, fault } => write!(f, "repair dns {node} {fault}"),
+            Fault::Readdress(node) => write!(f, "readdress {node}"),
+            Fault::Silence(node) => write!(f, "silence {node}"),
             Fault::Request { node, request } => write!(f, "request {node} ({request})"),
             Fault::FireEarly { node, timer } => write!(f, "fire {node} ({timer})"),
             Fault::Link { links, fault } => write!(f, "{fault} on {links}"),

@@ -6,7 +6,7 @@ use super::kind::{AnyKind, DRIFTS, Kind};
 use super::{Action, Nemesis, Victims};
 use crate::base::node::NodeId;
 use crate::base::time::{milliseconds, nanoseconds_of};
-use crate::faults::fault::{Change, DiskFault, Fault, FaultPlan};
+use crate::faults::fault::{Change, DiskFault, DnsFault, Fault, FaultPlan};
 use crate::network::links::Links;
 
 /// The faults and edits that a nemesis and a plan allow at any moment. A fault at a target is not among them, since its node
@@ -134,6 +134,9 @@ impl Action {
             Fault::Disk { fault: DiskFault::WriteErrors, .. } => self.kind == AnyKind::WriteErrors,
             Fault::Disk { fault: DiskFault::SyncErrors, .. } => self.kind == AnyKind::SyncErrors,
             Fault::Disk { fault: DiskFault::Full, .. } => self.kind == AnyKind::FullDisks,
+            Fault::Dns { fault: DnsFault::Missing, .. } => self.kind == AnyKind::MissingNames,
+            Fault::Dns { fault: DnsFault::Slow(_), .. } => self.kind == AnyKind::SlowLookups,
+            Fault::Dns { fault: DnsFault::Unanswered, .. } => self.kind == AnyKind::UnansweredLookups,
             _ => fault.kind() == Some(self.kind.fault()),
         }
     }

@@ -153,6 +153,11 @@ pub(super) enum AnyKind {
     Losses,
     Duplicates,
     Wipes,
+    MissingNames,
+    SlowLookups,
+    UnansweredLookups,
+    NewAddresses,
+    Silences,
 }
 
 impl fmt::Display for AnyKind {
@@ -169,6 +174,11 @@ impl fmt::Display for AnyKind {
             AnyKind::Losses => "losses",
             AnyKind::Duplicates => "duplicates",
             AnyKind::Wipes => "wipes",
+            AnyKind::MissingNames => "missing_names",
+            AnyKind::SlowLookups => "slow_lookups",
+            AnyKind::UnansweredLookups => "unanswered_lookups",
+            AnyKind::NewAddresses => "new_addresses",
+            AnyKind::Silences => "silences",
         })
     }
 }
@@ -188,6 +198,11 @@ impl AnyKind {
             AnyKind::Losses => 20,
             AnyKind::Duplicates => 21,
             AnyKind::Wipes => 22,
+            AnyKind::MissingNames => 30,
+            AnyKind::SlowLookups => 31,
+            AnyKind::UnansweredLookups => 32,
+            AnyKind::NewAddresses => 33,
+            AnyKind::Silences => 34,
         }
     }
 
@@ -203,6 +218,9 @@ impl AnyKind {
             AnyKind::Losses => FaultKind::Loss,
             AnyKind::Duplicates => FaultKind::Duplication,
             AnyKind::Wipes => FaultKind::Wipe,
+            AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => FaultKind::Dns,
+            AnyKind::NewAddresses => FaultKind::Readdress,
+            AnyKind::Silences => FaultKind::Silence,
         }
     }
 
@@ -218,6 +236,14 @@ impl AnyKind {
             }
             AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
             AnyKind::Wipes => return vec![Fault::Wipe(one_of(nodes, stream))],
+            AnyKind::NewAddresses => return vec![Fault::Readdress(one_of(nodes, stream))],
+            AnyKind::Silences => return vec![Fault::Silence(one_of(nodes, stream))],
+            AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => {
+                return vec![Fault::Dns {
+                    node: one_of(nodes, stream),
+                    fault: super::lookups::draw(self, stream),
+                }];
+            }
             AnyKind::Throttles | AnyKind::Losses | AnyKind::Duplicates if nodes.len() < 2 => {
                 return Vec::new();
             }

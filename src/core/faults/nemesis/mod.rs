@@ -15,6 +15,7 @@ pub(crate) mod ambush;
 mod few;
 mod kind;
 mod lasting;
+mod lookups;
 mod mishaps;
 mod reactive;
 
@@ -23,6 +24,7 @@ pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
 pub use few::for_programs;
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
+pub use lookups::{missing_names, slow_lookups, unanswered_lookups};
 pub(crate) use mishaps::Mishaps;
 pub(crate) use reactive::{Occasion, Reactive};
 
@@ -66,6 +68,8 @@ struct Action {
     victims: Option<Victims>,
     /// The grace periods of the nodes that do not have [`Fault::GRACE`].
     graces: BTreeMap<NodeId, Duration>,
+    /// The fault of DNS that comes with its kills or crashes in the current seed.
+    companion: Option<lookups::Companion>,
 }
 
 /// The nodes to which a kind of fault is limited.
@@ -223,6 +227,16 @@ pub fn resets() -> Nemesis {
     Nemesis::of_any(AnyKind::Resets)
 }
 
+/// Repeatedly makes the connections of a random node go silent for good. See [`Fault::Silence`]. Affects only real programs.
+pub fn silences() -> Nemesis {
+    Nemesis::of_any(AnyKind::Silences)
+}
+
+/// Repeatedly restarts a random node with a new IP address. See [`Fault::Readdress`]. Affects only real programs.
+pub fn new_addresses() -> Nemesis {
+    Nemesis::of_any(AnyKind::NewAddresses)
+}
+
 /// Repeatedly limits the links of a random node to between 1 kB/s and 1 MB/s. Affects only real programs.
 pub fn throttles() -> Nemesis {
     Nemesis::of_any(AnyKind::Throttles)
@@ -303,6 +317,7 @@ impl Nemesis {
             weight: None,
             victims: None,
             graces: BTreeMap::new(),
+            companion: None,
         };
         Nemesis { actions: vec![action], until: seconds(10), has_end: false }
     }
@@ -518,11 +533,12 @@ impl Nemesis {
         };
         let (pair, half) = (Random::new(random.seed() / 2), random.seed() % 2);
         let is_chosen = |index: &usize| pair.at(Domain::Nemesis, CHOICE | place(*index), 0)[0] % 2 == half;
-        few::draw(&self.actions, random, whole, &mut drawn);
+        let actions = lookups::with_companions(&self.actions, random);
+        few::draw(&actions, random, whole, &mut drawn);
         let all = (0..self.actions.len()).filter(|index| self.actions[*index].weight.is_none());
         let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
         for index in if chosen.is_empty() { all.collect() } else { chosen } {
-            let action @ Action { kind, .. } = &self.actions[index];
+            let action @ Action { kind, .. } = &actions[index];
             let mut stream = Stream::new(random, Domain::Nemesis, place(index));
             let mut time = 0;
             while whole >= SHORTEST && !action.nodes(nodes).is_empty() {
@@ -654,6 +670,8 @@ impl Drawn {
     }
 
     fn add(&mut self, at: Time, until: Time, fault: &Fault, action: &Action) {
+        action.companion.iter().for_each(|companion| companion.add(fault.nodes()[0], at, until, self));
+
         let (name, kind) = (action.to_string(), action.kind.fault());
         self.origins.push(Origin { name, at, kind, fault: action.target.is_none().then(|| fault.clone()) });
         match &action.target {

@@ -370,6 +370,9 @@ impl Metrics {
             }
             Fault::Link { links, fault } => format!("{fault} on {}", self.groups(links)),
             Fault::Reset(node) => format!("reset {}", name(node)),
+            Fault::Silence(node) => format!("silence {}", name(node)),
+            Fault::Readdress(node) => format!("readdress {}", name(node)),
+            Fault::Dns { node, fault } => format!("dns {} {fault}", name(node)),
             Fault::Throttle { links, bytes_per_second } => {
                 format!("throttle {} to {bytes_per_second}B/s", self.groups(links))
             }

@@ -3,7 +3,7 @@
 /** @import { Recording } from "./recording.js" */
 
 /** @typedef {"heal" | "healPartition" | "healDelay" | "healLink"} HealKind */
-/** @typedef {HealKind | "restart" | "resume" | "setClock" | "repairDisk"} RepairKind */
+/** @typedef {HealKind | "restart" | "resume" | "setClock" | "repairDisk" | "repairDns"} RepairKind */
 
 /**
  * A fault or a repair.
@@ -20,7 +20,7 @@
  * A fault with its repair.
  * @typedef {object} Spell
  * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
- *   process counts as crashed, and a throttled, lossy or duplicating link as slow
+ *   process counts as crashed, and a throttled, lossy or duplicating link or a fault of DNS as slow
  * @property {string} label of its bar
  * @property {string} text as in a case, such as `crash n2`
  * @property {number} from the step of the fault
@@ -52,6 +52,11 @@ const FAULT_KINDS = /** @type {const} */ ({
   writeErrors: ["disk", "disk errors"],
   syncErrors: ["disk", "disk errors"],
   fullDisk: ["disk", "full disk"],
+  missingName: ["slow", "no DNS name"],
+  slowLookups: ["slow", "slow DNS"],
+  unansweredLookups: ["slow", "DNS timeouts"],
+  readdress: ["reset", "new address"],
+  silence: ["reset", "silenced"],
 });
 
 /**
@@ -127,6 +132,11 @@ const FAULT_SYNTAX = [
   ["writeErrors", /^disk \S+ write errors$/],
   ["syncErrors", /^disk \S+ sync errors$/],
   ["fullDisk", /^disk \S+ full$/],
+  ["missingName", /^dns \S+ missing$/],
+  ["slowLookups", /^dns \S+ slow \+(\S+)$/],
+  ["unansweredLookups", /^dns \S+ unanswered$/],
+  ["readdress", /^readdress /],
+  ["silence", /^silence /],
 ];
 
 /**

@@ -302,6 +302,18 @@ export function faultInWords({ recording }, fault) {
       return `the disk of ${names(one)} is full`;
     case "repairDisk":
       return `the disk of ${names(one)} is repaired`;
+    case "missingName":
+      return `the name of ${names(one)} does not resolve`;
+    case "slowLookups":
+      return `lookups of ${names(one)} take ${rounded(amount)} longer`;
+    case "unansweredLookups":
+      return `lookups of ${names(one)} get no answer`;
+    case "repairDns":
+      return `lookups of ${names(one)} work again`;
+    case "readdress":
+      return `${names(one)} gets a new address`;
+    case "silence":
+      return `the connections of ${names(one)} go silent`;
     case "healDelay":
       return `messages ${links} are no longer delayed`;
     case "heal":

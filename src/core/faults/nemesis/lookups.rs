@@ -1,0 +1,76 @@
+//! Random faults of DNS.
+//!
+//! Docker's name server forwards the name of a stopped container to the host's, which refuses it, is slow or does not answer. Clients
+//! reconnect just then, so these faults also accompany kills and crashes.
+
+use super::kind::{AnyKind, magnitude, one_of};
+use super::{Action, CHOICE, Drawn, Nemesis};
+use crate::base::node::NodeId;
+use crate::base::random::{Domain, Random, Stream};
+use crate::base::time::{Duration, Time};
+use crate::faults::fault::{DnsFault, Fault, FaultKind};
+use std::borrow::Cow;
+
+/// The delays of slow lookups, in nanoseconds. Resolvers wait five seconds for an answer.
+const DELAYS: (u64, u64) = (125_000_000, 3_999_999_999);
+
+/// Repeatedly removes the DNS records of a random node. In half of the seeds, this also hits each node that the nemesis has killed or
+/// crashed, until its restart. Affects only real programs.
+pub fn missing_names() -> Nemesis {
+    Nemesis::of_any(AnyKind::MissingNames)
+}
+
+/// Like [`missing_names`], but the lookups of the node take 125 ms to 4 s.
+pub fn slow_lookups() -> Nemesis {
+    Nemesis::of_any(AnyKind::SlowLookups)
+}
+
+/// Like [`missing_names`], but the lookups of the node get no answer.
+pub fn unanswered_lookups() -> Nemesis {
+    Nemesis::of_any(AnyKind::UnansweredLookups)
+}
+
+/// A fault of DNS that lasts while a node is down.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Companion {
+    action: Box<Action>,
+    fault: DnsFault,
+}
+
+/// Returns the actions of a seed. In half of the seeds, kills and crashes get one of the kinds of DNS faults as their companion.
+pub(super) fn with_companions<'a>(actions: &'a [Action], random: &Random) -> Cow<'a, [Action]> {
+    let kinds = Vec::from_iter(actions.iter().filter(|it| it.kind.fault() == FaultKind::Dns));
+    let stream = &mut Stream::new(random, Domain::Nemesis, CHOICE - AnyKind::MissingNames.number());
+    if kinds.is_empty() || stream.below(2) == 0 {
+        return actions.into();
+    }
+
+    let action = one_of(&kinds, stream);
+    let companion = Companion { action: Box::new(action.clone()), fault: draw(action.kind, stream) };
+    let accompanied = |other: &Action| {
+        let is_outage = matches!(other.kind.fault(), FaultKind::Kill | FaultKind::Crash);
+        let companion = (is_outage && other.target == action.target).then(|| companion.clone());
+        Action { companion, ..other.clone() }
+    };
+    actions.iter().map(accompanied).collect()
+}
+
+/// Draws a fault of one of the three kinds.
+pub(super) fn draw(kind: AnyKind, stream: &mut Stream<'_>) -> DnsFault {
+    match kind {
+        AnyKind::SlowLookups => DnsFault::Slow(Duration::from_nanos(magnitude(stream, DELAYS.0, DELAYS.1))),
+        AnyKind::UnansweredLookups => DnsFault::Unanswered,
+        _ => DnsFault::Missing,
+    }
+}
+
+impl Companion {
+    /// Adds the fault for a node that is down from `at` to `restart`.
+    pub(super) fn add(&self, node: NodeId, at: Time, restart: Time, drawn: &mut Drawn) {
+        // Nodes that restart together must find each other's names in their first turn.
+        let until = Time::from_nanoseconds(restart.as_nanoseconds().saturating_sub(1));
+        if at < until && self.action.victims.as_ref().is_none_or(|victims| victims.nodes.contains(&node)) {
+            drawn.add(at, until, &Fault::Dns { node, fault: self.fault }, &self.action);
+        }
+    }
+}

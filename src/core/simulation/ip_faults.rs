@@ -1,0 +1,36 @@
+//! The faults of names, addresses and connections. The engine only lists them: the hosts of real programs carry them out.
+
+use super::Engine;
+use crate::faults::fault::{Fault, FaultKind};
+use crate::world::Event;
+
+/// See [`Context::ip_faults`](crate::process::Context::ip_faults).
+#[derive(Clone, Default)]
+pub(super) struct IpFaults(pub(super) Vec<Fault>);
+
+impl Engine {
+    pub(super) fn apply_ip_fault(&mut self, fault: &Fault) {
+        match *fault {
+            Fault::Readdress(node) if !self.world.is_program(node) || self.is_finished_job(node) => {}
+            Fault::Readdress(node) if self.world.is_up(node) => {
+                [Fault::Kill, Fault::Readdress, Fault::Restart]
+                    .iter()
+                    .for_each(|step| self.apply(&step(node)));
+            }
+            Fault::RepairDns { node, .. } => {
+                let is_repaired = |other: &Fault| other.repair().as_ref() == Some(fault);
+                let Some(place) = self.ip_faults.0.iter().position(is_repaired) else { return };
+                self.record_fault(fault, 0, false);
+                self.ip_faults.0.remove(place);
+                self.transition(Event::Repair(node, FaultKind::Dns));
+            }
+            _ => {
+                self.record_fault(fault, 0, false);
+                self.ip_faults.0.push(fault.clone());
+                if let Fault::Dns { node, .. } = *fault {
+                    self.transition(Event::Impair(node, FaultKind::Dns));
+                }
+            }
+        }
+    }
+}
