@@ -1,11 +1,13 @@
 //! Shows the command what records omit: whole lines of output, and the machines behind the nodes. It has no effect on a run.
 
+pub use crate::memo::Machine;
+use crate::memo::Running;
 use crate::startup::PROBES;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
 pub use netsplit_linux::Snapshot;
-use netsplit_linux::internal::{Input, Running};
-pub use netsplit_linux::internal::{Machine, Turn};
+use netsplit_linux::internal::Input;
+pub use netsplit_linux::internal::Turn;
 use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;

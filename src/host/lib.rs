@@ -22,6 +22,7 @@
 //! | `history.rs` | the events that client programs print |
 //! | `wire` | follows connections, and decodes their protocols |
 //! | `operations.rs` | records the operations of a client, printed or derived from its traffic |
+//! | `memo` | answers known turns from a table |
 //! | `inspection.rs` | whole lines and machines, for logs, files and debuggers |
 //! | `harness` | assertions and test commands |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
@@ -36,6 +37,7 @@ mod history;
 #[doc(hidden)]
 pub mod inspection;
 pub mod maelstrom;
+mod memo;
 mod message;
 mod names;
 mod node;

@@ -1,12 +1,13 @@
 //! The order in which programs start, and how a node knows that its program is ready.
 
 use crate::colors::shows;
+use crate::memo::Running;
 use crate::notes::Note;
 use crate::signal::Signal;
 use netsplit::node::NodeId;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
-use netsplit_linux::internal::{Event, Running, Turn};
+use netsplit_linux::internal::{Event, Turn};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};

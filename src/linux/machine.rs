@@ -146,9 +146,9 @@ impl Running {
         let (now, lists_calls, is_kill) = (input.now, input.lists_calls, matches!(input.event, Event::Kill));
         // Most ACKs wake no thread, and need no switch to the tracer.
         let has_work = self.kernel.lock().begin_turn(input);
-        if has_work || is_kill {
-            self.tracer.run(now, lists_calls)?;
-        }
-        Ok(self.kernel.lock().end_turn())
+        let held_until = if has_work || is_kill { self.tracer.run(now, lists_calls)? } else { None };
+
+        let turn = self.kernel.lock().end_turn();
+        Ok(Turn { wake: held_until.or(turn.wake), ..turn })
     }
 }

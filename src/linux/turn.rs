@@ -6,8 +6,11 @@ use std::net::SocketAddr;
 /// A path that programs can open for writing. Its lines become [`Turn::records`], so neither truncation nor a crash loses any.
 pub const RECORDS: &str = "/dev/sdk.jsonl";
 
+/// A node with a `call_time` may be ahead of the simulation by this many nanoseconds, as long as that has no effect outside of it.
+pub const MAX_AHEAD: u64 = 1_000_000;
+
 /// The state of the world at the start of a turn.
-#[derive(Debug, Hash)]
+#[derive(Clone, Debug, Hash)]
 pub struct Input {
     /// The monotonic clock, in nanoseconds.
     pub now: u64,
@@ -22,7 +25,7 @@ pub struct Input {
 }
 
 /// The cause of a turn.
-#[derive(Debug, Hash)]
+#[derive(Clone, Debug, Hash)]
 pub enum Event {
     /// The node has started, or [`Turn::wake`] is due.
     Timer,

@@ -1,6 +1,7 @@
 //! Runs cases that are to show a known violation again, for the shrinker and for explanations.
 
 use super::experiment::{End, Experiment, Stop, Trial};
+use super::finding::Memo;
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
@@ -69,6 +70,7 @@ impl Experiment<'_> {
             case,
             violated,
             &Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) },
+            &Memo::default(),
         )
     }
 
@@ -77,6 +79,7 @@ impl Experiment<'_> {
         case: &Case,
         violated: &Checked,
         shrinking: &Shrinking<'_>,
+        memo: &Memo,
     ) -> Option<Shrunk> {
         let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
 
@@ -91,7 +94,8 @@ impl Experiment<'_> {
                 return Default::default();
             }
             let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
-            let (failure, heard) = self.repeat_and_inspect(&trial, violated, listens, &inspect);
+            let (failure, heard) =
+                memo.reuse(|| self.repeat_and_inspect(&trial, violated, listens, &inspect));
             (failure.filter(|_| !is_cancelled()), heard)
         };
 
@@ -116,7 +120,7 @@ impl Experiment<'_> {
         };
 
         let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(&shrunk.case, violated) };
-        let named = self.named_failure(&trial, violated).filter(|_| !is_cancelled());
+        let named = memo.reuse(|| self.named_failure(&trial, violated)).filter(|_| !is_cancelled());
         Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
     }
 }

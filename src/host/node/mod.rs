@@ -21,6 +21,7 @@ pub use seen::Line;
 
 use crate::ending::describe;
 use crate::harness::Member;
+use crate::memo::{Machine, Running};
 use crate::message::readable;
 use crate::names::AddressBook;
 use crate::notes::Note;
@@ -36,7 +37,7 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Notice, Status, Style};
 use netsplit::simulation::programs::Programs;
 use netsplit::time::Time;
-use netsplit_linux::internal::{Event, Machine, Program, Running, is_cancelled};
+use netsplit_linux::internal::{Event, Program, is_cancelled};
 use netsplit_linux::variable_for;
 use seen::Seen;
 use std::fmt::{self, Debug};
@@ -165,7 +166,7 @@ impl Host {
         }
         self.seen = Seen { restarted, ..Seen::default() };
         for loss in self.running.iter().flat_map(Running::losses) {
-            Note::Discarded(loss.to_string()).record(ctx);
+            Note::Discarded(loss).record(ctx);
         }
         self.operations.restart();
         self.readiness.start(ctx);

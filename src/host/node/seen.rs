@@ -5,10 +5,11 @@ use crate::colors::shows;
 use crate::ending::{describe, describe_loop};
 use crate::harness::Harness;
 use crate::inspection::Snapshot;
+use crate::memo::Running;
 use crate::startup::Stage;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
-use netsplit_linux::internal::{Overrun, Running};
+use netsplit_linux::internal::Overrun;
 use std::io;
 
 /// The output and the exit status of the program since its last start.

@@ -10,12 +10,12 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent};
 use netsplit::simulation::programs::Moment;
 use netsplit::time::{Time, nanoseconds_of};
-use netsplit_linux::internal::{Event, Input, Turn};
+use netsplit_linux::internal::{Event, Input, MAX_AHEAD, Turn};
 use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH};
 use std::net::SocketAddr;
 use std::sync::Once;
 
-/// A program that is due to run again within this many nanoseconds, beyond its `call_time`, is not at rest. Syscalls take up to 256 us.
+/// A program that is due to run again within this many nanoseconds, beyond its lead, is not at rest. Syscalls take up to 256 us.
 const BUSY: u64 = 300_000;
 
 impl Host {
@@ -121,7 +121,7 @@ impl Host {
             static SAID: Once = Once::new();
             SAID.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
         }
-        let is_at_rest = wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.program.call_time + BUSY);
+        let is_at_rest = wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.max_lead() + BUSY);
         if is_at_rest {
             self.report_unfinished_event(ctx);
         }
@@ -138,6 +138,11 @@ impl Host {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
+    }
+
+    /// Returns how far the `call_time` can take its kernel ahead of the simulation, in nanoseconds.
+    fn max_lead(&self) -> u64 {
+        if self.program.call_time == 0 { 0 } else { self.program.call_time.max(MAX_AHEAD) }
     }
 
     fn record_line(&mut self, line: &str, is_error: bool, ctx: &mut Context<Self>) {

@@ -3,9 +3,10 @@
 //! A real system is installed long before its power fails, so entry scripts sync nothing.
 
 use super::Host;
+use crate::memo::Running;
 use netsplit::node::NodeId;
 use netsplit::time::Time;
-use netsplit_linux::internal::{Running, Turn};
+use netsplit_linux::internal::Turn;
 use netsplit_linux::{Packet, Payload, Segment};
 use std::io;
 use std::mem::replace;

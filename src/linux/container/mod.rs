@@ -33,7 +33,7 @@ pub(crate) struct Container {
     pub(crate) in_image: Option<InImage>,
     pub(crate) mounts: Mounts,
     /// Its targets are canonical.
-    volumes: Volumes,
+    pub(crate) volumes: Volumes,
     /// The real files that the node sees, by path.
     shown: BTreeMap<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.

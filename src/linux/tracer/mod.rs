@@ -1,5 +1,6 @@
 //! Runs the threads of a node, one at a time. Only the thread that has started a program can trace it, so each boot has a thread.
 
+mod ahead;
 mod core_file;
 mod lifecycle;
 mod outside;
@@ -36,7 +37,7 @@ const LOG_VARIABLE: &str = "NETSPLIT_CALLS";
 /// The simulation's handle on a tracer. Dropping it kills the programs.
 pub(crate) struct TracerThread {
     requests: Option<mpsc::Sender<Request>>,
-    replies: Mutex<mpsc::Receiver<()>>,
+    replies: Mutex<mpsc::Receiver<Option<u64>>>,
     thread: Option<JoinHandle<()>>,
     _processor: Arc<Processor>,
 }
@@ -68,10 +69,10 @@ impl TracerThread {
             for request in requested {
                 match request {
                     Request::Turn { now, lists_calls } => {
-                        (tracer.horizon, tracer.lists_calls) = (now + AHEAD, lists_calls);
+                        tracer.lists_calls = lists_calls;
                         tracer.serve(&mut kernel.lock(), &container.start);
-                        tracer.turn(&mut kernel.lock());
-                        let _ = reply.send(());
+                        tracer.turn(&mut kernel.lock(), now);
+                        let _ = reply.send(tracer.held_until());
                     }
                     Request::Snapshots(reply) => drop(reply.send(tracer.snapshot_all(&kernel.lock()))),
                 }
@@ -87,8 +88,8 @@ impl TracerThread {
         Ok((tracer, kernel))
     }
 
-    /// Runs the programs until they are blocked, or ahead of `now`.
-    pub(crate) fn run(&mut self, now: u64, lists_calls: bool) -> io::Result<()> {
+    /// Runs the programs until they are blocked, or ahead of `now`. Returns the time of the next turn if a thread waits for that.
+    pub(crate) fn run(&mut self, now: u64, lists_calls: bool) -> io::Result<Option<u64>> {
         let _ = self.requests.as_ref().map(|requests| requests.send(Request::Turn { now, lists_calls }));
         let reply = self.replies.get_mut().expect("it is never locked").recv();
         reply.map_err(|_| self.failure())
@@ -129,8 +130,11 @@ struct Tracer {
     page: ClockPage,
     watch: Arc<Watch>,
     call_time: u64,
-    /// How far the programs may run in this turn.
+    /// How far the programs may run in this slice of the turn.
     horizon: u64,
+    slice: ahead::Slice,
+    /// Whether a turn can have several slices. Other nodes may write to a shared volume, so reading that is not local.
+    runs_ahead: bool,
     /// Grows with each call that neither blocks nor has a result.
     idleness: u32,
     /// The seconds for which threads have computed since the last syscall.
@@ -173,6 +177,8 @@ impl Tracer {
             watch: Watch::new(aborts_loops),
             call_time: container.call_time,
             horizon: 0,
+            slice: ahead::Slice::Due,
+            runs_ahead: container.call_time > 0 && container.volumes.mounts.is_empty(),
             idleness: 0,
             busy_seconds: 0,
             has_new_signals: false,
@@ -194,18 +200,25 @@ impl Tracer {
         Ok((tracer, SharedKernel::new(kernel)))
     }
 
-    fn turn(&mut self, kernel: &mut Kernel) {
+    fn turn(&mut self, kernel: &mut Kernel, now: u64) {
         if kernel.was_killed {
             return self.kill_all(kernel);
         }
-        loop {
+        if self.held_until() > Some(now) {
+            return;
+        }
+
+        let mut held = self.begin_turn(kernel, now);
+        while self.held_until().is_none() {
             kernel.expire();
             self.route_signals(kernel);
-            if kernel.now > self.horizon || is_cancelled() {
+            if kernel.now > self.horizon && !self.begin_slice(kernel, now) || is_cancelled() {
                 return;
             }
             if !kernel.ready.is_empty() {
-                let next = if kernel.ready.len() > 1 { kernel.random.below(kernel.ready.len()) } else { 0 };
+                let count = kernel.ready.len();
+                let any = || if count > 1 { kernel.random.below(count) } else { 0 };
+                let next = held.take().filter(|index| index + 1 == count).unwrap_or_else(any);
                 let tid = kernel.ready.remove(next);
                 self.run(kernel, tid);
                 continue;

@@ -59,6 +59,9 @@ impl Tracer {
     /// Runs a thread until it blocks or has had its share.
     pub(super) fn run(&mut self, kernel: &mut Kernel, tid: Tid) {
         for _ in 0..PATIENCE {
+            if self.holds(kernel, tid) {
+                break;
+            }
             let (pid, before) = (kernel.thread(tid).pid, kernel.now);
             let next = self.step(kernel, tid);
             if let Some(process) = kernel.processes.get_mut(&pid) {

@@ -49,13 +49,18 @@ impl Counterexample {
 
     /// Runs it again as it was found.
     pub fn rerun(&self, runner: &Runner, has_page: bool) -> Result<Finished> {
-        runner.run(&self.finding.original(), if has_page { &Observe::PAGE } else { &Observe::STORY })
+        let observe = if has_page { Observe::PAGE } else { Observe::STORY };
+        self.finding.memo.confirm(|| runner.run(&self.finding.original(), &observe))
     }
 
     /// Takes the file from a [second run](Self::rerun), or records that this run lacks the violation.
     pub fn confirm(&mut self, runner: &Runner, again: &Finished) {
         match (again.violation_of(self.finding.check()), self.finding.seed()) {
-            (Some(violated), Some(seed)) => *self = Counterexample::of_seed(runner, seed, again, violated),
+            (Some(violated), Some(seed)) => {
+                let memo = self.finding.memo.clone();
+                *self = Counterexample::of_seed(runner, seed, again, violated);
+                self.finding.memo = memo;
+            }
             (Some(violated), None) => {
                 self.file = Some(FailureFile::of_case(runner, &self.finding.case, &again.digest, violated))
             }
@@ -89,8 +94,8 @@ impl Counterexample {
         else {
             return Ok(());
         };
-        let again = runner
-            .run(&Trial { interrupted: Some(shrinking.is_cancelled), ..finding.trial() }, &Observe::STORY)?;
+        let trial = Trial { interrupted: Some(shrinking.is_cancelled), ..finding.trial() };
+        let again = finding.memo.confirm(|| runner.run(&trial, &Observe::STORY))?;
         let is_cancelled = (shrinking.is_cancelled)();
         match again.violation_of(finding.check()).filter(|_| !is_cancelled) {
             Some(violated) => file.set_shrunk(&shrunk.case, &again.digest, violated),
@@ -115,7 +120,7 @@ impl Counterexample {
     /// file first.
     pub fn page_run(&self, runner: &Runner) -> Result<Option<Run>> {
         let Some(case) = self.finding.trial().as_case() else { return Ok(None) };
-        let run = of_case(runner, case, &self.finding.failure())?;
+        let run = self.finding.memo.reuse(|| of_case(runner, case, &self.finding.failure()))?;
         Ok(Some(match self.finding.shrunk {
             Some(_) => run,
             None => Run { name: "Found by the search".to_string(), ..run },

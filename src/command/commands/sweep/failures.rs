@@ -49,6 +49,9 @@ impl Examination<'_> {
     fn of_run(&self, mut all: Vec<Counterexample>) -> Result<()> {
         let runner = self.runner;
         let seed = all[0].finding.seed();
+        let memo = all[0].finding.memo.clone();
+        all.iter_mut().for_each(|found| found.finding.memo = memo.clone());
+
         let has_page = || self.has_page && !interrupt::happened() && !interrupt::is_cancelled();
         let rerun = || all[0].rerun(runner, has_page() && seed.is_some());
         let again = interrupt::reserve(LAST_RUNS, || progress::during("repeating the failure", rerun))?;
@@ -70,7 +73,8 @@ impl Examination<'_> {
 
         if has_page() {
             let command = |seed| command(self.shared, self.row, seed);
-            let whole = seed.map(|seed| whole(runner, &again, seed, command(seed), &warn)).transpose()?;
+            let whole = |seed| memo.reuse(|| whole(runner, &again, seed, command(seed), &warn));
+            let whole = seed.map(whole).transpose()?;
             let runs = first.page_run(runner)?.into_iter().chain(whole);
             self.shared.lock().rows[self.row].shown.extend(runs.filter(|_| !interrupt::is_cancelled()));
         }

@@ -7,6 +7,7 @@ use crate::system::terminal::{quoted, say_aside};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::Way;
 use netsplit::check::driver::{Event, Remark};
+use netsplit::check::finding::Memo;
 use netsplit::check::opening::Found;
 use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
@@ -142,6 +143,12 @@ impl Row {
             Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
             Event::Remark(remark) => say_aside(&format!("netsplit: {remark}")),
         }
+    }
+
+    /// Returns the memo that has the turns of a failing seed.
+    pub(super) fn memo_of(&self, seed: u64) -> Option<Memo> {
+        let mut findings = self.failures.iter().map(|failure| &failure.found.finding);
+        findings.find(|finding| finding.seed() == Some(seed)).map(|finding| finding.memo.clone())
     }
 
     /// Returns whether no finished seed violates a check.

@@ -3,9 +3,11 @@
 //! Rust and every command take the same steps, [`shrink`](Finding::shrink) and [`describe`](Finding::describe). Each adds to the
 //! finding, which can be reported before or after any of them.
 
+mod memo;
 mod repeat;
 mod text;
 
+pub use memo::Memo;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
 pub use text::describe_size;
@@ -44,6 +46,8 @@ pub struct Finding {
     pub nondeterminism: Option<Nondeterminism>,
     /// The events that led to the violation in the [smallest run](Self::trial).
     pub trace: Option<Trace>,
+    /// Lets its further runs reuse the turns of programs.
+    pub memo: Memo,
     /// The digest and the caveats of the run that was [repeated](Self::repeat) last.
     pub(crate) digest: Option<String>,
     pub(crate) caveats: Caveats,
@@ -80,6 +84,7 @@ impl Finding {
             not_shrunk: None,
             nondeterminism: None,
             trace: None,
+            memo: Memo::default(),
             digest: None,
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
@@ -121,7 +126,7 @@ impl Finding {
             return;
         }
         if !is_stopped() {
-            self.shrunk = experiment.shrink_within(&self.case, &self.violated, shrinking);
+            self.shrunk = experiment.shrink_within(&self.case, &self.violated, shrinking, &self.memo);
         }
 
         if is_stopped() {
@@ -149,7 +154,7 @@ impl Finding {
         if self.nondeterminism.is_some() {
             return;
         }
-        let account = experiment.account(&self.trial(), self.check());
+        let account = self.memo.reuse(|| experiment.account(&self.trial(), self.check()));
         self.trace = match account.is_empty() {
             true => self
                 .end_of_long_run(experiment)

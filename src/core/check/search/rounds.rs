@@ -77,8 +77,12 @@ impl<'e> Rounds<'e> {
         let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
         let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
             .and_then(|(nemesis, sim)| experiment.habits_of(&sim, seeds.start, nemesis.end() / 2, goes_on));
-        let (events, in_sample) =
-            if habits.is_some() { experiment.events_of(&seeds, goes_on) } else { (0, None) };
+        let (events, in_sample) = match &habits {
+            // Programs have no strategy whose effort is counted in events, so no seed runs twice for that.
+            Some(habits) if habits.has_programs => (FIRST_EVENTS / FIRST_SEEDS, None),
+            Some(_) => experiment.events_of(&seeds, goes_on),
+            None => (0, None),
+        };
         // Sweeps of other seeds take other walks.
         let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
         let walks = habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits)?, first..first)));

@@ -100,7 +100,7 @@ impl Sweep<'_> {
             false
         };
         let trial = Trial { stop: Stop::At(finding.check()), interrupted: Some(&count), ..finding.trial() };
-        _ = self.experiment.run(&trial, &mut Engine::detach_all);
+        finding.memo.reuse(|| _ = self.experiment.run(&trial, &mut Engine::detach_all));
         (SHRINK_EVENTS / events.into_inner()).clamp(MIN_SHRINK_RUNS, self.shrinking.runs)
     }
 

@@ -70,7 +70,9 @@ impl SweepPage {
         let record = |run: u64| {
             let indices = &runs[run as usize];
             let own = Vec::from_iter(indices.iter().map(|index| &planned[*index]));
-            for (index, packed) in indices.iter().zip(excerpts::record(runners[own[0].row], &own)) {
+            let record = || excerpts::record(runners[own[0].row], &own);
+            let memo = shared.lock().rows[own[0].row].memo_of(own[0].seed);
+            for (index, packed) in indices.iter().zip(memo.map_or_else(record, |memo| memo.reuse(record))) {
                 self.excerpts()[*index].packed = packed;
             }
         };
