@@ -32,6 +32,7 @@
 #[doc(hidden)]
 pub mod colors;
 mod ending;
+mod firewall;
 pub mod harness;
 mod history;
 #[doc(hidden)]

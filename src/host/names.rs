@@ -1,5 +1,6 @@
 //! The addresses and the names of the nodes of a run.
 
+use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit_linux::internal::Hosts;
 use std::collections::BTreeMap;
@@ -7,6 +8,8 @@ use std::net::{IpAddr, Ipv4Addr};
 
 /// The address of the first node.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+/// New addresses begin with 10.0.128.1, which leaves room for nodes that are added during a run.
+const FIRST_NEW: usize = 128 << 8;
 
 /// Returns the address of a node, unless an [`AddressBook`] changes it: `n0` is 10.0.0.1. Programs can also use its name.
 pub fn address(node: impl Into<NodeId>) -> Ipv4Addr {
@@ -37,6 +40,8 @@ pub struct AddressBook {
     identities: Vec<Identity>,
     /// The index of the node at each address. Empty if all nodes have their usual one.
     owners: BTreeMap<Ipv4Addr, usize>,
+    /// The indices of the nodes with a fixed address.
+    fixed: Vec<usize>,
 }
 
 impl AddressBook {
@@ -52,21 +57,35 @@ impl AddressBook {
                 return Err((index, format!("two nodes have the address {address}")));
             }
         }
-        let count = identities.len();
+        let (count, fixed) = (identities.len(), owners.values().copied().collect());
         for (index, identity) in identities.iter_mut().enumerate().filter(|(_, it)| it.address.is_none()) {
             identity.address =
                 [index].into_iter().chain(count..).map(nth_address).find(|it| !owners.contains_key(it));
             owners.extend(identity.address.map(|address| (address, index)));
         }
-        Ok(AddressBook { identities, owners })
+        Ok(AddressBook { identities, owners, fixed })
     }
 
-    /// Returns the index of the node at an address. There may be no node with this index.
+    /// Returns the index of the node that starts with an address. There may be no node with this index.
     pub(crate) fn owner(&self, address: Ipv4Addr) -> Option<usize> {
         match self.owners.is_empty() {
             true => u32::from(address).checked_sub(u32::from(FIRST)).map(|index| index as usize),
             false => self.owners.get(&address).copied(),
         }
+    }
+
+    /// Returns the address with which a node starts.
+    pub(crate) fn first_address(&self, node: NodeId) -> Ipv4Addr {
+        self.identities.get(node.index()).and_then(|identity| identity.address).unwrap_or(address(node))
+    }
+
+    /// Returns the addresses that faults have given to nodes, oldest first. None is used twice.
+    pub(crate) fn new_addresses(&self, faults: &[Fault]) -> Vec<(NodeId, Ipv4Addr)> {
+        let moved = faults.iter().filter_map(|fault| match *fault {
+            Fault::Readdress(node) if !self.fixed.contains(&node.index()) => Some(node),
+            _ => None,
+        });
+        moved.zip((FIRST_NEW..).map(nth_address).filter(|it| !self.owners.contains_key(it))).collect()
     }
 
     /// Returns the network as the node `own` sees it, given the name of each node.
@@ -79,7 +98,7 @@ impl AddressBook {
             for name in hostname.iter().chain([name]).chain(aliases) {
                 names.extend(Some(name.clone()).filter(|name| !names.contains(name)));
             }
-            (identity(*node).address.unwrap_or(address(*node)), names)
+            (self.first_address(*node), names)
         };
         let mut all: Vec<_> = nodes.iter().map(names).collect();
         // Nodes are often called `n1` to `n5`, and those names must not lead to other nodes.

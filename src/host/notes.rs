@@ -1,5 +1,6 @@
 //! The lines that a host adds to the trace. Their text is part of the digest, and accounts read them as facts.
 
+use netsplit::fault::Fault;
 use netsplit::process::{Context, Process};
 use std::fmt::{self, Display};
 
@@ -45,6 +46,8 @@ pub(crate) enum Note {
     },
     /// It has not become ready in time. With the outcome of the last probe.
     Unhealthy(String),
+    /// A fault has hit a lookup or a packet.
+    Suffers(Fault, String),
 }
 
 impl Note {
@@ -58,6 +61,7 @@ impl Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Note::Discarded(loss) => write!(f, "{DISCARDED}{loss}"),
+            Note::Suffers(_, how) => f.write_str(how),
             Note::Restarts => f.write_str("restarts"),
             Note::Exits(status) => write!(f, "exits with status {status}"),
             Note::Ready => f.write_str("is ready"),

@@ -69,20 +69,42 @@ impl Hosts {
         &self.all[self.own].1[0]
     }
 
-    /// Returns the content of `/etc/hosts`. Shared names are left to the name server, since the C library would find only their first line.
+    /// Returns the first content of `/etc/hosts`.
     pub fn file(&self) -> String {
-        let mut owners = std::collections::BTreeMap::<&str, usize>::new();
-        self.all.iter().flat_map(|(_, names)| names).for_each(|name| *owners.entry(name).or_default() += 1);
         let mut text = "127.0.0.1 localhost\n::1 ip6-localhost ip6-loopback\n".to_string();
         text.extend(self.extra.iter().map(|(name, address)| format!("{address} {name}\n")));
-        for (index, (address, names)) in self.all.iter().enumerate() {
+        text.extend(self.lines().iter().map(|(index, names)| format!("{} {names}", self.all[*index].0)));
+        text
+    }
+
+    /// Returns a content of `/etc/hosts` without the other hosts, and with this node's current address. All other lines stay.
+    pub fn file_without_others(&self, text: &str) -> String {
+        let lines = self.lines();
+        let edited = |line: &str| {
+            let (_, names) = line.split_once(' ').unwrap_or_default();
+            match lines.iter().find(|(_, listed)| listed == names) {
+                Some((index, _)) => (*index == self.own).then(|| format!("{} {names}", self.address())),
+                None => Some(line.to_string()),
+            }
+        };
+        text.split_inclusive('\n').filter_map(edited).collect()
+    }
+
+    /// Returns the index of each host in `/etc/hosts`, and its line after the address. Shared names are left to the name server, since
+    /// the C library would find only their first line.
+    fn lines(&self) -> Vec<(usize, String)> {
+        let mut owners = std::collections::BTreeMap::<&str, usize>::new();
+        self.all.iter().flat_map(|(_, names)| names).for_each(|name| *owners.entry(name).or_default() += 1);
+
+        let mut lines = Vec::new();
+        for (index, (_, names)) in self.all.iter().enumerate() {
             let is_listed = |name: &&str| {
                 let is_hidden = self.extra.iter().any(|(extra, _)| extra == name);
                 owners[name] == 1 && !is_hidden || index == self.own && *name == self.name()
             };
             let listed: Vec<&str> = names.iter().map(String::as_str).filter(is_listed).collect();
-            text.extend((!listed.is_empty()).then(|| format!("{address} {}\n", listed.join(" "))));
+            lines.extend((!listed.is_empty()).then(|| (index, listed.join(" ") + "\n")));
         }
-        text
+        lines
     }
 }

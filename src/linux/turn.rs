@@ -1,7 +1,8 @@
 //! The input and the result of a turn, which runs a node until all of its threads are blocked.
 
 use crate::packet::Packet;
-use std::net::SocketAddr;
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddr};
 
 /// A path that programs can open for writing. Its lines become [`Turn::records`], so neither truncation nor a crash loses any.
 pub const RECORDS: &str = "/dev/sdk.jsonl";
@@ -20,6 +21,9 @@ pub struct Input {
     pub event: Event,
     /// How the disk behaves during the turn.
     pub disk: DiskState,
+    /// The entry of each of [`Hosts::all`](crate::internal::Hosts::all), or none to change nothing. With entries, the other hosts
+    /// leave `/etc/hosts`. The node's own address may change only in the first turn of a boot.
+    pub dns: Vec<DnsEntry>,
     /// Whether to fill [`Turn::calls`].
     pub lists_calls: bool,
 }
@@ -56,6 +60,26 @@ pub enum Event {
         /// The number of the signal.
         signal: i32,
     },
+}
+
+/// The address of a host, and the faults of its lookups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct DnsEntry {
+    /// Its current address.
+    pub address: Ipv4Addr,
+    /// Answers leave it out.
+    pub is_missing: bool,
+    /// Queries for it are dropped.
+    pub is_unanswered: bool,
+    /// The time that an answer takes, in nanoseconds.
+    pub delay: u64,
+}
+
+impl DnsEntry {
+    /// Returns an entry without faults.
+    pub fn new(address: Ipv4Addr) -> DnsEntry {
+        DnsEntry { address, is_missing: false, is_unanswered: false, delay: 0 }
+    }
 }
 
 /// The settings and faults of a disk.
@@ -161,6 +185,8 @@ pub struct Turn {
     pub notes: Vec<Note>,
     /// The calls that depended on the state of the disk.
     pub disk: Vec<DiskUse>,
+    /// The indices in [`Input::dns`] of the hosts that were looked up.
+    pub lookups: BTreeSet<usize>,
     /// Whether a file or directory was renamed.
     pub has_renamed: bool,
     /// The syscalls that stopped a thread, if [`Input::lists_calls`] is set.

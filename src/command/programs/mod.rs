@@ -177,6 +177,9 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     if node.never_prints.is_some() || node.prints.is_some() || node.history.is_some() {
         host = host.with_checked_output();
     }
+    if scenario.tests_dns() {
+        host = host.dns_only();
+    }
     if node.may_fail {
         host = host.may_fail();
     }

@@ -5,6 +5,7 @@ mod account;
 pub mod checks;
 mod defaults;
 mod health;
+mod ip_faults;
 mod options;
 #[doc(hidden)]
 pub mod recovery;
@@ -20,6 +21,7 @@ pub use health::no_dependency_fails;
 pub use seen::Line;
 
 use crate::ending::describe;
+use crate::firewall::Firewall;
 use crate::harness::Member;
 use crate::memo::{Machine, Running};
 use crate::message::readable;
@@ -65,6 +67,8 @@ pub struct Host {
     may_fail: bool,
     expected_status: Option<i32>,
     book: Arc<AddressBook>,
+    is_dns_only: bool,
+    firewall: Firewall,
     supervisor: Supervisor,
     stop_signal: Signal,
     seen: Seen,
@@ -116,6 +120,8 @@ impl Host {
             may_fail: false,
             expected_status: None,
             book: Arc::default(),
+            is_dns_only: false,
+            firewall: Firewall::default(),
             supervisor: Supervisor::default(),
             stop_signal: Signal::TERM,
             seen: Seen::default(),
@@ -256,6 +262,9 @@ impl Process for Host {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<Self>) {
+        if !self.lets_pass([from, ctx.id()], &packet, None, ctx) {
+            return;
+        }
         if self.machine.is_none() {
             return Host::refuse(&packet).into_iter().for_each(|refusal| ctx.send(from, refusal));
         }
@@ -356,6 +365,8 @@ impl Clone for Host {
             may_fail: self.may_fail,
             expected_status: self.expected_status,
             book: self.book.clone(),
+            is_dns_only: self.is_dns_only,
+            firewall: self.firewall.clone(),
             supervisor: self.supervisor.clone(),
             stop_signal: self.stop_signal,
             seen: self.seen.clone(),

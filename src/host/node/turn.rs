@@ -1,5 +1,6 @@
 //! A turn of a host: gives an event to its kernel, and passes on what the programs print and send.
 
+use super::ip_faults::report_lookups;
 use super::{Host, Line, Runs};
 use crate::message::receiver;
 use crate::notes::{Note, Printed};
@@ -50,6 +51,7 @@ impl Host {
             wall_offset: wall_offset.clamp(0, u64::MAX.into()) as u64,
             event,
             disk: disk_state(ctx.disk()),
+            dns: self.dns_entries(ctx),
             lists_calls: ctx.is_compared(),
         };
         let (machine, running) =
@@ -62,6 +64,7 @@ impl Host {
         if turn.has_renamed {
             ctx.report_fact(Moment::Rename);
         }
+        report_lookups(&turn.lookups, ctx);
         let Turn {
             lines,
             unfinished,
@@ -192,10 +195,11 @@ impl Host {
     fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
         let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
         let SocketAddr::V4(to) = packet.to else { return };
-        let receiver = self.book.owner(*to.ip()).and_then(|index| ctx.nodes().nth(index));
+        let receiver = self.owner(*to.ip(), ctx);
         let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
         let Some(packet) = Packet::from_kernel(packet) else { return };
         match receiver {
+            Some(node) if !self.lets_pass([sender, node], &packet, label.as_ref(), ctx) => {}
             Some(node) => self
                 .shaper
                 .hold(node, (packet, label), ctx.monotonic())

@@ -5,6 +5,7 @@
 
 mod changes;
 mod content;
+mod edit;
 mod export;
 mod image;
 mod journal;

@@ -15,7 +15,7 @@ mod waits;
 mod wall_clock;
 
 use crate::disk::{Disk, Image, Ino, Stored};
-use crate::internal::{Event, Input, Turn};
+use crate::internal::{DnsEntry, Event, Input, Turn};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
 use crate::sys::start::USER;
@@ -139,6 +139,8 @@ pub(crate) struct Kernel {
     socket_files: BTreeMap<SocketId, FileId>,
     inotifiers: BTreeSet<FileId>,
     pub(crate) net: Network,
+    /// Whether this boot has taken the other hosts out of `/etc/hosts`.
+    is_dns_only: bool,
 
     pub(crate) disk: Disk,
     pub(crate) disk_state: DiskState,
@@ -203,6 +205,7 @@ impl Kernel {
             socket_files: BTreeMap::new(),
             inotifiers: BTreeSet::new(),
             net,
+            is_dns_only: false,
             disk,
             disk_state: DiskState::default(),
             output: output::Output::default(),
@@ -272,6 +275,9 @@ impl Kernel {
         self.advance_to(input.now);
         self.set_wall_offset(input.wall_offset);
         self.disk_state = input.disk;
+        if !input.dns.is_empty() {
+            self.set_dns(input.dns);
+        }
         match input.event {
             Event::Timer => {}
             Event::Packet(packet) => self.net.receive(&packet),
@@ -288,6 +294,18 @@ impl Kernel {
         self.has_work()
     }
 
+    fn set_dns(&mut self, entries: Vec<DnsEntry>) {
+        self.net.set_dns(entries);
+        if std::mem::replace(&mut self.is_dns_only, true) {
+            return;
+        }
+
+        let edit = |text: &str| self.net.hosts.file_without_others(text);
+        if self.disk.edit("etc/hosts", self.wall_clock(), edit).is_err() {
+            self.note(Note::Unsupported("faults of DNS, since /etc/hosts cannot be edited".into()));
+        }
+    }
+
     fn has_work(&self) -> bool {
         !self.ready.is_empty() || !self.signals.is_empty() || self.request.is_some()
     }
@@ -299,6 +317,7 @@ impl Kernel {
         }
         self.turn.packets = self.net.take_packets();
         self.turn.closed = std::mem::take(&mut self.net.closed);
+        self.turn.lookups = std::mem::take(&mut self.net.dns.lookups);
         self.output.drain_into(&mut self.turn, self.processes.is_empty());
         self.turn.wake = if self.has_work() { Some(self.now) } else { self.deadline() };
         self.turn.received = self.net.received;

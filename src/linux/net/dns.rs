@@ -1,8 +1,10 @@
 //! The name server of a node (RFC 1035). It has A and PTR records for all nodes, and answers over UDP.
 
-use crate::Random;
-use crate::internal::Hosts;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use super::Network;
+use crate::internal::DnsEntry;
+use crate::{Packet, Payload, Random};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
 /// The address that Docker's name server has, too.
 pub(crate) const SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 11), 53);
@@ -14,47 +16,125 @@ const NXDOMAIN: u8 = 3;
 /// A response has at most 512 bytes.
 const MAX_RECORDS: usize = 24;
 
-/// Returns the response to a query, or `None` if it is none.
-pub(super) fn answer(query: &[u8], hosts: &Hosts, random: &mut Random) -> Option<Vec<u8>> {
-    // Answering a response could go on for ever.
-    query.get(2).filter(|flags| *flags & 0x80 == 0)?;
-    let (mut labels, mut at) = (Vec::new(), HEADER);
-    while let length @ 1.. = usize::from(*query.get(at)?) {
-        labels.push(String::from_utf8_lossy(query.get(at + 1..at + 1 + length)?));
-        at += 1 + length;
-    }
-    let (name, question) = (labels.join("."), query.get(HEADER..at + 5)?);
-    let kind = u16::from_be_bytes([query[at + 1], query[at + 2]]);
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NameServer {
+    /// See [`Input::dns`](crate::internal::Input::dns).
+    entries: Vec<DnsEntry>,
+    /// Slow responses, by the time at which they are due.
+    pending: BTreeMap<u64, Vec<Packet>>,
+    /// For [`Turn::lookups`](crate::internal::Turn::lookups).
+    pub(crate) lookups: BTreeSet<usize>,
+}
 
-    let localhost = (Ipv4Addr::LOCALHOST, vec!["localhost".to_string()]);
-    let records = hosts.all.iter().chain([&localhost]).filter_map(|(address, names)| {
-        let [a, b, c, d] = address.octets();
-        if name.eq_ignore_ascii_case(&format!("{d}.{c}.{b}.{a}.in-addr.arpa")) {
-            let labels = names[0].split('.').chain([""]);
-            return Some((
-                PTR,
-                labels.flat_map(|label| [&[label.len() as u8], label.as_bytes()].concat()).collect(),
-            ));
+impl NameServer {
+    pub(super) fn deadline(&self) -> Option<u64> {
+        self.pending.keys().next().copied()
+    }
+
+    pub(super) fn take_due(&mut self, now: u64) -> Option<Vec<Packet>> {
+        Some(self.pending.first_entry().filter(|first| *first.key() <= now)?.remove())
+    }
+}
+
+impl Network {
+    /// Takes the addresses of all hosts, and the faults of their lookups.
+    pub(crate) fn set_dns(&mut self, entries: Vec<DnsEntry>) {
+        if entries[self.hosts.own].address != self.hosts.address() {
+            // The connections that a killed process has left end with their address.
+            *self = Network { now: self.now, ..Network::new(self.hosts.clone(), self.random.clone()) };
         }
-        names.iter().any(|known| known.eq_ignore_ascii_case(&name)).then(|| (A, vec![a, b, c, d]))
-    });
-    let mut records: Vec<(u16, Vec<u8>)> = records.collect();
-    let code = if records.is_empty() { NXDOMAIN } else { 0 };
-    records.retain(|(found, _)| *found == kind);
-    if records.len() > 1 {
-        // Clients take the first address, so this spreads them over the replicas.
-        let first = random.below(records.len());
-        records.rotate_left(first);
-        records.truncate(MAX_RECORDS);
+        for ((address, _), entry) in self.hosts.all.iter_mut().zip(&entries) {
+            *address = entry.address;
+        }
+        self.dns.entries = entries;
     }
-    // An authoritative response with one question, in which recursion is available.
-    let header =
-        [query[0], query[1], 0x84 | query[2] & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
-    let mut response = [&header, question].concat();
-    for (kind, data) in records {
-        // A pointer to the name in the question, the type, the class IN, a TTL of 600 s, and the length.
-        let fields = [0xc000 | HEADER as u16, kind, 1, 0, 600, data.len() as u16];
-        response.extend(fields.iter().flat_map(|field| field.to_be_bytes()).chain(data));
+
+    pub(super) fn receive_query(&mut self, client: SocketAddr, data: &[u8]) {
+        let Some(query) = Query::parse(data) else { return };
+
+        let (mut records, mut delay, mut is_unanswered) = (Vec::new(), 0, false);
+        let localhost = (Ipv4Addr::LOCALHOST, vec!["localhost".to_string()]);
+        for (index, (address, names)) in self.hosts.all.iter().chain([&localhost]).enumerate() {
+            let Some(record) = query.record(*address, names) else { continue };
+            if let Some(entry) = self.dns.entries.get(index) {
+                self.dns.lookups.insert(index);
+                delay = delay.max(entry.delay);
+                is_unanswered |= entry.is_unanswered;
+                if entry.is_missing {
+                    continue;
+                }
+            }
+            records.push(record);
+        }
+        if is_unanswered {
+            return;
+        }
+
+        let payload = Payload::Udp(query.response(records, &mut self.random));
+        let response = Packet { from: SERVER.into(), to: client, payload };
+        match delay {
+            0 => self.loopback.push_back(response),
+            _ => self.dns.pending.entry(self.now.saturating_add(delay)).or_default().push(response),
+        }
     }
-    Some(response)
+}
+
+/// A type, and its data.
+type Record = (u16, Vec<u8>);
+
+struct Query<'q> {
+    header: &'q [u8],
+    question: &'q [u8],
+    name: String,
+    kind: u16,
+}
+
+impl Query<'_> {
+    fn parse(data: &[u8]) -> Option<Query<'_>> {
+        // Answering a response could go on for ever.
+        let header = data.get(..HEADER).filter(|header| header[2] & 0x80 == 0)?;
+        let (mut labels, mut at) = (Vec::new(), HEADER);
+        while let length @ 1.. = usize::from(*data.get(at)?) {
+            labels.push(String::from_utf8_lossy(data.get(at + 1..at + 1 + length)?));
+            at += 1 + length;
+        }
+
+        let question = data.get(HEADER..at + 5)?;
+        let kind = u16::from_be_bytes([data[at + 1], data[at + 2]]);
+        Some(Query { header, question, name: labels.join("."), kind })
+    }
+
+    /// Returns the record that a host has under the queried name, of any type.
+    fn record(&self, address: Ipv4Addr, names: &[String]) -> Option<Record> {
+        let [a, b, c, d] = address.octets();
+        if self.name.eq_ignore_ascii_case(&format!("{d}.{c}.{b}.{a}.in-addr.arpa")) {
+            let labels = names[0].split('.').chain([""]);
+            let data = labels.flat_map(|label| [&[label.len() as u8], label.as_bytes()].concat());
+            return Some((PTR, data.collect()));
+        }
+        names.iter().any(|known| known.eq_ignore_ascii_case(&self.name)).then(|| (A, vec![a, b, c, d]))
+    }
+
+    fn response(&self, mut records: Vec<Record>, random: &mut Random) -> Vec<u8> {
+        let Query { header: query, question, kind, .. } = *self;
+        let code = if records.is_empty() { NXDOMAIN } else { 0 };
+        records.retain(|(found, _)| *found == kind);
+        if records.len() > 1 {
+            // Clients take the first address, so this spreads them over the replicas.
+            let first = random.below(records.len());
+            records.rotate_left(first);
+            records.truncate(MAX_RECORDS);
+        }
+
+        // An authoritative response with one question, in which recursion is available.
+        let header =
+            [query[0], query[1], 0x84 | query[2] & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
+        let mut response = [&header, question].concat();
+        for (kind, data) in records {
+            // A pointer to the name in the question, the type, the class IN, a TTL of 600 s, and the length.
+            let fields = [0xc000 | HEADER as u16, kind, 1, 0, 600, data.len() as u16];
+            response.extend(fields.iter().flat_map(|field| field.to_be_bytes()).chain(data));
+        }
+        response
+    }
 }

@@ -66,6 +66,7 @@ enum Kind {
 pub(crate) struct Network {
     pub(crate) now: u64,
     pub(crate) hosts: Hosts,
+    pub(crate) dns: dns::NameServer,
     random: Random,
     sockets: BTreeMap<SocketId, Socket>,
     next_id: u64,
@@ -194,6 +195,7 @@ impl Network {
         Network {
             now: 0,
             hosts,
+            dns: dns::NameServer::default(),
             random,
             sockets: BTreeMap::new(),
             next_id: 0,
@@ -386,6 +388,9 @@ impl Network {
 
     /// Delivers the packets that the node has sent to itself.
     pub(crate) fn run_loopback(&mut self) {
+        while let Some(responses) = self.dns.take_due(self.now) {
+            self.loopback.extend(responses);
+        }
         while let Some(packet) = self.loopback.pop_front() {
             self.receive(&packet);
         }
@@ -398,7 +403,7 @@ impl Network {
     }
 
     pub(crate) fn deadline(&self) -> Option<u64> {
-        self.timers.first().map(|(deadline, _)| *deadline)
+        self.timers.first().map(|(deadline, _)| *deadline).into_iter().chain(self.dns.deadline()).min()
     }
 
     pub(crate) fn close(&mut self, id: SocketId) {

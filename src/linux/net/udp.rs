@@ -96,8 +96,7 @@ impl Network {
     pub(super) fn receive_datagram(&mut self, packet: &Packet, data: &[u8]) -> bool {
         let (from, to) = (packet.from, packet.to.ip());
         if packet.to == dns::SERVER.into() {
-            let answer = dns::answer(data, &self.hosts, &mut self.random).map(Payload::Udp);
-            self.loopback.extend(answer.map(|payload| Packet { from: packet.to, to: from, payload }));
+            self.receive_query(from, data);
             return true;
         }
         let is_member =

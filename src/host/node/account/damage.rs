@@ -1,16 +1,16 @@
 //! The faults of an account, each with its damage.
 
-use super::events::{LONGEST, Message, closes};
+use super::events::{LONGEST, Line, Message, closes};
 use super::{Account, clock, shortened};
 use crate::packet::Purpose;
 use crate::wire::Topic;
-use netsplit::fault::Fault;
+use netsplit::fault::{DnsFault, Fault};
 use netsplit::links::Links;
 use netsplit::node::{Names, NodeId};
 use netsplit::page::{Entry, EntryKind};
 use netsplit::record::DropReason;
 use netsplit::time::Time;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most faults that get a row.
 const MAX_FAULTS: usize = 5;
@@ -90,6 +90,14 @@ impl Account<'_> {
             }
             Fault::Wipe(_) => ("WIPE: all that it has written is erased".to_string(), Vec::new()),
             Fault::Reset(_) => ("RESET of all its connections".to_string(), Vec::new()),
+            Fault::Silence(_) => {
+                let text = "SILENCE: its connections drop all packets from now on; new ones work";
+                (text.to_string(), self.suffered(fault, at, until))
+            }
+            Fault::Readdress(_) => ("NEW IP ADDRESS".to_string(), self.suffered(fault, at, until)),
+            Fault::Dns { fault: how, .. } => {
+                (format!("DNS: {}; {}", describe_dns(*how), lasting("ends")), self.suffered(fault, at, until))
+            }
             Fault::Pause(node) => {
                 let held =
                     self.events.delivered.iter().filter(|it| it.to == *node && Some(it.at) == repaired);
@@ -134,6 +142,23 @@ impl Account<'_> {
         let losses =
             self.events.discarded.iter().filter(|line| line.node == node && Some(line.at) == restart);
         losses.map(|loss| format!("discards {}", loss.text)).collect()
+    }
+
+    /// Returns the first lookup or packet that a fault has hit at each node, beginning with the subject.
+    fn suffered(&self, fault: &Fault, at: Time, until: Time) -> Vec<String> {
+        let mut nodes = BTreeMap::new();
+        for (_, line) in
+            self.events.suffered.iter().filter(|(it, line)| it == fault && (at..=until).contains(&line.at))
+        {
+            nodes.entry((self.subject != Some(line.node), line.node)).or_insert((line, 0)).1 += 1;
+        }
+
+        let describe = |(first, count): (&Line, usize)| {
+            let (name, text) = (self.world.name(first.node), shortened(&first.text, 2 * LONGEST));
+            let others = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
+            format!("at {}, {name} {text}{others}", clock(first.at))
+        };
+        nodes.into_values().map(describe).collect()
     }
 
     fn disconnected(&self, node: NodeId, at: Time, until: Time) -> Vec<String> {
@@ -190,5 +215,13 @@ impl Account<'_> {
             .map(|node| self.world.name(node))
             .collect::<Vec<_>>()
             .join(", ")
+    }
+}
+
+fn describe_dns(fault: DnsFault) -> String {
+    match fault {
+        DnsFault::Missing => "its name does not resolve".to_string(),
+        DnsFault::Slow(by) => format!("lookups of its name take {}", clock(Time::ZERO + by)),
+        other => format!("lookups of its name are {other}"),
     }
 }

@@ -24,6 +24,8 @@ pub(super) struct Events {
     pub(super) harness: Vec<Line>,
     /// The changes of files that crashes have discarded, each at the restart of its node.
     pub(super) discarded: Vec<Line>,
+    /// The lookups and packets that faults have hit inside of hosts.
+    pub(super) suffered: Vec<(Fault, Line)>,
     /// The beginnings and ends of the operations that clients have printed.
     pub(super) operations: Vec<Line>,
     /// The reasons for which operations that are derived from traffic have failed.
@@ -120,6 +122,7 @@ impl Observer for Events {
             self.failures.push(line(super::shortened(reason, LONGEST)));
         }
         match fact.downcast_ref() {
+            Some(Note::Suffers(fault, how)) => self.suffered.push((fault.clone(), line(how.clone()))),
             Some(Note::Discarded(loss)) => self.discarded.push(line(loss.clone())),
             Some(note @ (Note::Event(_) | Note::StartsCommand(_) | Note::AssertionFails { .. })) => {
                 self.harness.push(line(note.to_string()));

@@ -35,6 +35,7 @@ impl Node {
                 wall_offset: 0,
                 event,
                 disk: DiskState::default(),
+                dns: Vec::new(),
                 lists_calls: false,
             };
             let turn = self.running.turn(input).expect("the kernel has no bug");
