@@ -72,6 +72,9 @@ impl FaultSchedule {
         if seed % 3 == 2 {
             nemesis.focus(&outnumbered(world, &servers));
         }
+        if world.has_programs() {
+            nemesis.keep_clock_jumps();
+        }
         nemesis.draw(&Random::new(seed), &servers)
     }
 

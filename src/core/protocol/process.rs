@@ -176,6 +176,8 @@ pub enum Notice {
         /// `None` is no limit.
         bytes_per_second: Option<std::num::NonZeroU32>,
     },
+    /// The clock of a real program has changed. A paused node is told, too, and must send nothing.
+    Clock,
 }
 
 /// A short description of what a node is doing. See [`Process::status`].

@@ -304,7 +304,7 @@ impl Engine {
         if fault.kind().is_some() {
             self.world.begin_fault(self.now);
         }
-        if fault.kind().is_some() || !self.world.is_whole() {
+        if fault.kind().is_some() || !self.world.is_whole() || matches!(fault, Fault::SetClock(_)) {
             self.last_fault_change = self.now;
         }
         self.record(What::Fault { fault, lost_writes, lost_state });
@@ -327,6 +327,9 @@ impl Engine {
                 self.transition(event);
                 self.world.keep_monotonic(node, before, self.now);
                 self.reschedule_timers(node, before);
+                if self.world.is_up(node) && self.world.is_program(node) {
+                    self.transition(Event::Notice(node, Notice::Clock));
+                }
             }
             _ => self.transition(event),
         }
@@ -342,7 +345,7 @@ impl Engine {
         self.cues.close();
         self.nesting = Nesting::default();
         self.schedule(Duration::ZERO, Fault::Heal);
-        for node in self.world.wrong_clocks().collect::<Vec<_>>() {
+        for node in self.world.faulty_clocks().collect::<Vec<_>>() {
             self.schedule(Duration::ZERO, Fault::SetClock(node));
         }
         for (node, fault) in self.disks.faults.clone() {

@@ -52,6 +52,12 @@ impl World {
         self.clocks.keys().copied()
     }
 
+    /// Returns the wrong clocks that are faults in force. For programs, a step needs no repair: NTP does not take one back, and doing
+    /// so would end the stall that it has caused.
+    pub(crate) fn faulty_clocks(&self) -> impl Iterator<Item = NodeId> {
+        self.wrong_clocks().filter(|node| self.clock(*node).drifts() || !self.has_programs())
+    }
+
     /// Returns the time, so that a property can say when something must happen.
     ///
     /// # Panics

@@ -89,7 +89,7 @@ impl World {
         faults.extend(self.slow.iter().map(|(links, _)| (FaultKind::SlowLinks, smaller_side(links))));
         faults.extend(self.throttles.iter().map(|(links, _)| (FaultKind::Throttle, smaller_side(links))));
         faults.extend(self.link_faults.iter().map(|(links, fault)| (fault.kind(), smaller_side(links))));
-        faults.extend(self.wrong_clocks().map(|node| (FaultKind::Clock, vec![node])));
+        faults.extend(self.faulty_clocks().map(|node| (FaultKind::Clock, vec![node])));
         faults.extend(self.impaired.iter().map(|(node, kind)| (*kind, vec![*node])));
         describe(faults, &|node| self.name(node).to_string())
     }

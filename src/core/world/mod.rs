@@ -187,6 +187,8 @@ impl World {
 
     /// Returns whether no fault is in force: no node is crashed or paused, no link has a fault, every clock is
     /// right, and no disk or name has a fault.
+    ///
+    /// With real programs, a clock that has only jumped counts as right.
     pub fn is_whole(&self) -> bool {
         self.absent == 0
             && self.partitions.is_empty()
@@ -194,7 +196,7 @@ impl World {
             && self.throttles.is_empty()
             && self.link_faults.is_empty()
             && self.terminating.is_empty()
-            && self.clocks.is_empty()
+            && self.faulty_clocks().next().is_none()
             && self.impaired.is_empty()
     }
 

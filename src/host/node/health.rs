@@ -32,9 +32,8 @@ impl Host {
 ///
 /// A fault or a slow machine can make any start late. After one, nodes go on waiting, as if the command were repeated.
 pub fn no_dependency_fails() -> Property<'static> {
-    Property::blaming(When::Always, "no dependency fails", false, |is_disturbed, world| {
-        *is_disturbed = *is_disturbed || !world.is_whole();
-        if *is_disturbed || world.ready_at().is_some() {
+    Property::blaming(When::Always, "no dependency fails", (), |(), world| {
+        if world.last_fault().is_some() || world.ready_at().is_some() {
             return Ok(());
         }
         hosts(world)

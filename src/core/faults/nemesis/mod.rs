@@ -68,6 +68,8 @@ struct Action {
     victims: Option<Victims>,
     /// The grace periods of the nodes that do not have [`Fault::GRACE`].
     graces: BTreeMap<NodeId, Duration>,
+    /// Its faults get no repair.
+    stays: bool,
     /// The fault of DNS that comes with its kills or crashes in the current seed.
     companion: Option<lookups::Companion>,
 }
@@ -166,6 +168,8 @@ pub fn flapping() -> Nemesis {
 }
 
 /// Repeatedly makes the wall clock of a random node jump ahead or back by 1 ms to 4 min, and then corrects it.
+///
+/// With real programs, the jumps stay, unless they have a [duration](Nemesis::lasting) or a [target](Nemesis::at).
 pub fn clock_jumps() -> Nemesis {
     Nemesis::of(Kind::ClockJumps)
 }
@@ -317,6 +321,7 @@ impl Nemesis {
             weight: None,
             victims: None,
             graces: BTreeMap::new(),
+            stays: false,
             companion: None,
         };
         Nemesis { actions: vec![action], until: seconds(10), has_end: false }
@@ -514,6 +519,13 @@ impl Nemesis {
         }
     }
 
+    /// Leaves out the repairs of clock jumps that have no duration of their own.
+    pub(crate) fn keep_clock_jumps(&mut self) {
+        for action in &mut self.actions {
+            action.stays = action.kind == AnyKind::Listed(Kind::ClockJumps) && action.lasting.is_none();
+        }
+    }
+
     /// Fits the faults of [`all`] to the longest timeout of the nodes.
     pub(crate) fn fit(&mut self, longest: Duration) {
         self.actions.iter_mut().flat_map(|action| &mut action.timeout).for_each(|timeout| *timeout = longest);
@@ -681,7 +693,9 @@ impl Drawn {
             }
             None => {
                 self.plan.add(at, fault.clone());
-                fault.repair().into_iter().for_each(|repair| self.plan.add(until, repair));
+                if let Some(repair) = fault.repair().filter(|_| !action.stays) {
+                    self.plan.add(until, repair);
+                }
             }
         }
     }
