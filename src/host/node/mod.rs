@@ -302,6 +302,10 @@ impl Process for Host {
                 self.turn(Event::Signal { process: None, signal: self.stop_signal.0 }, ctx);
             }
             Notice::Reset => self.turn(Event::Reset, ctx),
+            // The next turn moves the deadlines.
+            Notice::Clock if self.running.is_some() && self.seen.ended.is_none() => {
+                ctx.set_timer(Runs, Duration::ZERO)
+            }
             Notice::Bandwidth { to, bytes_per_second } => {
                 self.shaper.limit(to, bytes_per_second);
                 if self.shaper.has_freed() {

@@ -98,6 +98,7 @@ impl Account<'_> {
             Fault::Dns { fault: how, .. } => {
                 (format!("DNS: {}; {}", describe_dns(*how), lasting("ends")), self.suffered(fault, at, until))
             }
+            Fault::JumpClock { by, .. } if repaired.is_none() => (format!("CLOCK STEP by {by}"), Vec::new()),
             Fault::Pause(node) => {
                 let held =
                     self.events.delivered.iter().filter(|it| it.to == *node && Some(it.at) == repaired);
