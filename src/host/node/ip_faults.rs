@@ -61,12 +61,12 @@ impl Host {
         label: Option<&Label>,
         ctx: &mut Context<Self>,
     ) -> bool {
-        let (address, moves) = (*packet.to.ip(), self.book.new_addresses(ctx.ip_faults()));
+        let address = *packet.to.ip();
         let mut is_stale = false;
-        if let Some((_, current)) = moves.iter().rfind(|(node, _)| *node == to) {
+        if let Some(current) = self.new_address(to, ctx) {
             ctx.report_fact(Hit(Fault::Readdress(to)));
             // A broadcast has no owner.
-            is_stale = address != *current && self.owner(address, ctx).is_some();
+            is_stale = address != current && self.owner(address, ctx).is_some();
         }
 
         let (fault, reason) = match self.firewall.filter(packet, [from, to], ctx.ip_faults()) {
@@ -82,18 +82,28 @@ impl Host {
         }
         false
     }
-}
 
-/// Reports the faults that the lookups of these nodes have met.
-pub(super) fn report_lookups(lookups: &BTreeSet<usize>, ctx: &mut Context<Host>) {
-    for node in lookups.iter().copied().map(NodeId::new) {
-        for met in ctx.ip_faults().to_vec() {
-            if let Fault::Dns { node: faulty, fault } = met
-                && faulty == node
-            {
-                ctx.report_fact(Hit(met.clone()));
-                Note::Suffers(met, format!("looks up {}: {fault}", ctx.name(node))).record(ctx);
+    /// Reports the faults that the lookups of these nodes have met.
+    pub(super) fn report_lookups(&self, lookups: &BTreeSet<usize>, ctx: &mut Context<Self>) {
+        for node in lookups.iter().copied().map(NodeId::new) {
+            if self.new_address(node, ctx).is_some() {
+                ctx.report_fact(Hit(Fault::Readdress(node)));
+            }
+
+            let faults = ctx.ip_faults().iter().filter_map(|it| match *it {
+                Fault::Dns { node: faulty, fault } if faulty == node => Some(fault),
+                _ => None,
+            });
+            for fault in Vec::from_iter(faults) {
+                ctx.report_fact(Hit(Fault::Dns { node, fault }));
+                let text = format!("looks up {}: {fault}", ctx.name(node));
+                Note::Suffers(Fault::Dns { node, fault }, text).record(ctx);
             }
         }
+    }
+
+    /// Returns the address of a node, if a fault has changed it.
+    fn new_address(&self, node: NodeId, ctx: &Context<Self>) -> Option<Ipv4Addr> {
+        Some(self.book.new_addresses(ctx.ip_faults()).iter().rfind(|(moved, _)| *moved == node)?.1)
     }
 }

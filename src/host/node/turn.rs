@@ -1,6 +1,5 @@
 //! A turn of a host: gives an event to its kernel, and passes on what the programs print and send.
 
-use super::ip_faults::report_lookups;
 use super::{Host, Line, Runs};
 use crate::message::receiver;
 use crate::notes::{Note, Printed};
@@ -64,7 +63,7 @@ impl Host {
         if turn.has_renamed {
             ctx.report_fact(Moment::Rename);
         }
-        report_lookups(&turn.lookups, ctx);
+        self.report_lookups(&turn.lookups, ctx);
         let Turn {
             lines,
             unfinished,

@@ -4,7 +4,7 @@
 //! reconnect just then, so these faults also accompany kills and crashes.
 
 use super::kind::{AnyKind, magnitude, one_of};
-use super::{Action, CHOICE, Drawn, Nemesis};
+use super::{Action, CHOICE, Drawn, Nemesis, Victims};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::time::{Duration, Time};
@@ -69,7 +69,8 @@ impl Companion {
     pub(super) fn add(&self, node: NodeId, at: Time, restart: Time, drawn: &mut Drawn) {
         // Nodes that restart together must find each other's names in their first turn.
         let until = Time::from_nanoseconds(restart.as_nanoseconds().saturating_sub(1));
-        if at < until && self.action.victims.as_ref().is_none_or(|victims| victims.nodes.contains(&node)) {
+        let is_victim = |it: &Victims| it.nodes.contains(&node) && it.all.len() > 1;
+        if at < until && self.action.victims.as_ref().is_none_or(is_victim) {
             drawn.add(at, until, &Fault::Dns { node, fault: self.fault }, &self.action);
         }
     }
