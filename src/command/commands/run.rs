@@ -162,7 +162,8 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             )?;
             let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
             let command = options.input.run_line_with(&program_name(), seed, &[]);
-            runs.push(whole(&runner, &finished, seed, command, &warn)?);
+            let whole = || whole(&runner, &finished, seed, command.clone(), &warn);
+            runs.push(found.as_ref().map_or_else(whole, |found| found.finding.memo.reuse(whole))?);
             ensure!(!interrupt::is_cancelled(), "interrupted before the page and the figures were written");
             directory.add_runs(&runner, runs)?;
             directory.finish()

@@ -10,15 +10,14 @@ use crate::judging::promise::Promise;
 use crate::judging::property::When;
 use crate::simulation::Engine;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 impl Experiment<'_> {
     /// Returns the parameters of a run that is to violate `violated` again. If the property must always hold, the run ends
     /// when it is violated, or some time after the original violation.
     pub(super) fn trial_of<'t>(&self, case: &'t Case, violated: &'t Checked) -> Trial<'t> {
-        let mut limit = Time::MAX;
-        if let Some(breach) = violated.breach.as_ref().filter(|_| violated.must_hold(When::Always)) {
-            limit = breach.at + breach.at.since(Time::ZERO) / 2 + seconds(1);
-        }
+        let breach = violated.breach.as_ref().filter(|_| violated.must_hold(When::Always));
+        let limit = breach.map_or(Time::MAX, |breach| limit_after(breach.at));
         Trial { stop: Stop::At(&violated.name), limit, ..Trial::case(case) }
     }
 
@@ -83,17 +82,25 @@ impl Experiment<'_> {
     ) -> Option<Shrunk> {
         let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
 
-        // A fault that moves into a spared start-up may cause another failure. The first run, of the whole case, shows when that ends.
+        // A fault that moves into the start-up may cause another failure. The first run, of the whole case, shows when that ends.
         let (first, earliest) = (first_fault(case), OnceLock::new());
         let inspect = |sim: &Engine| {
-            let ready = sim.world().ready_at().filter(|ready| sim.spares_start_up() && *ready <= first);
+            let is_spared = sim.spares_start_up() || sim.world().has_programs();
+            let ready = sim.world().ready_at().filter(|ready| is_spared && *ready <= first);
             earliest.get_or_init(|| ready.unwrap_or(Time::ZERO));
+        };
+        let limit = AtomicU64::new(u64::MAX);
+        let expect = |at: Time| {
+            if violated.must_hold(When::Always) {
+                limit.store(limit_after(at).as_nanoseconds(), Relaxed);
+            }
         };
         let run = |case: &Case, listens: bool| {
             if earliest.get().is_some_and(|earliest| first_fault(case) < *earliest) {
                 return Default::default();
             }
-            let trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
+            let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
+            trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
             let (failure, heard) =
                 memo.reuse(|| self.repeat_and_inspect(&trial, violated, listens, &inspect));
             (failure.filter(|_| !is_cancelled()), heard)
@@ -108,7 +115,8 @@ impl Experiment<'_> {
         let needs_recovery = matches!(self.end, End::At(_))
             && (violated.must_hold(When::EventuallyAfterHeal) || self.promises.iter().any(waits));
         let phase = self.phase_of(&violated.name);
-        let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits };
+        let expect = sim.world().has_programs().then_some(&expect as _);
+        let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits, expect };
 
         let minimize = |case: &Case| match sim.world().has_async_nodes() {
             true => self.shrink_service(subject, case, violated, &sim, shrinking),
@@ -123,6 +131,11 @@ impl Experiment<'_> {
         let named = memo.reuse(|| self.named_failure(&trial, violated)).filter(|_| !is_cancelled());
         Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
     }
+}
+
+/// Returns the end of a run that is to repeat a violation of this time.
+fn limit_after(violation: Time) -> Time {
+    violation + violation.since(Time::ZERO) / 2 + seconds(1)
 }
 
 fn first_fault(case: &Case) -> Time {

@@ -36,6 +36,8 @@ pub(crate) struct Subject<'s> {
     pub(crate) phase: Option<Phase>,
     /// Returns whether a fault may take the place of others.
     pub(crate) permits: &'s (dyn Fn(&Fault) -> bool + Sync),
+    /// Set if runs are as costly as those of programs. It is told when the next candidates should fail, and can end them sooner.
+    pub(crate) expect: Option<&'s (dyn Fn(Time) + Sync)>,
 }
 
 impl Subject<'_> {
@@ -45,6 +47,10 @@ impl Subject<'_> {
 
     fn listen(&self, case: &Case) -> (Option<Failure>, Heard) {
         (self.run)(case, true)
+    }
+
+    fn expect(&self, failure: &Failure) {
+        self.expect.inspect(|expect| expect(failure.time));
     }
 }
 
@@ -292,10 +298,10 @@ impl Minimizer<'_> {
         }
         let batch = &batch[..batch.len().min(usize::try_from(left).unwrap_or(usize::MAX))];
         let fails = |case: &Case| {
-            !self.shortens_recovery(case)
-                && self.subject.run(case).is_some_and(|found| found.is_like(self.target))
+            let failure = if self.shortens_recovery(case) { None } else { self.subject.run(case) };
+            failure.filter(|found| found.is_like(self.target))
         };
-        let failing: Vec<bool> = match batch {
+        let failing: Vec<Option<Failure>> = match batch {
             [one] => vec![fails(one)],
             _ => thread::scope(|scope| {
                 let runs: Vec<_> = batch.iter().map(|case| scope.spawn(|| fails(case))).collect();
@@ -303,17 +309,18 @@ impl Minimizer<'_> {
                 joined.map(|result| result.unwrap_or_else(|panic| resume_unwind(panic))).collect()
             }),
         };
-        let first = failing.iter().position(|failing| *failing);
+        let first = failing.iter().position(Option::is_some);
         // Cases after the first that fails ran in vain: do not count them.
         let tried = first.map_or(batch.len(), |place| place + 1);
         self.runs += tried as u64;
         for (case, failing) in batch[..tried].iter().zip(&failing) {
-            if !failing && case.edits.len() <= MAX_REMEMBERED {
+            if failing.is_none() && case.edits.len() <= MAX_REMEMBERED {
                 self.rejected.insert(case.to_string());
             }
         }
         if let Some(place) = first {
             self.best = batch[place].clone();
+            failing[place].iter().for_each(|failure| self.subject.expect(failure));
         }
         (self.progress)(Progress { runs: self.runs, items: self.best.items() });
         first
@@ -366,6 +373,8 @@ impl Minimizer<'_> {
         }
         self.remove_items_repeatedly();
         self.remove_nodes(heard);
+        // Further candidates may come from the original case again.
+        self.subject.expect(self.target);
     }
 
     fn remove_items_repeatedly(&mut self) {
@@ -444,8 +453,11 @@ impl Minimizer<'_> {
 
     /// Moves everything to earlier times, and renumbers operations from one.
     fn shift_earlier(&mut self) {
+        // Fractions of a second mostly hit programs while they start, or are rounded away again.
+        let is_worth = |start: &Duration| self.subject.expect.is_none() || start.subsec_nanos() == 0;
         let mut candidates = Vec::new();
-        for start in [0, 100, 200, 500, 1_000, 2_000].map(Duration::from_millis) {
+        for start in [0, 100, 200, 500, 1_000, 2_000].map(Duration::from_millis).into_iter().filter(is_worth)
+        {
             let (mut case, start) = (self.best.clone(), Time::ZERO + start);
             let mut times = times_of(&mut case);
             let Some(first) = times.iter().map(|time| **time).min() else { return };

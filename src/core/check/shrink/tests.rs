@@ -131,7 +131,14 @@ fn shrunk(
 ) -> Option<Shrunk> {
     let run = |case: &Case, _| (fails(case), Heard::default());
     shrink(
-        &Subject { run: &run, is_eventual: false, phase: None, needs_recovery: false, permits: &|_| true },
+        &Subject {
+            run: &run,
+            is_eventual: false,
+            phase: None,
+            needs_recovery: false,
+            permits: &|_| true,
+            expect: None,
+        },
         case,
         options,
         &|_| {},
@@ -217,8 +224,14 @@ fn a_repair_is_never_rounded_into_the_time_for_recovery() {
     };
 
     let shrunk_end = |needs_recovery| {
-        let subject =
-            Subject { run: &run, is_eventual: true, phase: None, needs_recovery, permits: &|_| true };
+        let subject = Subject {
+            run: &run,
+            is_eventual: true,
+            phase: None,
+            needs_recovery,
+            permits: &|_| true,
+            expect: None,
+        };
         end(&shrink(&subject, &case, Options::default(), &|_| {}, &|| false)?.case)
     };
     assert_eq!([shrunk_end(true), shrunk_end(false)], [end(&case), Some(at(seconds(1)))]);
