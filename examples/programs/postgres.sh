@@ -1,4 +1,4 @@
-# Starts PostgreSQL, and creates the database before the first start.
+# Starts PostgreSQL with these further options, and creates the database before the first start.
 PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
 if [ ! -d data ]; then
   rm -rf new
@@ -9,4 +9,4 @@ if [ ! -d data ]; then
   sync .
 fi
 rm -f data/postmaster.pid
-exec postgres -D data -c listen_addresses='*' -c unix_socket_directories=/tmp -c synchronous_standby_names="$REPLICAS"
+exec postgres -D data -c listen_addresses='*' -c unix_socket_directories=/tmp -c synchronous_standby_names="$REPLICAS" "$@"
