@@ -10,6 +10,12 @@ impl Random {
         Random(seed)
     }
 
+    /// Returns the seed of a generator that goes on as this one.
+    #[doc(hidden)]
+    pub fn state(&self) -> u64 {
+        self.0
+    }
+
     /// Returns the next number.
     pub fn number(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);

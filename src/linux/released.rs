@@ -170,7 +170,7 @@ impl Running {
             Event::Kill => internal::Event::Kill,
         };
         let turn =
-            self.0.turn(internal::Input { dns: Vec::new(), now, wall_offset, event, disk, lists_calls })?;
+            self.0.turn(internal::Input { dns: Vec::new(), thread_faults: None, now, wall_offset, event, disk, lists_calls })?;
         let internal::Turn {
             lines,
             unfinished,

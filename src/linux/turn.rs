@@ -1,6 +1,7 @@
 //! The input and the result of a turn, which runs a node until all of its threads are blocked.
 
 use crate::packet::Packet;
+use crate::threads::{ThreadEvent, ThreadFaults};
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -24,6 +25,8 @@ pub struct Input {
     /// The entry of each of [`Hosts::all`](crate::internal::Hosts::all), or none to change nothing. With entries, the other hosts
     /// leave `/etc/hosts`. The node's own address may change only in the first turn of a boot.
     pub dns: Vec<DnsEntry>,
+    /// The faults of threads, if they have changed.
+    pub thread_faults: Option<ThreadFaults>,
     /// Whether to fill [`Turn::calls`].
     pub lists_calls: bool,
 }
@@ -181,6 +184,8 @@ pub struct Turn {
     pub listed: Option<Vec<String>>,
     /// How often real CPU time decided which thread ran next.
     pub guesses: u64,
+    /// Stalls and spins.
+    pub threads: Vec<ThreadEvent>,
     /// New departures from Linux.
     pub notes: Vec<Note>,
     /// The calls that depended on the state of the disk.

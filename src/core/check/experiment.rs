@@ -1,7 +1,7 @@
 //! Running and judging a scenario. Sweeps, the command line and the shrinker all call [`Experiment::run`].
 
 use super::faults::{Aimed, FaultSchedule};
-use super::overtime::{CLIENTS_FINISH, IsOver, STAGES, ending, finish_clients, run_on};
+use super::overtime::{CLIENTS_FINISH, IsOver, STAGES, ending, finish_clients, run_on, threads};
 use super::shrink::{Case, Failure};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
@@ -132,6 +132,8 @@ pub(crate) struct Judgement {
 pub const NO_PANIC: &str = "nothing panics";
 /// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
 pub const BECOMES_READY: &str = "all nodes become ready";
+/// The name of the check that fails if a thread of a program makes no more syscalls.
+pub(super) const NO_SPIN: &str = "no thread spins forever";
 /// Appended to the name of a property that panics. The result names a check in failure files and kept failures, so it cannot change.
 pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
@@ -348,11 +350,11 @@ impl Experiment<'_> {
         let is_cut =
             cut || ran.is_err() || is_starting || sim.keeps_failing() || self.last_cued(sim) > Some(now);
         let (lookups, is_deserted, undecided) = (judge.lookups(), judge.is_deserted(), judge.inconclusive());
-        let stuck = judge.stuck.take();
+        let stuck = [(CLIENTS_FINISH, judge.stuck.take()), (NO_SPIN, judge.spinner.take())];
         let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
-        checks.extend(
-            stuck.map(|how| Checked::violated(CLIENTS_FINISH, When::EventuallyAfterHeal.word(), how, now)),
-        );
+for (name, how) in stuck {
+ checks.extend(how.map(|how| Checked::violated(name, When::EventuallyAfterHeal.word(), how, now)));
+}
         if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
         {
             let how = format!("not ready at {now}: {why}");
@@ -436,6 +438,7 @@ impl Experiment<'_> {
                 self.settle(sim, within, judge, &mut |sim, judge| is_over(sim, judge) || sim.now() > limit);
             }
         }
+threads::run(sim, judge, limit, is_over);
     }
 
     /// Repairs everything, and runs on until all eventual properties are judged and the promises have seen enough.

@@ -119,6 +119,7 @@ impl FaultSchedule {
             }
         }
         plan.extend(&drawn.plan);
+        plan.extend(&drawn.before_start);
         if from > Time::ZERO {
             let mut later = Case::new(seed, &plan, &[]);
             later.faults.retain(|spell| spell.at >= from);

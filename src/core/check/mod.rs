@@ -49,6 +49,7 @@ pub mod tally;
 #[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod timed;
+mod threads;
 mod triggers;
 #[doc(hidden)]
 pub mod twice;

@@ -41,7 +41,8 @@ pub enum Way {
     Search,
     /// By a random walk: a short run with many faults, which follow events.
     Walk,
-    /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes.
+    /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes, or in
+    /// which threads of programs are stalled.
     Spread,
 }
 

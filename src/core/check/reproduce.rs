@@ -3,6 +3,8 @@
 use super::experiment::{End, Experiment, Stop, Trial};
 use super::finding::Memo;
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
+use super::threads;
+use crate::faults::fault::FaultKind;
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::judging::judge::Checked;
@@ -118,10 +120,14 @@ impl Experiment<'_> {
         let expect = sim.world().has_programs().then_some(&expect as _);
         let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits, expect };
 
-        let minimize = |case: &Case| match sim.world().has_async_nodes() {
+        let shrink_rest = |subject: Subject<'_>, case: &Case| match sim.world().has_async_nodes() {
             true => self.shrink_service(subject, case, violated, &sim, shrinking),
             false => shrink(&subject, case, options, progress, is_stopped),
         };
+        let minimize = |case: &Case| match sim.world().has_programs() {
+ true => threads::shrink(subject, case, shrinking, &shrink_rest),
+ false => shrink_rest(subject, case),
+};
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {
             true => self.shrink_with_triggers(case, violated, &minimize)?,
             false => minimize(case)?,
@@ -139,5 +145,6 @@ fn limit_after(violation: Time) -> Time {
 }
 
 fn first_fault(case: &Case) -> Time {
-    case.faults.iter().map(|spell| spell.at).min().unwrap_or(Time::MAX)
+    let timed = case.faults.iter().filter(|spell| spell.fault.kind() != Some(FaultKind::Threads));
+ timed.map(|spell| spell.at).min().unwrap_or(Time::MAX)
 }

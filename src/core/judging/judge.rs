@@ -103,6 +103,8 @@ pub(crate) struct Judge<'j> {
     is_deserted: bool,
     /// Describes an async client that is stuck.
     pub(crate) stuck: Option<String>,
+    /// Describes a thread of a program that spins for good.
+    pub(crate) spinner: Option<String>,
     on_violation: Option<OnViolation<'j>>,
 }
 
@@ -153,6 +155,7 @@ impl<'j> Judge<'j> {
             is_due: false,
             is_deserted: false,
             stuck: None,
+spinner: None,
             on_violation: None,
         }
     }

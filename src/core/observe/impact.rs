@@ -14,12 +14,13 @@
 //! - A node is terminated, has a connection that is reset, or sends on a throttled link.
 //! - A node syncs on a slow disk, or gets an error from a faulty or full one.
 //! - A program looks up a name that has a fault, or has a packet on a silent connection or for a node with a new address.
+//! - A thread stalls.
 //!
 //! Repairs, such as heal and restart, do not count as faults.
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce};
+use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce, ThreadFault};
 use crate::faults::nemesis::Origin;
 use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What};
@@ -125,7 +126,7 @@ impl Observer for Impact {
             What::Fault { fault, lost_writes, lost_state } => {
                 let runs_handler = matches!(
                     fault,
-                    Fault::Terminate { .. } | Fault::Request { .. } | Fault::FireEarly { .. }
+                    Fault::Terminate { .. } | Fault::Request { .. } | Fault::FireEarly { .. } | Fault::Threads { fault: ThreadFault::Cpus(_) | ThreadFault::Schedule(_), .. }
                 );
                 self.fault(record.time, fault, lost_writes > 0 || lost_state || runs_handler);
                 self.watches_sends |= matches!(fault, Fault::Reset(_) | Fault::Throttle { .. });
@@ -157,7 +158,14 @@ impl Observer for Impact {
         }
     }
 
-    fn observe_fact(&mut self, _: Time, _: NodeId, fact: &dyn AnyValue) {
+    fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(&stall @ ThreadFault::Stall(_)) = fact.downcast_ref() {
+            for Applied { fault, touched, .. } in &mut self.applied {
+                let Fault::Threads { node: hit, fault } = *fault else { continue };
+                *touched |= hit == node && (fault == stall || matches!(fault, ThreadFault::RandomStalls { .. }));
+            }
+        }
+
         let Some(Hit(fault)) = fact.downcast_ref() else { return };
         if fault.repair().is_some() {
             self.touch(fault.node(), |other| other == fault);

@@ -260,7 +260,7 @@ impl Engine {
             }
             Fault::Reset(_) | Fault::Terminate { .. } => return,
             Fault::Dns { .. } | Fault::RepairDns { .. } => return self.apply_ip_fault(fault),
-            Fault::Readdress(_) | Fault::Silence(_) => return self.apply_ip_fault(fault),
+            Fault::Readdress(_) | Fault::Silence(_) | Fault::Threads { .. } => return self.apply_ip_fault(fault),
             Fault::Request { node, request } => return self.make_request(fault, node, &request),
             Fault::FireEarly { node, timer } => return self.fire_early(fault, node, &timer),
             Fault::JumpClock { node, by } => Event::Clock { node, clock: Some(clock(node).jumped(by)) },

@@ -1,7 +1,9 @@
 //! The faults of names, addresses and connections. The engine only lists them: the hosts of real programs carry them out.
 
 use super::Engine;
-use crate::faults::fault::{Fault, FaultKind};
+use crate::faults::fault::{Fault, FaultKind, ThreadFault};
+use crate::base::time::Time;
+use crate::observe::record::What;
 use crate::world::Event;
 
 /// See [`Context::ip_faults`](crate::process::Context::ip_faults).
@@ -23,6 +25,14 @@ impl Engine {
                 self.record_fault(fault, 0, false);
                 self.ip_faults.0.remove(place);
                 self.transition(Event::Repair(node, FaultKind::Dns));
+            }
+            // Nothing needs to recover from these, so the quiet phase does not begin anew.
+            Fault::Threads { node, fault: mut listed } => {
+                if let ThreadFault::RandomStalls { lasting, .. } = &mut listed {
+                    *lasting = (self.now + *lasting).since(Time::ZERO);
+                }
+                self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
+                self.ip_faults.0.push(Fault::Threads { node, fault: listed });
             }
             _ => {
                 self.record_fault(fault, 0, false);

@@ -10,6 +10,7 @@ use crate::page::Entry;
 use crate::protocol::process::{Caveat, Style};
 use crate::world::World;
 use std::any::Any;
+use std::time::Duration;
 
 pub use crate::faults::nemesis::ambush::Moment;
 
@@ -26,6 +27,12 @@ pub struct Programs {
     pub not_checked: fn(&World) -> Vec<(NodeId, String)>,
     /// Returns whether a node is a container that has ended well and for good.
     pub is_finished_job: fn(&World, NodeId) -> bool,
+    /// Returns whether a search may stall the threads of a node.
+    pub may_stall: fn(&World, NodeId) -> bool,
+    /// Returns the duration of all stalls so far.
+    pub stalled: fn(&World) -> Duration,
+    /// Describes a thread that spins.
+    pub spinner: fn(&World) -> Option<String>,
     /// Returns the observer that an account needs, or `None` if a diagram suits these nodes better.
     pub observer: fn(&World) -> Option<Box<dyn Observer>>,
     /// Returns the account of a violation, in the order of time.

@@ -12,6 +12,7 @@ pub mod recovery;
 mod seen;
 #[doc(hidden)]
 pub mod test_commands;
+mod threads;
 mod turn;
 mod unchecked;
 mod write_back;
@@ -72,6 +73,7 @@ pub struct Host {
     supervisor: Supervisor,
     stop_signal: Signal,
     seen: Seen,
+    threads: threads::Threads,
     wire: Wire,
     operations: Operations,
     readiness: Readiness,
@@ -125,6 +127,7 @@ impl Host {
             supervisor: Supervisor::default(),
             stop_signal: Signal::TERM,
             seen: Seen::default(),
+threads: Default::default(),
             wire: Wire::default(),
             operations: Operations::default(),
             readiness: Readiness::default(),
@@ -175,6 +178,7 @@ impl Host {
             Note::Discarded(loss).record(ctx);
         }
         self.operations.restart();
+self.threads.start();
         self.readiness.start(ctx);
         self.streams.iter_mut().for_each(Streams::restart);
         self.supervisor.started(ctx.monotonic());
@@ -342,6 +346,9 @@ impl Process for Host {
             assertions: checks::assertions,
             not_checked: unchecked::at_end,
             is_finished_job: |world, node| world.get::<Host>(node).is_some_and(Host::is_finished_job),
+may_stall: threads::may_stall,
+stalled: threads::stalled,
+spinner: threads::spinner,
             observer: account::observer,
             account: account::account,
             is_cancelled,
@@ -374,6 +381,7 @@ impl Clone for Host {
             supervisor: self.supervisor.clone(),
             stop_signal: self.stop_signal,
             seen: self.seen.clone(),
+threads: self.threads.clone(),
             wire: Wire::default(),
             operations: self.operations.clone(),
             readiness: self.readiness.clone(),

@@ -15,6 +15,11 @@ pub(crate) const SIZE: usize = 4096;
 /// The duration of a read of the clock, in nanoseconds. The code in the page repeats it.
 pub(crate) const READ_TIME: u64 = 50;
 
+/// Returns whether an address of a program is in the page.
+pub(crate) fn is_in_page(address: u64) -> bool {
+    address.wrapping_sub(ADDRESS) < SIZE as u64
+}
+
 /// The page of a node, mapped into the simulator.
 pub(crate) struct ClockPage {
     memory: *mut [AtomicU64; 3],

@@ -15,7 +15,7 @@ mod waits;
 mod wall_clock;
 
 use crate::disk::{Disk, Image, Ino, Stored};
-use crate::internal::{DnsEntry, Event, Input, Turn};
+use crate::internal::{DnsEntry, Event, Input, ThreadFaults, Turn};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
 use crate::sys::start::USER;
@@ -125,6 +125,7 @@ pub(crate) struct Kernel {
     pub(crate) threads: BTreeMap<Tid, Thread>,
     /// The threads that can run.
     pub(crate) ready: Vec<Tid>,
+    pub(crate) thread_faults: ThreadFaults,
     /// Signals for the tracer to send.
     pub(crate) signals: Vec<Signal>,
     pub(crate) request: Option<Request>,
@@ -194,6 +195,7 @@ impl Kernel {
             processes: BTreeMap::new(),
             threads: BTreeMap::new(),
             ready: Vec::new(),
+            thread_faults: ThreadFaults::default(),
             signals: Vec::new(),
             request: None,
             timers: BTreeSet::new(),
@@ -232,6 +234,11 @@ impl Kernel {
     pub(crate) fn wall_clock(&self) -> u64 {
         self.now.saturating_add(self.wall_offset)
     }
+
+    /// Returns the number of CPUs that programs see.
+    pub(crate) fn cpus(&self) -> u32 {
+ self.thread_faults.cpus.unwrap_or(1)
+}
 
     pub(crate) fn advance_to(&mut self, now: u64) {
         self.now = self.now.max(now);
@@ -275,6 +282,9 @@ impl Kernel {
         self.advance_to(input.now);
         self.set_wall_offset(input.wall_offset);
         self.disk_state = input.disk;
+        if let Some(faults) = input.thread_faults {
+ self.thread_faults = faults;
+}
         if !input.dns.is_empty() {
             self.set_dns(input.dns);
         }

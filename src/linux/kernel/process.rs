@@ -117,6 +117,8 @@ pub(crate) enum Wait {
     Sleep,
     /// Its deadline. Signals do not interrupt it.
     Delay,
+    /// A change of memory by another thread, or a signal.
+    Spin,
     /// Its `vfork` child.
     Vfork,
     /// `SIGCONT`.

@@ -61,6 +61,7 @@ impl Kernel {
             }
             Some(Wait::Futex { .. }) => "on a futex (a lock or a condition)".to_string(),
             Some(Wait::Child | Wait::Vfork) => "for a child process".to_string(),
+            Some(Wait::Spin) => return "in a loop without syscalls (busy)".to_string(),
             Some(Wait::Lock) => "for a file lock".to_string(),
             Some(Wait::Signals(_) | Wait::Stopped) => "for a signal".to_string(),
             Some(Wait::Sleep | Wait::Delay | Wait::Exited) => "in a sleep".to_string(),

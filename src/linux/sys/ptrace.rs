@@ -87,6 +87,11 @@ impl RealThread {
         let _ = self.request(libc::PTRACE_CONT, 0, signal as u64);
     }
 
+    /// Resumes the thread for one instruction.
+    pub(crate) fn single_step(self) {
+        let _ = self.request(libc::PTRACE_SINGLESTEP, 0, 0);
+    }
+
     /// Resumes the thread until it enters or leaves a syscall.
     pub(crate) fn resume_to_syscall(self) {
         let _ = self.request(libc::PTRACE_SYSCALL, 0, 0);

@@ -16,11 +16,11 @@ use crate::{Note, SECOND, limits};
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 
-const CONSTANT: [(&str, &str); 28] = [
+const CONSTANT: [(&str, &str); 27] = [
     ("cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"),
     ("cmdline", "\n"),
-    ("cpuinfo", crate::arch::CPUINFO),
     ("diskstats", ""),
     ("filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\nnodev\toverlay\n"),
     ("loadavg", "0.00 0.00 0.00 1/10 1\n"),
@@ -79,6 +79,16 @@ pub(super) fn open(call: &mut Call<'_>, name: &str, file: &File, flags: i32) -> 
         )));
         return Ok(Reply::Native);
     };
+    open_text(call, &text, flags)
+}
+
+/// Returns whether a file lists the CPUs. Its content on the disk is that for a single one.
+pub(super) fn is_list_of_cpus(path: &Path) -> bool {
+    let name = path.strip_prefix("/sys/devices/system/cpu").ok().and_then(Path::to_str);
+    matches!(name, Some("online" | "possible" | "present"))
+}
+
+pub(super) fn open_text(call: &mut Call<'_>, text: &str, flags: i32) -> Result<Reply> {
     let flags = if flags & libc::O_CLOEXEC != 0 { libc::MFD_CLOEXEC } else { 0 };
     let fd = call
         .with_scratch(b"proc\0", |call, name| call.syscall(libc::SYS_memfd_create, [name, flags.into()]))?;
@@ -118,11 +128,16 @@ fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
         }
         "stat" => {
             let times = format!("100 0 100 {} 0 0 0 0 0 0", 1_000 + kernel.now / TICK);
+let each: String = (0..kernel.cpus()).map(|cpu| format!("cpu{cpu} {times}\n")).collect();
             format!(
-                "cpu  {times}\ncpu0 {times}\nintr 0\nctxt 0\nbtime {}\nprocesses 1\n",
+                "cpu  {times}\n{each}intr 0\nctxt 0\nbtime {}\nprocesses 1\n",
                 kernel.wall_offset / SECOND
             )
         }
+        "cpuinfo" => {
+ let of_cpu = |cpu| crate::arch::CPUINFO.replacen(": 0", &format!(": {cpu}"), 1);
+ (0..kernel.cpus()).map(of_cpu).collect()
+}
         "uptime" => format!("{0}.{1:02} {0}.{1:02}\n", kernel.now / SECOND, kernel.now % SECOND / TICK),
         "version" => format!("Linux version {RELEASE} {VERSION}\n"),
         "sys/kernel/osrelease" => format!("{RELEASE}\n"),

@@ -102,12 +102,18 @@ pub(super) fn sched_yield(_: &mut Call<'_>) -> Result<Reply> {
 pub(super) fn sched_getaffinity(call: &mut Call<'_>, tid: Tid, size: u32, to: Ptr<u64>) -> Result<usize> {
     ensure(size > 0 && size.is_multiple_of(8), EINVAL)?;
     thread(call, tid)?;
-    to.write(call, &1).map(|()| size_of::<u64>())
+    to.write(call, &all_cpus(call)).map(|()| size_of::<u64>())
 }
 
-pub(super) fn sched_setaffinity(call: &mut Call<'_>, tid: Tid, size: u32, set: Ptr<u8>) -> Result<()> {
+fn all_cpus(call: &Call<'_>) -> u64 {
+ u64::MAX >> (u64::BITS - call.kernel.cpus())
+}
+
+pub(super) fn sched_setaffinity(call: &mut Call<'_>, tid: Tid, size: u32, set: u64) -> Result<()> {
     thread(call, tid)?;
-    ensure(size > 0 && set.read(call)? & 1 == 1, EINVAL)
+    let mut bytes = [0; size_of::<u64>()];
+ call.real.read(set, &mut bytes[..size_of::<u64>().min(size as usize)])?;
+ ensure(u64::from_le_bytes(bytes) & all_cpus(call) != 0, EINVAL)
 }
 
 pub(super) fn sched_getscheduler(call: &mut Call<'_>, tid: Tid) -> Result<i32> {

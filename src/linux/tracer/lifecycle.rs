@@ -2,6 +2,7 @@
 
 use super::Tracer;
 use super::run::{Next, Stop};
+use super::stalls::Chance;
 use crate::Note;
 use crate::arch::{clock, cpu};
 use crate::errno::Result;
@@ -46,6 +47,9 @@ impl Tracer {
             kernel.block(tid, Wait::Vfork, None);
             return Next::Leave;
         }
+
+        self.stalls.count(tid, &real.registers(), Chance::Return { is_inside: true, has_waited: true });
+        self.stalls.offer(new_tid, Chance::Return { is_inside: false, has_waited: true });
         Next::Continue
     }
 
@@ -213,6 +217,7 @@ impl Tracer {
             call.1.held.into_iter().for_each(|file| kernel.release(file));
         }
         self.spins.remove(&tid);
+self.busy.end(kernel, tid);
         self.tracees.remove(tid);
         kernel.remove_thread(tid);
     }

@@ -1,19 +1,23 @@
 //! Runs the threads of a node, one at a time. Only the thread that has started a program can trace it, so each boot has a thread.
 
 mod ahead;
+mod busy;
+mod code;
 mod core_file;
 mod lifecycle;
 mod outside;
 mod run;
 mod signals;
 mod snapshots;
+mod stalls;
+mod stepper;
 mod watch;
 
 use crate::arch::clock::ClockPage;
 use crate::cancel::is_cancelled;
 use crate::container::Container;
 use crate::disk::Disk;
-use crate::internal::Overrun;
+use crate::internal::{Overrun, ThreadEvent};
 use crate::kernel::{INIT, Kernel, Remains, SharedKernel, Tid};
 use crate::net::Network;
 use crate::random::Random;
@@ -121,6 +125,14 @@ impl Drop for TracerThread {
     }
 }
 
+/// The state of the random numbers at the start of the boot, which decide the order of threads.
+enum Schedule {
+    Unknown,
+    /// It has not mattered yet.
+    Unreported(u64),
+    Reported,
+}
+
 struct Tracer {
     tracees: Tracees,
     /// Where each thread has stopped.
@@ -137,8 +149,9 @@ struct Tracer {
     runs_ahead: bool,
     /// Grows with each call that neither blocks nor has a result.
     idleness: u32,
-    /// The seconds for which threads have computed since the last syscall.
-    busy_seconds: u32,
+    busy: busy::Busy,
+    stalls: stalls::Stalls,
+    schedule: Schedule,
     /// A signal may have been sent since signals were last routed.
     has_new_signals: bool,
     log: Option<BufWriter<File>>,
@@ -180,7 +193,9 @@ impl Tracer {
             slice: ahead::Slice::Due,
             runs_ahead: container.call_time > 0 && container.volumes.mounts.is_empty(),
             idleness: 0,
-            busy_seconds: 0,
+busy: Default::default(),
+stalls: Default::default(),
+schedule: Schedule::Unknown,
             has_new_signals: false,
             log,
             lists_calls: false,
@@ -212,6 +227,7 @@ impl Tracer {
         while self.held_until().is_none() {
             kernel.expire();
             self.route_signals(kernel);
+self.follow_schedule(kernel);
             if kernel.now > self.horizon && !self.begin_slice(kernel, now) || is_cancelled() {
                 return;
             }
@@ -221,12 +237,30 @@ impl Tracer {
                 let next = held.take().filter(|index| index + 1 == count).unwrap_or_else(any);
                 let tid = kernel.ready.remove(next);
                 self.run(kernel, tid);
+                if !matches!(self.stops.get(&tid), Some(run::Stop::Spinning)) {
+ self.busy.wake_spinners(kernel);
+}
                 continue;
             }
             match kernel.deadline().filter(|deadline| *deadline <= self.horizon) {
                 Some(deadline) => kernel.advance_to(deadline),
                 None => return,
             }
+        }
+    }
+
+    /// Takes over the schedule of another boot at the start, and reports the schedule once there are several threads.
+    fn follow_schedule(&mut self, kernel: &mut Kernel) {
+        match self.schedule {
+            Schedule::Unknown => {
+                let state = kernel.thread_faults.schedule.unwrap_or(kernel.random.state());
+                (kernel.random, self.schedule) = (Random::new(state), Schedule::Unreported(state));
+            }
+            Schedule::Unreported(state) if kernel.threads.len() > 1 => {
+                kernel.turn.threads.insert(0, ThreadEvent::Schedule(state));
+                self.schedule = Schedule::Reported;
+            }
+            _ => {}
         }
     }
 

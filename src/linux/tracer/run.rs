@@ -1,17 +1,18 @@
 //! Runs one thread from stop to stop.
 
-use super::{Tracer, watch};
+use super::Tracer;
+use super::stalls::Chance;
+use super::stepper::{Halt, Stepper};
 use crate::arch::clock::READ_TIME;
 use crate::arch::{Registers, cpu};
 use crate::cancel::is_cancelled;
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
-use crate::internal::Overrun;
+use crate::internal::Stall;
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::{RealThread, Status, is_kick};
 use crate::syscall::{self, Call, Progress, Reply};
 use crate::tracees::Site;
-use crate::{Note, limits};
 use std::io::Write;
 
 /// A thread that makes this many steps without blocking lets another one run.
@@ -19,10 +20,6 @@ const PATIENCE: u32 = 4_000;
 /// The nanoseconds that a syscall takes, and those that a change of the disk adds.
 const CALL: u64 = 250;
 const DISK_CALL: u64 = 5_000;
-/// After this many seconds of computing without a syscall, simulated time passes.
-const ENDLESS: u32 = 10;
-/// The time that passes while a thread waits in the real kernel.
-const REAL_WAIT: u64 = 100_000_000;
 
 /// A thread spins if it reads the clock `ROUNDS * READS` times without a syscall, which takes 0.1 s. It stops after each round, so that
 /// the watch does not interrupt it.
@@ -39,6 +36,8 @@ pub(super) enum Stop {
     Plain,
     /// It has just executed a program.
     Fresh,
+    /// It is in a loop that has changed nothing so far.
+    Spinning,
     /// It is about to get a signal.
     Signal(i32),
     /// It is in a syscall that has no result yet.
@@ -89,6 +88,17 @@ impl Tracer {
         }
         match self.stops.insert(tid, Stop::Plain).unwrap_or(Stop::Plain) {
             Stop::Plain => self.resume(kernel, tid, real, 0),
+            Stop::Spinning => {
+ let spin = Stepper::new(real, &mut self.tracees, &self.watch).look_for_spin();
+ match spin {
+ Ok(()) => {
+ self.busy.end(kernel, tid);
+ Next::Continue
+ }
+ Err(Halt::Stopped(status)) => self.stopped(kernel, tid, real, status),
+ Err(_) => self.park(kernel, tid, real),
+ }
+}
             Stop::Fresh => {
                 let next = self.resume(kernel, tid, real, 0);
                 self.set_up_cpu(kernel, tid, real);
@@ -125,26 +135,42 @@ impl Tracer {
     ) -> Next {
         let (reads, mut rounds) =
             if self.spins.contains_key(&tid) { (READS_AGAIN, 1) } else { (READS, ROUNDS) };
-        let status = loop {
+        loop {
             self.page.set(kernel.now, kernel.wall_offset, reads);
-            self.watch.begin(real);
-            real.resume(std::mem::take(&mut signal));
-            let status = self.tracees.wait_for(real);
+            self.watch.begin(real, kernel.now < self.stalls.until || self.busy.has_spun());
+            let reached = self.run_to_stall(kernel, tid, real, std::mem::take(&mut signal));
             self.watch.end();
             kernel.advance_to(self.page.now());
+
             rounds -= 1;
-            if rounds == 0 || status != Status::Event(libc::PTRACE_EVENT_SECCOMP) || !self.page.is_used_up() {
-                break status;
+            match reached {
+                Ok(stall) => {
+                    self.stalls.begin(kernel, stall, real);
+                    return Next::Leave;
+                }
+                Err(Halt::Stopped(Status::Event(libc::PTRACE_EVENT_SECCOMP))) if rounds > 0 && self.page.is_used_up() => {}
+                Err(Halt::Stopped(status)) => return self.stopped(kernel, tid, real, status),
+                Err(_) => return self.park(kernel, tid, real),
             }
-        };
+        }
+    }
+
+    /// Runs a thread to its stall, or else until it stops or spins.
+    fn run_to_stall(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread, signal: i32) -> Result<Stall, Halt> {
+        let mut stepper = Stepper::new(real, &mut self.tracees, &self.watch);
+        self.stalls.walk(kernel, tid, &mut stepper)?.ok_or_else(|| stepper.run(signal))
+    }
+
+    fn stopped(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread, status: Status) -> Next {
         match status {
             Status::Event(libc::PTRACE_EVENT_SECCOMP) if self.page.is_used_up() => {
                 return self.nap(kernel, tid);
             }
             Status::Event(libc::PTRACE_EVENT_SECCOMP) => {
-                self.busy_seconds = 0;
+                self.busy.end(kernel, tid);
                 self.spins.entry(tid).and_modify(|spins| *spins = 0);
                 let site = Site { registers: real.registers(), is_at_exit: false };
+self.stalls.count(tid, &site.registers, Chance::Entry);
                 if kernel.snapshots.are_taken {
                     self.snapshot_at_call(kernel, tid, real, &site.registers);
                 }
@@ -157,7 +183,7 @@ impl Tracer {
                 return Next::Leave;
             }
             Status::Signal(libc::SIGSTOP) if is_kick(&real.siginfo()) => {
-                return self.interrupted(kernel, tid);
+                return self.interrupted(kernel, tid, real);
             }
             Status::Signal(libc::SIGSEGV) if emulate(kernel, real) => {}
             Status::Signal(signal) => drop(self.stops.insert(tid, Stop::Signal(signal))),
@@ -175,6 +201,11 @@ impl Tracer {
     ) -> Next {
         let (pid, (site, progress)) = (kernel.thread(tid).pid, &mut *stop);
         let mut call = Call { kernel, tracees: &mut self.tracees, pid, tid, real, site, progress };
+        if self.stalls.at_entry(&mut call) {
+ self.stops.insert(tid, Stop::Call(stop));
+ return Next::Leave;
+}
+
         if !call.progress.is_retry && (self.log.is_some() || self.lists_calls) {
             let text = format!("thread {tid}: {}", syscall::describe(&call));
             let _ = self.log.as_mut().map(|log| writeln!(log, "{} {text}", call.kernel.now));
@@ -194,7 +225,10 @@ impl Tracer {
         progress.held.take().into_iter().for_each(|file| kernel.release(file));
         self.charge(kernel, progress, &reply);
         let (result, next) = match reply {
-            Ok(Reply::Native) if !site.is_at_exit => return self.resume(kernel, tid, real, 0),
+            Ok(Reply::Native) if !site.is_at_exit => {
+ self.offer_stall(tid, site, progress);
+ return self.resume(kernel, tid, real, 0);
+}
             Ok(Reply::Native) => {
                 let (number, arguments) = (site.registers.number(), site.registers.arguments());
                 (self.tracees.syscall(real, site, number, arguments), Next::Continue)
@@ -206,10 +240,18 @@ impl Tracer {
             Err(error) => (Err(error), Next::Continue),
         };
         self.finish(real, site, progress, result);
+self.offer_stall(tid, site, progress);
         if progress.has_signalled {
             self.reap_killed(kernel);
         }
         next
+    }
+
+    /// Lets a thread stall after its syscall, unless a signal comes first.
+    fn offer_stall(&mut self, tid: Tid, site: &Site, progress: &Progress) {
+        if !progress.is_interrupted && !progress.has_signalled {
+            self.stalls.offer(tid, Chance::Return { is_inside: !site.is_at_exit, has_waited: progress.is_retry });
+        }
     }
 
     /// Lets time pass for a call. A program that waits without blocking would take ages otherwise, so fruitless calls in a row get slower.
@@ -263,34 +305,6 @@ impl Tracer {
             Some(kernel.now + ((READS_AGAIN * READ_TIME) << *spins).min(LONGEST_NAP)),
         );
         Next::Leave
-    }
-
-    /// The watch has interrupted a thread. If that is the only one that can run, it just goes on, so that real time has no influence.
-    fn interrupted(&mut self, kernel: &mut Kernel, tid: Tid) -> Next {
-        let Some(was_computing) = self.watch.was_computing() else { return Next::Continue };
-        if !was_computing {
-            kernel.note(Note::Unrepeatable("a thread waits in the real kernel".into()));
-            kernel.spend(REAL_WAIT);
-            return Next::Yield;
-        }
-        let turns = self.watch.hasten();
-        if self.watch.aborts_loops {
-            // Many runtimes print a stack trace for this signal. A program that survives it is killed.
-            if turns < limits::BUSY_SECONDS {
-                self.end_node(kernel, 128 + libc::SIGKILL);
-                return Next::Leave;
-            }
-            kernel.turn.overrun = Some(Overrun::EndlessLoop);
-            kernel.print_last(limits::ENDLESS_LOOP.to_string());
-            self.stops.insert(tid, Stop::Signal(libc::SIGABRT));
-            return Next::Continue;
-        }
-        self.busy_seconds += turns;
-        if self.busy_seconds >= ENDLESS {
-            kernel.spend(watch::TURN);
-        }
-        kernel.turn.guesses += u64::from(!kernel.ready.is_empty());
-        Next::Yield
     }
 }
 

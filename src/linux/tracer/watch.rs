@@ -1,6 +1,7 @@
 //! Interrupts a thread that computes for long without a stop, that waits in the real kernel, whose node has too much memory, or whose
 //! run is cancelled. How busy the machine is makes no difference.
 
+use crate::arch::debug::CAN_STEP;
 use crate::cancel::is_cancelled;
 use crate::limits;
 use crate::sys::ptrace::RealThread;
@@ -28,6 +29,8 @@ pub(super) struct Watch {
     interrupted: AtomicU64,
     /// Whether a thread has been interrupted because it computed.
     is_hasty: AtomicBool,
+    /// Whether the running thread is likely to spin, so that it is examined early.
+    expects_spin: AtomicBool,
     /// Whether the first such interruption ends the program.
     pub(super) aborts_loops: bool,
     /// The processes of the node.
@@ -56,7 +59,8 @@ impl Watch {
         watch
     }
 
-    pub(super) fn begin(&self, RealThread(id): RealThread) {
+    pub(super) fn begin(&self, RealThread(id): RealThread, expects_spin: bool) {
+ self.expects_spin.store(expects_spin, Relaxed);
         self.count.fetch_add(1, Relaxed);
         self.running.store(id, Relaxed);
     }
@@ -65,6 +69,17 @@ impl Watch {
     pub(super) fn was_computing(&self) -> Option<bool> {
         let interrupted = self.interrupted.load(Relaxed);
         (interrupted / 2 == self.count.load(Relaxed)).then_some(interrupted % 2 == 1)
+    }
+
+    /// Returns whether an interruption means more than the question whether the thread spins.
+    pub(super) fn needs_tracer(&self) -> bool {
+        self.was_computing().is_some() || self.is_over_memory.load(Relaxed) || is_cancelled()
+    }
+
+    /// Returns whether a thread may spin that has computed for so many nanoseconds.
+    fn suspects_spin(&self, computed: u64) -> bool {
+        let is_early = self.expects_spin.load(Relaxed) && computed > 0;
+        CAN_STEP && (is_early || computed > TURN / 2 && !self.aborts_loops)
     }
 
     /// Returns for how many turns the interrupted thread has computed. Later ones get only one.
@@ -159,6 +174,9 @@ fn keep() {
                 RealThread(thread).signal(libc::SIGSTOP);
             } else {
                 seen.insert(thread, (count, start, spent));
+if !sleeps && spent > last && watch.suspects_spin(spent.saturating_sub(start)) {
+ RealThread(thread).signal(libc::SIGSTOP);
+}
             }
         }
     }

@@ -40,6 +40,8 @@ section! {
         readdress: Option<Names>,
         /// Programs whose names resolve slowly or not at all.
         dns: Option<DnsEntry>,
+        /// Programs whose threads stall.
+        threads: Option<ThreadsEntry>,
         /// Links of programs with limited bandwidth.
         throttle: Option<ThrottleEntry>,
         /// Nodes that start again.
@@ -104,6 +106,7 @@ pub enum Action<'e> {
     Slow(&'e SlowEntry),
     Disk(&'e DiskEntry),
     Dns(&'e DnsEntry),
+    Threads(&'e ThreadsEntry),
     Unreliable(&'e UnreliableEntry, LinkFault),
     /// A change of one message: its key, and the duration that it may need.
     Edit(&'static str, Option<&'e Spanned<String>>, fn(Duration) -> Change),
@@ -257,6 +260,16 @@ section! {
     }
 }
 
+section! {
+    /// A fault of the threads of some nodes.
+    pub struct ThreadsEntry {
+        /// The nodes. Required.
+        pub node: Names,
+        /// As in a report: `"stall randomly over 5s with seed 7"`, `"stall 2#17+40 by 3ms"` or `"see 4 CPUs"`. Required.
+        pub fault: Spanned<String>,
+    }
+}
+
 /// Names of nodes, roles or `@targets`.
 pub type Names = Spanned<NameList>;
 
@@ -320,6 +333,7 @@ impl FaultEntry {
             nodes(&self.silence, Fault::Silence),
             nodes(&self.readdress, Fault::Readdress),
             self.dns.as_ref().map(Action::Dns),
+self.threads.as_ref().map(Action::Threads),
             self.terminate.as_ref().map(Action::Terminate),
             self.throttle.as_ref().map(Action::Throttle),
             self.isolate.as_ref().map(Action::Isolate),
@@ -348,6 +362,7 @@ impl FaultEntry {
             Action::Slow(_) => Some(FaultKind::SlowLinks),
             Action::Disk(_) => Some(FaultKind::Disk),
             Action::Dns(_) => Some(FaultKind::Dns),
+Action::Threads(_) => Some(FaultKind::Threads),
             Action::Terminate(_) => Some(FaultKind::Terminate),
             Action::Throttle(_) => Some(FaultKind::Throttle),
             Action::Unreliable(_, LinkFault::Loss(_)) => Some(FaultKind::Loss),
@@ -367,7 +382,8 @@ impl FaultEntry {
             Action::Nodes(names, _) | Action::Isolate(names) | Action::Terminate(names) => Some(names),
             Action::Clock(ClockEntry { node, .. })
             | Action::Disk(DiskEntry { node, .. })
-            | Action::Dns(DnsEntry { node, .. }) => Some(node),
+            | Action::Threads(ThreadsEntry { node, .. })
+| Action::Dns(DnsEntry { node, .. }) => Some(node),
             Action::Slow(SlowEntry { node, .. })
             | Action::Throttle(ThrottleEntry { node, .. })
             | Action::Unreliable(UnreliableEntry { node, .. }, _) => node.as_ref(),
@@ -519,6 +535,7 @@ impl<'de> Deserialize<'de> for DrawnKind {
             nemesis::duplicates,
             nemesis::wipes,
             nemesis::silences,
+nemesis::stalls,
         ];
         let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new()), &kinds_of_names()].concat();
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {

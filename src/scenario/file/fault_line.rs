@@ -9,7 +9,7 @@ use netsplit::time::{Duration, format_span, parse_span};
 use toml::{Table, Value};
 
 /// The first word of each fault, and an example of the others.
-const FORMS: [(&str, &str); 25] = [
+const FORMS: [(&str, &str); 26] = [
     ("crash", "NODE at 1s for 2s"),
     ("kill", "NODE at 1s for 2s"),
     ("pause", "NODE at 1s for 2s"),
@@ -29,6 +29,7 @@ const FORMS: [(&str, &str); 25] = [
     ("silence", "NODE at 1s"),
     ("readdress", "NODE at 1s"),
     ("dns", "NODE missing at 1s for 2s"),
+    ("threads", "of NODE stall randomly over 5s with seed 7"),
     ("throttle", "NODE | NODE to 1000B/s at 1s for 2s"),
     ("restart", "NODE at 3s"),
     ("resume", "NODE at 3s"),
@@ -81,7 +82,7 @@ impl FaultLine {
 
         // Reports print `, at 1s` for a fault that is repaired at once.
         let has_repair =
-            !["reset", "silence", "readdress", "restart", "resume", "set", "heal", "repair"].contains(&kind);
+            !["reset", "silence", "readdress", "threads", "restart", "resume", "set", "heal", "repair"].contains(&kind);
         let is_instant = kind == "wipe" || has_repair && matches!(time, [",", "at", _]);
         let duration = duration.or(is_instant.then_some(Duration::ZERO));
         Ok(FaultLine { what: what.join(" "), action, start, duration })
@@ -197,6 +198,7 @@ fn action(words: &[&str]) -> Option<Table> {
             Some(drift) => of_nodes(names, "drift", Value::Integer(drift.parse().ok()?)),
             None => of_nodes(names, "jump", (*change).into()),
         },
+("threads", ["of", name, fault @ ..]) => of_nodes(std::slice::from_ref(name), "fault", fault.join(" ").into()),
         ("dns", [names @ .., key @ ("missing" | "unanswered")]) => of_nodes(names, key, true.into()),
         ("disk" | "dns", [names @ .., "slow", by]) => of_nodes(names, "slow", added(by)),
         ("disk", [names @ .., "write", "errors"]) => of_nodes(names, "write_errors", true.into()),

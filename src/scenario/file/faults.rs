@@ -98,6 +98,9 @@ impl Scenario {
         {
             return Err(self.error(entry.span(), format!("a {kind} takes no time, so it has no `for`")));
         }
+if until.is_some() && kind == Some(FaultKind::Threads) {
+ return Err(self.error(entry.span(), "a fault of threads has no repair, so it has no `for`"));
+}
         if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
             return Err(self.error(entry.span(), "`grace` needs `terminate`"));
         }
@@ -108,7 +111,7 @@ impl Scenario {
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
         let make = match fault.actions()[0] {
             _ if !fault.repair => make,
-            Action::Nodes(..) | Action::Terminate(_) | Action::Clock(_) | Action::Edit(..) | Action::Heal => {
+            Action::Nodes(..) | Action::Terminate(_) | Action::Clock(_) | Action::Edit(..) | Action::Heal | Action::Threads(_) => {
                 return Err(self.error(entry.span(), "`repair` needs a fault of links, disks or DNS"));
             }
             _ => repairs(make),
@@ -168,7 +171,7 @@ impl Scenario {
         let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
         let [action] = actions[..] else {
             let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
-                            reset, silence, readdress, dns, throttle, loss, duplication, drop, delay, duplicate, \
+                            reset, silence, readdress, dns, threads, throttle, loss, duplication, drop, delay, duplicate, \
                             restart, resume, set_clock and heal = true";
             return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
         };
@@ -240,6 +243,7 @@ impl Scenario {
                     faults.iter().map(|&fault| Fault::Disk { node, fault }).collect()
                 })
             }
+Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&threads.fault)?),
             Action::Dns(dns) => each(find(&dns.node)?, self.dns_faults(dns)?),
             Action::Heal => Arc::new(|_: &World| vec![Fault::Heal]),
         };
@@ -277,7 +281,7 @@ impl Scenario {
                 | FaultKind::Throttle
                 | FaultKind::Silence
                 | FaultKind::Readdress
-                | FaultKind::Dns),
+                | FaultKind::Dns | FaultKind::Threads),
             ) = entry.get_ref().kind()
             {
                 return Err(self.error(
@@ -304,6 +308,12 @@ impl Scenario {
             return Ok(faults);
         };
         Err(self.error(entry.node.span(), problem))
+    }
+
+    /// Returns what makes the fault of a node's threads.
+    fn thread_fault(&self, text: &Spanned<String>) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
+        let fault = text.get_ref().parse().map_err(|problem: String| self.error(text.span(), problem))?;
+        Ok(move |node| vec![Fault::Threads { node, fault }])
     }
 
     /// Returns what makes the DNS faults of a node.

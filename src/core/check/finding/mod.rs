@@ -48,6 +48,8 @@ pub struct Finding {
     pub trace: Option<Trace>,
     /// Lets its further runs reuse the turns of programs.
     pub memo: Memo,
+    /// Without one, only threads are perturbed.
+    has_nemesis: bool,
     /// The digest and the caveats of the run that was [repeated](Self::repeat) last.
     pub(crate) digest: Option<String>,
     pub(crate) caveats: Caveats,
@@ -86,6 +88,7 @@ impl Finding {
             trace: None,
             memo: Memo::default(),
             digest: None,
+has_nemesis: experiment.faults.nemesis.is_some(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),

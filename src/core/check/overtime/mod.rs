@@ -8,6 +8,7 @@ mod leads_to;
 mod patience;
 mod progress;
 pub(super) mod stage;
+pub(super) mod threads;
 mod view;
 
 pub(super) use async_clients::{CLIENTS_FINISH, finish_clients};

@@ -16,7 +16,7 @@ pub(super) use earlier::EARLIER;
 pub(super) use files::{KEEP, Place};
 pub(super) use neighbours::Bounds;
 
-use super::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
+use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, Stop, Trial};
 use super::overtime::CLIENTS_FINISH;
 use super::shrink::{Case, Failure};
 use crate::base::time::Time;
@@ -107,7 +107,7 @@ impl Experiment<'_> {
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
             None if is_panic => true,
-            None if kept.property == CLIENTS_FINISH => false,
+            None if [CLIENTS_FINISH, NO_SPIN].contains(&&*kept.property) => false,
             None => {
                 let problem = format!("no property is named `{}`", kept.property);
                 return Err(Misfit { name: Some(format!("property {}", kept.property)), problem });

@@ -7,6 +7,7 @@ mod profile;
 mod remark;
 pub(crate) mod rounds;
 mod runs;
+mod stalls;
 mod walks;
 
 pub use remark::Remark;

@@ -7,6 +7,7 @@
 use super::perturbation::Spread;
 use super::remark::Remark;
 use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky};
+use super::stalls::Stalls;
 use super::walks::Walks;
 use crate::base::caught::caught;
 use crate::base::time::Time;
@@ -51,6 +52,7 @@ pub struct Rounds<'e> {
     /// The walks, and the numbers of those that were taken.
     walks: Option<(Walks<'e>, Range<u64>)>,
     spread: Option<Spread<'e>>,
+    stalls: Option<Stalls<'e>>,
     spares_start_up: bool,
     #[cfg(feature = "explorer")]
     exhaustive: Option<super::exhaustive::Exhaustive<'e>>,
@@ -77,10 +79,12 @@ impl<'e> Rounds<'e> {
         let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
         let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
             .and_then(|(nemesis, sim)| experiment.habits_of(&sim, seeds.start, nemesis.end() / 2, goes_on));
+let stalls = Stalls::new(experiment, seeds.start);
         let (events, in_sample) = match &habits {
             // Programs have no strategy whose effort is counted in events, so no seed runs twice for that.
             Some(habits) if habits.has_programs => (FIRST_EVENTS / FIRST_SEEDS, None),
             Some(_) => experiment.events_of(&seeds, goes_on),
+None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             None => (0, None),
         };
         // Sweeps of other seeds take other walks.
@@ -99,6 +103,7 @@ impl<'e> Rounds<'e> {
             },
             events,
             walks,
+stalls,
             spread: habits.and_then(|habits| Spread::new(experiment, habits)),
             spares_start_up,
             #[cfg(feature = "explorer")]
@@ -116,7 +121,7 @@ impl<'e> Rounds<'e> {
     /// Leaves out all further searches but the first exhaustive one, which is short and may find a smaller cause. For a sweep that
     /// goes on after a seed has failed.
     pub fn curtail(&mut self) {
-        (self.walks, self.spread, self.events) = (None, None, 0);
+        (self.walks, self.spread, self.stalls, self.events) = (None, None, None, 0);
         (self.in_profile, self.in_sample) = (None, None);
     }
 
@@ -126,7 +131,7 @@ impl<'e> Rounds<'e> {
             (Some(_), Some(_)) => None,
             (Some(_), None) => Some(Remark::NoSlowLinks),
             _ if self.spares_start_up => Some(Remark::SparesStartUp),
-            _ if self.events > 0 => Some(Remark::RunsPrograms),
+            _ if self.events > 0 && self.stalls.is_none() => Some(Remark::RunsPrograms),
             _ => Some(Remark::NoNemesis),
         }
     }
@@ -157,6 +162,10 @@ impl<'e> Rounds<'e> {
         }
         if let Some(run) = self.walk(goes_on, say) {
             return Some(found(Way::Walk)(run));
+        }
+        // `Way` is released, and stalls are a perturbation, too.
+        if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say)) {
+            return Some(found(Way::Spread)(run));
         }
         if let Some(spread) = &self.spread
             && let Some(run) = spread.until(Time::MAX).first_violation(seeds, threads, goes_on, say)

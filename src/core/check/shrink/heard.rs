@@ -4,7 +4,8 @@ use super::Case;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::faults::fault::{Change, Edit};
+use crate::faults::fault::{Change, Edit, ThreadFault};
+use crate::protocol::value::AnyValue;
 use crate::network::{Address, Fate};
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::simulation::Engine;
@@ -26,6 +27,7 @@ pub struct Listener {
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,
     nodes: Vec<NodeId>,
+    threads: Vec<(NodeId, ThreadFault)>,
 }
 
 /// A message of a run.
@@ -59,6 +61,8 @@ pub struct Heard {
     pub clients: Vec<NodeId>,
     /// All other nodes.
     pub nodes: Vec<NodeId>,
+    /// The stalls of programs, and the schedules of their restarts.
+    pub threads: Vec<(NodeId, ThreadFault)>,
 }
 
 impl Observer for Listener {
@@ -93,6 +97,10 @@ impl Observer for Listener {
             _ => {}
         }
     }
+
+    fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+ self.threads.extend(fact.downcast_ref::<ThreadFault>().map(|fault| (node, *fault)));
+}
 }
 
 impl Listener {
@@ -103,6 +111,7 @@ impl Listener {
             numbers: self.numbers.clone(),
             clients: self.clients.clone(),
             nodes: self.nodes.clone(),
+threads: self.threads.clone(),
             ..Heard::default()
         };
         for message @ Message { address, kind, .. } in &self.messages {

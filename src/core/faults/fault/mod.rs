@@ -7,6 +7,7 @@ mod in_force;
 mod lasting;
 mod link;
 mod nesting;
+mod threads;
 
 pub use disk::DiskFault;
 pub use dns::DnsFault;
@@ -17,6 +18,7 @@ pub use link::LinkFault;
 #[doc(hidden)]
 pub use nesting::NESTS_FROM_ENGINE;
 pub(crate) use nesting::Nesting;
+pub use threads::{Stall, ThreadFault};
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;
@@ -110,6 +112,8 @@ pub enum Fault {
     /// Drops all further packets of the TCP connections that a node has now, as a firewall does that has forgotten them. New
     /// connections work. It takes no time, and has no repair.
     Silence(NodeId),
+    /// Stalls threads of a real program, or changes their schedule. It has no repair.
+    Threads { node: NodeId, fault: ThreadFault },
 }
 
 /// The kind of a fault.
@@ -152,6 +156,8 @@ pub enum FaultKind {
     Readdress,
     /// Connections that go silent.
     Silence,
+    /// Stalled threads, or another schedule.
+    Threads,
 }
 
 impl fmt::Display for FaultKind {
@@ -173,6 +179,7 @@ impl fmt::Display for FaultKind {
             FaultKind::Dns => "dns",
             FaultKind::Readdress => "readdress",
             FaultKind::Silence => "silence",
+FaultKind::Threads => "threads",
             FaultKind::Request => "request",
             FaultKind::EarlyTimer => "early timer",
         })
@@ -201,6 +208,7 @@ impl Fault {
             Fault::Dns { .. } => Some(FaultKind::Dns),
             Fault::Readdress(_) => Some(FaultKind::Readdress),
             Fault::Silence(_) => Some(FaultKind::Silence),
+Fault::Threads { .. } => Some(FaultKind::Threads),
             Fault::Request { .. } => Some(FaultKind::Request),
             Fault::FireEarly { .. } => Some(FaultKind::EarlyTimer),
             Fault::HealThrottle { .. } | Fault::HealLink { .. } | Fault::RepairDns { .. } => None,
@@ -226,7 +234,7 @@ impl Fault {
             Fault::Link { links, fault } => Some(Fault::HealLink { links: links.clone(), fault: *fault }),
             &Fault::Dns { node, fault } => Some(Fault::RepairDns { node, fault }),
             Fault::RepairDns { .. } | Fault::Readdress(_) | Fault::Silence(_) => None,
-            Fault::Request { .. } | Fault::FireEarly { .. } => None,
+            Fault::Request { .. } | Fault::FireEarly { .. } | Fault::Threads { .. } => None,
             Fault::Reset(_) | Fault::Wipe(_) | Fault::HealThrottle { .. } | Fault::HealLink { .. } => None,
             Fault::Heal | Fault::HealPartition(_) | Fault::HealSlowLinks { .. } => None,
             Fault::Restart(_) | Fault::Resume(_) | Fault::SetClock(_) | Fault::RepairDisk { .. } => None,
@@ -245,7 +253,7 @@ impl Fault {
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => Some(*node),
             Fault::Pause(node) | Fault::Resume(node) => Some(*node),
             Fault::Dns { node, .. } | Fault::RepairDns { node, .. } => Some(*node),
-            Fault::Readdress(node) | Fault::Silence(node) => Some(*node),
+            Fault::Readdress(node) | Fault::Silence(node) | Fault::Threads { node, .. } => Some(*node),
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } => Some(*node),
             Fault::SetClock(node) | Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => Some(*node),
         }
@@ -285,7 +293,7 @@ impl Fault {
             Fault::Crash(node) | Fault::Kill(node) | Fault::Restart(node) => vec![node],
             Fault::Pause(node) | Fault::Resume(node) => vec![node],
             Fault::Dns { node, .. } | Fault::RepairDns { node, .. } => vec![node],
-            Fault::Readdress(node) | Fault::Silence(node) => vec![node],
+            Fault::Readdress(node) | Fault::Silence(node) | Fault::Threads { node, .. } => vec![node],
             Fault::Disk { node, .. } | Fault::RepairDisk { node, .. } => vec![node],
             Fault::JumpClock { node, .. } | Fault::DriftClock { node, .. } | Fault::SetClock(node) => {
                 vec![node]
@@ -324,6 +332,7 @@ impl Fault {
             Fault::Dns { fault: DnsFault::Slow(Duration::ZERO), .. } => {
                 Some("a slow lookup must add more than 0s".to_string())
             }
+Fault::Threads { fault, .. } => fault.flaw(),
             Fault::Throttle { bytes_per_second: 0, .. } => Some("a bandwidth must not be zero".to_string()),
             Fault::Link { fault, .. } | Fault::HealLink { fault, .. } => {
                 (!fault.is_valid()).then(|| "a probability must be from 0 to 1".to_string())
@@ -374,6 +383,7 @@ impl fmt::Display for Fault {
             Fault::RepairDns { node, fault } => write!(f, "repair dns {node} {fault}"),
             Fault::Readdress(node) => write!(f, "readdress {node}"),
             Fault::Silence(node) => write!(f, "silence {node}"),
+Fault::Threads { node, fault } => write!(f, "threads of {node} {fault}"),
             Fault::Request { node, request } => write!(f, "request {node} ({request})"),
             Fault::FireEarly { node, timer } => write!(f, "fire {node} ({timer})"),
             Fault::Link { links, fault } => write!(f, "{fault} on {links}"),

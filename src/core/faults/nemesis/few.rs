@@ -20,7 +20,7 @@ const SECOND_BREAKS: usize = 3;
 const AIMING: u64 = CHOICE - 16;
 
 /// The kinds, each with its weight, and whether it hits clients.
-const KINDS: [(AnyKind, u64, bool); 11] = [
+const KINDS: [(AnyKind, u64, bool); 12] = [
     (AnyKind::Listed(Kind::Kills), 3, false),
     (AnyKind::Listed(Kind::Crashes), 3, false),
     (AnyKind::Listed(Kind::Pauses), 3, true),
@@ -31,6 +31,7 @@ const KINDS: [(AnyKind, u64, bool); 11] = [
     (AnyKind::Listed(Kind::SlowLinks), 1, true),
     (AnyKind::Throttles, 1, true),
     (AnyKind::SlowDisks, 1, false),
+    (AnyKind::Stalls, 0, true),
     // It takes no turn, and only accompanies kills and crashes.
     (AnyKind::MissingNames, 0, false),
 ];
@@ -39,7 +40,7 @@ const KINDS: [(AnyKind, u64, bool); 11] = [
 ///
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
-/// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout.
+/// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](super::stalls).
 /// In half of the seeds, a killed or crashed node has [no name](super::missing_names) until it restarts.
 ///
 /// Some faults are [aimed](crate::guide::faults#aimed-faults-of-programs) at reconnects, requests, renames and syncs, and a kind that

@@ -18,6 +18,7 @@ mod lasting;
 mod lookups;
 mod mishaps;
 mod reactive;
+mod stalls;
 
 pub(crate) use allowed::AllowedFaults;
 pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
@@ -27,6 +28,7 @@ pub(crate) use kind::{SLOWEST, magnitude};
 pub use lookups::{missing_names, slow_lookups, unanswered_lookups};
 pub(crate) use mishaps::Mishaps;
 pub(crate) use reactive::{Occasion, Reactive};
+pub use stalls::stalls;
 
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
@@ -252,6 +254,8 @@ pub fn throttles() -> Nemesis {
 pub struct Drawn {
     /// The faults without a target, and their repairs.
     pub(crate) plan: FaultPlan,
+    /// The faults that never wait for the start-up.
+    pub(crate) before_start: FaultPlan,
     /// The faults with a target.
     pub(crate) aimed: Vec<AimedFault>,
     /// The faults that can adapt to a run of programs. The timed ones are in the plan, too, until they are taken out.
@@ -547,7 +551,12 @@ impl Nemesis {
         let is_chosen = |index: &usize| pair.at(Domain::Nemesis, CHOICE | place(*index), 0)[0] % 2 == half;
         let actions = lookups::with_companions(&self.actions, random);
         few::draw(&actions, random, whole, &mut drawn);
-        let all = (0..self.actions.len()).filter(|index| self.actions[*index].weight.is_none());
+        for action in actions.iter().filter(|action| action.kind == AnyKind::Stalls) {
+ stalls::draw(action, random, nodes, self.until, &mut drawn);
+}
+
+        let is_repeated = |action: &Action| action.weight.is_none() && action.kind != AnyKind::Stalls;
+        let all = (0..self.actions.len()).filter(|index| is_repeated(&self.actions[*index]));
         let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
         for index in if chosen.is_empty() { all.collect() } else { chosen } {
             let action @ Action { kind, .. } = &actions[index];
@@ -657,16 +666,20 @@ impl Action {
 /// In one of this many seeds, the faults do not wait for the end of the start-up.
 const STRIKES_START_UP: u64 = 8;
 
+pub(crate) fn strikes_start_up(seed: u64) -> bool {
+ seed % STRIKES_START_UP == STRIKES_START_UP - 1
+}
+
 impl Drawn {
     /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether this is such a seed.
     pub(crate) fn strike_start_up(&mut self, seed: u64) -> bool {
-        let first = self.plan.iter().next().map(|planned| planned.at);
-        let Some(first) = first.filter(|_| seed % STRIKES_START_UP == STRIKES_START_UP - 1) else {
+        let first = self.plan.iter().find(|planned| planned.fault.kind() != Some(FaultKind::Threads));
+        let Some(first) = first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| strikes_start_up(seed)) else {
             return false;
         };
         let random = Random::new(seed);
         let at = magnitude(&mut Stream::new(&random, Domain::Nemesis, CHOICE - 1), 100_000, 2_000_000_000);
-        let moved = |time: Time| Time::from_nanoseconds(at).min(first) + (time - first);
+        let moved = |time: Time| time.min(Time::from_nanoseconds(at) + (time.max(first) - first));
         self.plan = self.plan.moved(moved);
         self.origins
             .iter_mut()

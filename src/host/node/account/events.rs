@@ -11,13 +11,16 @@ use netsplit::node::NodeId;
 use netsplit::process::AnyValue;
 use netsplit::record::{DropReason, Observer, Record, What, is_minor, kind_of, text_up_to};
 use netsplit::time::Time;
+use netsplit_linux::internal::ThreadEvent;
 
 /// Messages and operations are kept up to this length.
 pub(super) const LONGEST: usize = 70;
 
 #[derive(Default)]
 pub(super) struct Events {
+    /// Without those of threads, which show by their events.
     pub(super) faults: Vec<(Time, Fault)>,
+    pub(super) threads: Vec<(Time, NodeId, ThreadEvent)>,
     /// The lines that programs have printed.
     pub(super) lines: Vec<Line>,
     /// The events, test commands and failed assertions of a harness.
@@ -86,6 +89,7 @@ pub(super) fn closes(purpose: Option<Purpose>) -> bool {
 impl Observer for Events {
     fn observe(&mut self, Record { time: at, what }: Record<'_>) {
         match what {
+What::Fault { fault: Fault::Threads { .. }, .. } => {}
             What::Fault { fault, .. } => self.faults.push((at, fault.clone())),
             What::Invoked { client, value, .. } if !is_minor(value) => {
                 let text = format!("begins {}", text_up_to(value, LONGEST));
@@ -118,6 +122,7 @@ impl Observer for Events {
         if let Some(event) = fact.downcast_ref() {
             self.exchanges.follow(at, node, event);
         }
+self.threads.extend(fact.downcast_ref::<ThreadEvent>().map(|event| (at, node, event.clone())));
         if let Some(FailedRequest { reason }) = fact.downcast_ref() {
             self.failures.push(line(super::shortened(reason, LONGEST)));
         }

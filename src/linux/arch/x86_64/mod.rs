@@ -2,6 +2,7 @@
 
 pub(super) mod clock;
 pub(crate) mod cpu;
+pub(crate) mod debug;
 mod registers;
 
 /// The numbers of syscalls.

@@ -8,7 +8,7 @@
 /**
  * A fault or a repair.
  * @typedef {object} Fault
- * @property {keyof typeof FAULT_KINDS | RepairKind | "request" | "fire"} kind
+ * @property {keyof typeof FAULT_KINDS | RepairKind | "request" | "fire" | "threads"} kind
  * @property {number[][]} sides the two sides of links, or one with the node
  * @property {boolean} oneWay
  * @property {string} amount a duration with its unit, parts per million, bytes per second, a percentage, a request, a timer, or empty
@@ -137,6 +137,7 @@ const FAULT_SYNTAX = [
   ["unansweredLookups", /^dns \S+ unanswered$/],
   ["readdress", /^readdress /],
   ["silence", /^silence /],
+  ["threads", /^threads of \S+ (.*)$/],
 ];
 
 /**

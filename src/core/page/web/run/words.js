@@ -262,6 +262,8 @@ export function faultInWords({ recording }, fault) {
       return `${names(one)} is asked to ${amount}`;
     case "fire":
       return `${timerInWords(recording, amount)} of ${names(one)} runs out early`;
+    case "threads":
+      return `threads of ${names(one)} ${amount}`;
     case "wipe":
       return `the disk of ${names(one)} is erased`;
     case "crash":

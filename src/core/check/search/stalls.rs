@@ -1,0 +1,84 @@
+//! Runs of real programs with stalled threads, for sweeps without a nemesis. The seeds themselves stay undisturbed, with their figures.
+
+use super::runs::{GoesOn, Sampler, Seen, Watchdog};
+use crate::base::caught::caught;
+use crate::base::node::NodeId;
+use crate::base::random::Random;
+use crate::base::time::Time;
+use crate::check::experiment::{End, Experiment, Stop, Trial};
+use crate::check::shrink::Case;
+use crate::faults::nemesis::{self, Drawn};
+use crate::simulation::programs::Programs;
+use std::ops::Range;
+use super::remark::Remark;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+/// Each seed gets a run with stalls until these runs have had so many events. Then one in so many seeds does.
+const EVENTS: u64 = 50_000;
+const SEEDS_PER_RUN: u64 = 4;
+
+pub(super) struct Stalls<'e> {
+    experiment: &'e Experiment<'e>,
+    /// Whether some run has stalled a thread.
+    has_effect: AtomicBool,
+    events: AtomicU64,
+}
+
+impl<'e> Stalls<'e> {
+    /// Returns `None` if a nemesis decides about stalls, or no node can have any.
+    pub(super) fn new(experiment: &'e Experiment<'e>, seed: u64) -> Option<Self> {
+        if experiment.faults.nemesis.is_some() {
+            return None;
+        }
+        let sim = caught(|| (experiment.scenario)(seed)).ok()?;
+        let (world, programs) = (sim.world(), Programs::of(sim.world())?);
+        let may_stall = world.ids().any(|node| (programs.may_stall)(world, node));
+        may_stall.then(|| Stalls { experiment, has_effect: AtomicBool::new(false), events: AtomicU64::new(0) })
+    }
+
+    /// Searches for the seeds of a round.
+    pub(super) fn search(&self, seeds: Range<u64>, threads: usize, goes_on: GoesOn<'_>, say: &dyn Fn(Remark)) -> Option<Seen> {
+        let split = seeds.start + (seeds.end - seeds.start).div_ceil(SEEDS_PER_RUN);
+        let is_worthwhile = || self.has_effect.load(Relaxed) && self.events.load(Relaxed) < EVENTS;
+        self.first_violation(seeds.start..split, threads, goes_on, say)
+            .or_else(|| is_worthwhile().then(|| self.first_violation(split..seeds.end, threads, goes_on, say))?)
+    }
+}
+
+impl Sampler for Stalls<'_> {
+    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let (End::At(end) | End::Settled { heal: end, within: _ }) = self.experiment.end;
+        let lasting = match self.experiment.end {
+            End::Settled { within, .. } if end == Time::ZERO => within / 2,
+            _ => end.since(Time::ZERO),
+        };
+
+        let mut added = Default::default();
+        let trial = Trial { stop: Stop::AtFirst, ..Trial::of(seed) };
+        let watchdog = Watchdog::new(goes_on);
+ let mut run = watchdog.run(self.experiment, &trial, &mut |sim| {
+            sim.detach_all();
+            let world = sim.world();
+            let may_stall = |node: &NodeId| Programs::of(world).is_some_and(|it| (it.may_stall)(world, *node));
+            let nodes: Vec<NodeId> = world.ids().filter(may_stall).collect();
+
+            let Drawn { plan, mut before_start, .. } = nemesis::stalls().until(lasting).draw(&Random::new(seed), &nodes);
+            match world.ready_at() {
+                None if sim.spares_start_up() || !nemesis::strikes_start_up(seed) => sim.postpone(&plan),
+                _ => before_start.extend(&plan),
+            }
+            sim.schedule_plan(&before_start);
+            added = before_start;
+        })?;
+
+        let world = run.sim.world();
+        self.has_effect.fetch_or(Programs::of(world).is_some_and(|it| !(it.stalled)(world).is_zero()), Relaxed);
+self.events.fetch_add(watchdog.events(), Relaxed);
+        run.plan.extend(&added);
+        Some((Case::new(seed, &run.plan, &[]), run.violated()?.clone()))
+    }
+
+    fn confirm(&self, (case, violated): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
+        Some((case.clone(), self.experiment.violated_by(case, &violated.name, goes_on)?))
+    }
+}

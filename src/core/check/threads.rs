@@ -1,0 +1,150 @@
+//! Shrinks the faults of threads. A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
+
+use super::shrink::{Case, Failure, Heard, Progress, Shrinking, Shrunk, Spell, Subject};
+use crate::base::node::NodeId;
+use crate::base::time::Time;
+use crate::faults::fault::{Fault, Stall, ThreadFault};
+use crate::judging::blame::record_blame;
+
+/// The runs that may fail to remove earlier stalls. Where these have set the stage for the last one, there is no end to trying.
+const MAX_IN_VAIN: u32 = 24;
+
+struct Search<'s> {
+    subject: Subject<'s>,
+    shrinking: &'s Shrinking<'s>,
+    /// The smallest case so far, without and with only its faults of threads.
+    rest: Case,
+    threads: Vec<Spell>,
+    failure: Failure,
+    runs: u64,
+}
+
+/// Shrinks the faults of threads, and calls `shrink_rest` for a case without them, whose subject adds them to each run.
+pub(super) fn shrink(
+    subject: Subject<'_>,
+    case: &Case,
+    shrinking: &Shrinking<'_>,
+    shrink_rest: &dyn Fn(Subject<'_>, &Case) -> Option<Shrunk>,
+) -> Option<Shrunk> {
+    let mut rest = case.clone();
+    let threads: Vec<Spell> = rest.faults.extract_if(.., |spell| of_threads(spell).is_some()).collect();
+    let (failure, heard) = (subject.run)(case, true);
+    let mut search = Search { subject, shrinking, rest, threads, failure: failure?, runs: 0 };
+
+    let listed = listed(&search.threads, &heard);
+    if !search.threads.is_empty() && !search.try_threads(Vec::new()) && search.try_threads(listed.clone()) {
+        search.remove_later();
+    }
+    let mut is_minimal = search.remove_earlier();
+
+    let run = |case: &Case, listens| (subject.run)(&joined(case, &search.threads), listens);
+    let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest)?;
+    let has_fewer = shrunk.case.items() < search.rest.items() || !shrunk.case.absent.is_empty();
+    (search.rest, search.failure) = (shrunk.case, shrunk.failure);
+    search.runs += shrunk.runs;
+
+    shrunk.after.faults -= search.rest.faults.len();
+    if search.remove_restart() == Some(true) || has_fewer {
+        is_minimal = search.remove_earlier();
+    }
+
+    let case = joined(&search.rest, &search.threads);
+    shrunk.before.faults += listed.len();
+    shrunk.after.faults += case.faults.len();
+    shrunk.is_minimal &= is_minimal;
+    Some(Shrunk { case, failure: search.failure, runs: search.runs, ..shrunk })
+}
+
+fn of_threads(spell: &Spell) -> Option<(NodeId, ThreadFault)> {
+    if let Fault::Threads { node, fault } = spell.fault { Some((node, fault)) } else { None }
+}
+
+fn from_start((node, fault): (NodeId, ThreadFault)) -> Spell {
+    Spell { at: Time::ZERO, until: None, fault: Fault::Threads { node, fault } }
+}
+
+fn joined(rest: &Case, threads: &[Spell]) -> Case {
+    Case { faults: [threads, &rest.faults].concat(), ..rest.clone() }
+}
+
+/// Returns the faults with the stalls that have happened, in their order, in place of random ones.
+fn listed(threads: &[Spell], heard: &Heard) -> Vec<Spell> {
+    let is_setting = |it: &&Spell| matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))));
+    let stalls = heard.threads.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
+    threads.iter().filter(is_setting).cloned().chain(stalls.map(from_start)).collect()
+}
+
+impl Search<'_> {
+    fn is_stopped(&self) -> bool {
+        self.runs >= self.shrinking.options.runs || (self.shrinking.is_stopped)()
+    }
+
+    /// Keeps a case if it fails in the same way.
+    fn try_case(&mut self, rest: Case, threads: Vec<Spell>) -> bool {
+        if self.is_stopped() {
+            return false;
+        }
+        self.runs += 1;
+        let (failure, _) = (self.subject.run)(&joined(&rest, &threads), false);
+        (self.shrinking.progress)(Progress { runs: self.runs, items: self.rest.items() + self.threads.len() });
+
+        let Some(failure) = failure.filter(|it| it.is_like(&self.failure)) else { return false };
+        (self.rest, self.threads, self.failure) = (rest, threads, failure);
+        true
+    }
+
+    fn try_threads(&mut self, threads: Vec<Spell>) -> bool {
+        self.try_case(self.rest.clone(), threads)
+    }
+
+    /// Bisects for the stall that decides the failure. Removing later ones leaves the run up to it as it is.
+    fn remove_later(&mut self) {
+        let mut passing = 0;
+        while passing + 1 < self.threads.len() {
+            let middle = passing.midpoint(self.threads.len());
+            if !self.try_threads(self.threads[..middle].to_vec()) {
+                passing = middle;
+            }
+        }
+    }
+
+    /// Removes pieces from before the last fault, large ones first. Returns whether it has tried each single fault.
+    fn remove_earlier(&mut self) -> bool {
+        let (mut length, mut in_vain) = (self.threads.len().saturating_sub(1), 0);
+        while length > 0 {
+            let (before, mut end) = (self.threads.len(), self.threads.len() - 1);
+            while end > 0 {
+                if in_vain == MAX_IN_VAIN || self.is_stopped() {
+                    return false;
+                }
+                let start = end.saturating_sub(length);
+                in_vain += u32::from(!self.try_threads([&self.threads[..start], &self.threads[end..]].concat()));
+                end = start;
+            }
+            length = if length > 1 || self.threads.len() < before { length.div_ceil(2) } else { 0 };
+        }
+
+        while self.threads.split_last().map(|(_, rest)| rest.to_vec()).is_some_and(|it| self.try_threads(it)) {}
+        true
+    }
+
+    /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
+    fn remove_restart(&mut self) -> Option<bool> {
+        let restarted = |spell: &Spell| spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)));
+        self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
+
+        let whole = joined(&self.rest, &self.threads);
+        let ((_, heard), blamed) = record_blame(&self.failure.property, || (self.subject.run)(&whole, true));
+        let node = blamed?;
+        let own = Vec::from_iter(heard.threads.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
+        let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
+
+        let in_first_start = own[last_start..].iter().map(|fault| match *fault {
+            ThreadFault::Stall(stall) => ThreadFault::Stall(Stall { restarts: 0, ..stall }),
+            other => other,
+        });
+        let mut threads = listed(&self.threads, &Heard::default());
+        threads.extend(in_first_start.map(|fault| from_start((node, fault))));
+        Some(self.try_case(Case { faults: Vec::new(), ..self.rest.clone() }, threads))
+    }
+}

@@ -1,0 +1,35 @@
+//! Random stalls of threads. A seed has them throughout or not at all, since nobody knows beforehand when a program is busy.
+
+use super::kind::AnyKind;
+use super::{Action, Drawn, Nemesis};
+use crate::base::node::NodeId;
+use crate::base::random::{Domain, Random, Stream};
+use crate::base::time::{Duration, Time};
+use crate::faults::fault::{Fault, ThreadFault};
+
+/// One in so many seeds of [`for_programs`](super::for_programs) has stalls.
+const SEEDS: u64 = 3;
+/// The numbers of CPUs that seeds with stalls choose from.
+const CPUS: [u32; 4] = [1, 1, 2, 4];
+
+/// Stalls the threads of all nodes at random places for 16 us to 33 ms, which finds races between threads and between processes. In
+/// half of the seeds, programs also see several CPUs. Affects only real programs.
+pub fn stalls() -> Nemesis {
+    Nemesis::of_any(AnyKind::Stalls)
+}
+
+pub(super) fn draw(action: &Action, random: &Random, servers: &[NodeId], lasting: Duration, drawn: &mut Drawn) {
+    if action.weight.is_some() && !random.seed().is_multiple_of(SEEDS) {
+        return;
+    }
+
+    let stream = &mut Stream::new(random, Domain::Nemesis, AnyKind::Stalls.number() << 32);
+    let cpus = super::one_of(&CPUS, stream);
+    for &node in action.nodes(servers) {
+        let fault = ThreadFault::RandomStalls { lasting, seed: stream.below(1_000_000) };
+        drawn.add(Time::ZERO, Time::ZERO + lasting, &Fault::Threads { node, fault }, action);
+        if cpus > 1 {
+            drawn.before_start.add(Time::ZERO, Fault::Threads { node, fault: ThreadFault::Cpus(cpus) });
+        }
+    }
+}
