@@ -15,6 +15,7 @@
 //! | `signal.rs` | the names of signals |
 //! | `startup.rs` | the order of starts, and readiness |
 //! | `shaper.rs` | the queues of throttled links |
+//! | `firewall.rs` | drops the packets of silent connections |
 //! | `packet.rs` | the packets that hosts send each other |
 //! | `tcp` | TCP for async nodes |
 //! | `message.rs`, `streams.rs` | programs that exchange messages over stdin and stdout |

@@ -1,7 +1,7 @@
 //! Each kind of fault in the page of a run, and in the formats of other tools.
 
 use netsplit::clock::Offset;
-use netsplit::fault::{DiskFault, Fault};
+use netsplit::fault::{DiskFault, DnsFault, Fault};
 use netsplit::links::Links;
 use netsplit::page::{Format, Recording, Run};
 use netsplit::prelude::*;
@@ -24,6 +24,9 @@ fn each_kind() -> Vec<Fault> {
         Fault::JumpClock { node, by: Offset::behind(seconds(2)) },
         Fault::DriftClock { node, parts_per_million: 200 },
         Fault::Disk { node, fault: DiskFault::Full },
+        Fault::Dns { node, fault: DnsFault::Missing },
+        Fault::Readdress(node),
+        Fault::Silence(node),
     ]
 }
 

@@ -29,7 +29,11 @@ impl Account<'_> {
     pub(super) fn faults(&self) -> Vec<Entry> {
         let faults = self.events.faults.iter().enumerate();
         let faults = faults.filter(|(_, (at, fault))| *at <= self.end && fault.kind().is_some());
-        let mut rows: Vec<Row> = faults.map(|(index, (at, fault))| self.fault(index, *at, fault)).collect();
+        let rows = faults.map(|(index, (at, fault))| (fault, self.fault(index, *at, fault)));
+        // Each kill can come with a missing name, which matters only if it is looked up.
+        let rows =
+            rows.filter(|(fault, row)| !matches!(fault, Fault::Dns { .. }) || !row.entry.details.is_empty());
+        let mut rows: Vec<Row> = rows.map(|(_, row)| row).collect();
         rows.sort_by_key(|Row { entry, files }| (*files == 0, entry.details.is_empty(), entry.at));
         let others = rows.split_off(rows.len().min(MAX_FAULTS));
 
