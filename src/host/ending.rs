@@ -26,7 +26,8 @@ pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
         None => {
             let is_fatal = |line: &&&str| FATAL.iter().any(|word| line.to_lowercase().contains(word));
             let fatal = stderr[stderr.len().saturating_sub(RECENT)..].iter().find(is_fatal);
-            let last = fatal.or(stderr.last()).map(|line| format!(": {line}")).unwrap_or_default();
+            let last = sanitizer(stderr).or(fatal.or(stderr.last()).copied());
+            let last = last.map(|line| format!(": {line}")).unwrap_or_default();
             format!("ended with status {status}{last}")
         }
     }
@@ -67,6 +68,12 @@ fn python<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
     let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
     Some((python_frame(stderr[last])?, stderr[error])).filter(|_| is_recent(stderr, error))
+}
+
+/// Returns the summary of a sanitizer's last report, which names the error and its place.
+fn sanitizer<'a>(stderr: &[&'a str]) -> Option<&'a str> {
+    let mut summaries = stderr.iter().rev().take(RECENT).filter_map(|line| line.strip_prefix("SUMMARY: "));
+    summaries.find(|summary| summary.contains("Sanitizer: "))
 }
 
 /// A frame has a line with the function, and one with the place.

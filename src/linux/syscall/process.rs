@@ -43,7 +43,11 @@ pub(super) fn clone(call: &mut Call<'_>) -> Result<Reply> {
     let Ok(CloneRequest { flags, .. }) = CloneRequest::read(call.real, &call.site.registers) else {
         return Ok(Reply::Native);
     };
-    call.check_flags(flags, !(NAMESPACES | libc::CLONE_UNTRACED))?;
+    call.check_flags(flags, !NAMESPACES)?;
+    if flags & libc::CLONE_UNTRACED != 0 {
+        let what = "CLONE_UNTRACED; ASAN_OPTIONS=detect_leaks=0 turns off LeakSanitizer, which needs it";
+        return Err(call.unsupported(what, EINVAL));
+    }
     if (flags & libc::CLONE_THREAD == 0) != (flags & libc::CLONE_FILES == 0) {
         return Err(call.unsupported("fd tables that are not those of exactly one process", EINVAL));
     }

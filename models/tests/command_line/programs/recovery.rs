@@ -126,3 +126,30 @@ fn the_default_nemesis_never_kills_a_client_but_an_aimed_one_does() {
     expect(sweep(once, "", "kinds = [\"kills@client\"]\nevery = \"2s\""), 1, "client printed: again");
     expect(sweep("", "", "kinds = [\"kills@sever\"]"), 2, "did you mean");
 }
+
+#[test]
+fn recovery_is_checked_after_a_clock_step_that_stays() {
+    let Some(place) = Place::new("clock-step") else { return };
+    let worker = |clock: &str| {
+        let script = format!(
+            "from time import *\nwhile True:\n due = {clock}() + 1\n while {clock}() < due: sleep(0.5)\n print('beat')"
+        );
+        node("worker", &["python3", "-uSc", &script], "recovers = \"beat\"")
+    };
+    let step = "[[faults]]\nat = \"2s\"\nclock = { node = \"worker\", jump = \"-60s\" }\n";
+    let nemesis = "[nemesis]\nkinds = [\"clock_jumps\"]\nevery = \"100ms\"\n";
+
+    for faults in [step, nemesis] {
+        expect(place.run(&scenario(&[&worker("time"), faults])), 1, "CLOCK STEP by -");
+        expect(
+            place.run(&scenario(&[&worker("monotonic"), faults])),
+            0,
+            "holds     eventually: worker recovers",
+        );
+    }
+    expect(
+        place.run(&scenario(&[&worker("time"), step, "for = \"1s\""])),
+        0,
+        "holds     eventually: worker recovers",
+    );
+}

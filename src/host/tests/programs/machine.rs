@@ -29,11 +29,7 @@ fn cpuid_hides_the_random_number_generator() {
 #[cfg(target_arch = "aarch64")]
 fn the_cpu_has_no_random_numbers_and_counts_simulated_time() {
     need_namespaces!();
-    let (source, program) =
-        (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/programs/arm.c"), folder("arm").join("arm"));
-    let compiled = std::process::Command::new("cc").arg("-o").arg(&program).arg(source).status();
-    assert!(compiled.is_ok_and(|status| status.success()), "cannot compile {source}");
-    let (printed, _) = run(Host::program(program.display().to_string()));
+    let (printed, _) = run(compiled("arm", &[]));
     assert_eq!(printed[..2], ["pointer 1000", "fp 1, rng 0"]);
     let release = std::fs::read_to_string("/proc/sys/kernel/osrelease").expect("Linux has the file");
     if release.split('.').take(2).flat_map(str::parse::<u32>).lt([6, 12]) {

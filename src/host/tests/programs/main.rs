@@ -28,6 +28,7 @@ macro_rules! need_python {
 mod async_nodes;
 mod calls;
 mod checks;
+mod clock_steps;
 mod disk;
 mod evidence;
 mod files;
@@ -36,8 +37,10 @@ mod limits;
 mod machine;
 mod reports;
 mod runs;
+mod sanitizers;
 #[path = "../skip/mod.rs"]
 mod skip;
+mod socket_options;
 mod starting;
 mod traffic;
 
@@ -69,6 +72,15 @@ fn script(file: &Path, text: &str) -> Host {
     install(&source, file);
     std::fs::remove_file(source).expect("it was written");
     Host::program(file.display().to_string())
+}
+
+/// Compiles `NAME.c` of this directory, and returns a node that runs it.
+fn compiled(name: &str, flags: &[&str]) -> Host {
+    let source = format!("{}/tests/programs/{name}.c", env!("CARGO_MANIFEST_DIR"));
+    let program = folder(name).join(name);
+    let status = std::process::Command::new("cc").args(flags).arg("-o").arg(&program).arg(&source).status();
+    assert!(status.is_ok_and(|status| status.success()), "cannot compile {source}");
+    Host::program(program.display().to_string())
 }
 
 /// Returns an empty folder of the real system.
