@@ -1,6 +1,7 @@
 //! Scenarios whose nodes are programs: their checks, their errors and their failure files.
 
 mod account;
+mod aimed;
 mod archives;
 mod assertions;
 mod debug;

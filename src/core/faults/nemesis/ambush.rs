@@ -4,7 +4,7 @@
 //! that it aims at, so it keeps all limits of the nemesis. If its kind cannot affect its nodes, a substitute strikes in its place.
 //! All random numbers are drawn before the run, and nothing is learnt from other seeds.
 
-use super::kind::{AnyKind, magnitude};
+use super::kind::{AnyKind, magnitude, one_of};
 use super::{Action, Drawn};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
@@ -12,7 +12,9 @@ use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
 use std::collections::BTreeMap;
 
-/// The max number of moments that an ambush counts. A request and its response are four, since each is sent and received.
+/// The moments of a request and its response: each is sent and received.
+const EXCHANGE: u64 = 4;
+/// The max number of moments that an ambush counts.
 const MAX_ORDINAL: u64 = 15;
 /// The range of the time from a moment to a fault that does not follow at once, in nanoseconds.
 const DELAYS: (u64, u64) = (30_000, 15_000_000);
@@ -127,7 +129,8 @@ impl Aim {
             Mark::Reconnect(_) => (reach, magnitude(stream, 1, MAX_ORDINAL)),
             Mark::Rename => (stream.between(reach / 4, reach), magnitude(stream, 1, 3)),
             Mark::Data | Mark::Sync => {
-                (magnitude(stream, reach.div_ceil(16), reach), stream.between(1, MAX_ORDINAL))
+                let max = one_of(&[EXCHANGE, MAX_ORDINAL], stream);
+                (magnitude(stream, reach.div_ceil(16), reach), stream.between(1, max))
             }
         };
         // Not at the same instant: replayed from a plan, a fault would come before its moment.
@@ -243,4 +246,54 @@ impl Drawn {
 fn remove_one<T: PartialEq>(items: &mut Vec<T>, item: &T) {
     let index = items.iter().position(|other| other == item);
     items.remove(index.expect("a timed ambush is in the plan"));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::random::Random;
+    use crate::base::time::{milliseconds, seconds};
+    use crate::faults::nemesis::{AllowedFaults, for_programs};
+
+    fn nodes() -> [NodeId; 2] {
+        [0, 1].map(NodeId::new)
+    }
+
+    /// Shows a moment of the first node to an ambush every 20 ms. Returns the time at which it strikes.
+    fn provoke(ambush: &mut Ambush, moment: Moment) -> Option<Time> {
+        let sighting =
+            Sighting { node: nodes()[0], moment, is_reconnect: matches!(moment, Moment::Connect(_)) };
+        let latest = ambush.latest;
+        let mut times =
+            (0..).map(|step| Time::ZERO + milliseconds(20 * step)).take_while(|now| *now < latest);
+        times.find_map(|now| Some(now + ambush.count(now, sighting, &Seen::new())?))
+    }
+
+    #[test]
+    fn each_moment_draws_faults_within_the_limits_of_the_nemesis() {
+        let (lasting, end) = (seconds(1)..=seconds(2), seconds(3));
+        let nemesis = for_programs(&nodes()[..1], &nodes()[1..]).lasting(lasting.clone()).until(end);
+        let allowed = AllowedFaults::new(Some(&nemesis), nodes()[..1].to_vec());
+
+        for moment in [Moment::Connect(nodes()[1]), Moment::Data(nodes()[1]), Moment::Rename, Moment::Sync] {
+            let mut strikes = 0;
+            for mut ambush in
+                (0..100).flat_map(|seed| nemesis.draw(&Random::new(seed), &nodes()).take_ambushes())
+            {
+                let Some(at) = provoke(&mut ambush, moment) else { continue };
+                let strike = ambush.strike(&Seen::new());
+                assert!(strike.faults.iter().all(|fault| allowed.permits(fault)), "{strike:?}");
+                assert!(lasting.contains(&strike.lasting) || !ambush.is_timed, "{strike:?}");
+                assert!(at + strike.lasting <= Time::ZERO + end, "{strike:?} at {at}");
+                strikes += 1;
+            }
+            assert!(strikes >= 10, "{strikes} faults at {moment:?}");
+        }
+    }
+
+    #[test]
+    fn no_seed_of_a_single_node_is_spent_on_links() {
+        let nemesis = for_programs(&nodes()[..1], &[]);
+        assert!((0..100).all(|seed| nemesis.draw(&Random::new(seed), &nodes()[..1]).origins.len() >= 2));
+    }
 }

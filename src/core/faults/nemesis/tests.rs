@@ -279,7 +279,7 @@ fn halves_cannot_be_aimed() {
 #[test]
 fn programs_get_few_faults_and_often_a_distant_node() {
     let (all, whole) = (nodes(2), Duration::from_secs(10));
-    let nemesis = for_programs(&all[..1], &all[1..]).until(whole);
+    let nemesis = for_programs(&all[..1], &all[1..]).without(missing_names().and(stalls())).until(whole);
     let has_distant_node = |seed: &u64| {
         let drawn = nemesis.draw(&Random::new(*seed), &all);
         assert!((2..=7).contains(&drawn.origins.len()), "seed {seed}: {}", drawn.plan);
