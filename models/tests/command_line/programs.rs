@@ -11,6 +11,7 @@ mod images;
 mod operations;
 mod output;
 mod recovery;
+mod repeats;
 mod services;
 mod trust;
 mod verdicts;

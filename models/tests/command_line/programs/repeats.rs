@@ -1,0 +1,38 @@
+//! The runs that a sweep of programs saves.
+
+use super::{Place, expect};
+use std::fs;
+use std::process::Command;
+
+/// Sweeps a node that prints a word, and returns the exit status and the number of its starts.
+fn starts(place: &Place, word: &str, flags: &str) -> (Option<i32>, usize) {
+    let node = format!("[nodes.app]\ncommand = ['sh', '-c', 'echo {word}']\nnever_prints = 'BUG'\n");
+    place.write("s.toml", &format!("duration = '8s'\n{node}[nemesis]\nkinds = ['pauses']\n"));
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+    command.current_dir(&place.0).env("NETSPLIT_CALLS", "calls");
+    let output = command.args(["sweep", "s.toml", "--jobs", "1"]).args(flags.split(' ')).output();
+    (output.expect("it runs").status.code(), fs::read_dir(place.0.join("calls")).expect("logs").count())
+}
+
+#[test]
+fn a_failure_is_found_confirmed_and_exported_with_one_start_each() {
+    let Some(place) = Place::new("starts-of-failure") else { return };
+    assert_eq!(starts(&place, "BUG", "--fail-fast --out out"), (Some(1), 3));
+}
+
+#[test]
+fn each_seed_runs_once_beside_the_profile() {
+    let Some(place) = Place::new("starts-of-seeds") else { return };
+    assert_eq!(starts(&place, "fine", "--seeds 0..3").1, 4);
+}
+
+#[test]
+fn shrinking_moves_no_fault_into_the_start_up() {
+    let Some(place) = Place::new("shrinks-after-start-up") else { return };
+    let script = "[ -e lock ] && echo BUG; : > lock; sleep 1.5; echo up; exec sleep 99";
+    let node = format!("command = ['sh', '-c', '{script}']\nready.prints = 'up'\nnever_prints = 'BUG'");
+    let fault = "at = '5s'\nfor = '1s'\nkill = 'app'";
+    place.write("s.toml", &format!("duration = '9s'\n[nodes.app]\n{node}\n[[faults]]\n{fault}"));
+    expect(place.netsplit("run s.toml"), 1, "kill app at 2s until 3s");
+}
