@@ -36,7 +36,7 @@ pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
 /// The signals that commonly end a program.
 const SIGNALS: [i32; 8] = [4, 6, 7, 8, 9, 11, 13, 15];
 /// Without a stack trace, the first of the last lines that has one of these words is quoted.
-const FATAL: [&str; 4] = ["fatal", "panic", "assertion", "crashed by"];
+const FATAL: [&str; 5] = ["fatal", "panic", "assertion", "crashed by", "data race"];
 
 /// An exception before so many last lines is one that the program has survived.
 const RECENT: usize = 40;
