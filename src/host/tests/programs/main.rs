@@ -35,6 +35,7 @@ mod files;
 mod further;
 mod limits;
 mod machine;
+mod names;
 mod repeats;
 mod reports;
 mod runs;
