@@ -12,6 +12,14 @@ use netsplit_linux::internal::DnsEntry;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+/// The fact that a fault has dropped a packet before it has left its host, so that no record shows it.
+#[derive(Clone, Debug, Hash)]
+pub(super) struct Unsent {
+    pub(super) to: NodeId,
+    pub(super) packet: Packet,
+    pub(super) label: Option<Label>,
+}
+
 impl Host {
     /// Leaves the other nodes out of `/etc/hosts` from the start, as Docker does. Otherwise they leave it at the first fault of DNS or
     /// new address, which a resolver that caches the file notices late: that of Go after five seconds.
@@ -75,6 +83,9 @@ impl Host {
             None => return true,
         };
         ctx.report_fact(Hit(fault.clone()));
+        if from == ctx.id() {
+            ctx.report_fact(Unsent { to, packet: packet.clone(), label: label.cloned() });
+        }
         if packet.segment().is_none_or(|segment| segment.purpose() != Purpose::Received) {
             let content = label.map_or_else(|| format!("{packet:?}"), |label| format!("{label:?}"));
             let text = format!("loses a packet {reason}, {} > {}: {content}", ctx.name(from), ctx.name(to));

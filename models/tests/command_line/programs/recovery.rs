@@ -1,5 +1,7 @@
 //! The start-up of programs, the faults that only they have, the default nemesis, and the check `recovers`.
 
+mod names;
+
 use super::{Place, expect};
 use serde_json::json;
 

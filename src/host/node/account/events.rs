@@ -2,6 +2,7 @@
 
 use super::exchanges::Exchanges;
 use crate::colors::without_colors;
+use crate::node::ip_faults::Unsent;
 use crate::notes::{Note, Printed};
 use crate::operations::FailedRequest;
 use crate::packet::{Packet, Purpose, Segment};
@@ -64,7 +65,22 @@ impl Message {
     /// Returns `None` for a plain ACK.
     fn new(at: Time, from: NodeId, to: NodeId, message: &dyn AnyValue) -> Option<Message> {
         let segment = message.downcast_ref().and_then(Packet::segment);
-        let (purpose, label) = (segment.map(Segment::purpose), message.label::<Label>());
+        Message::of_parts(at, [from, to], message, segment, message.label())
+    }
+
+    fn unsent(at: Time, from: NodeId, Unsent { to, packet, label }: &Unsent) -> Option<Message> {
+        let shown = label.as_ref().map_or(packet as &dyn AnyValue, |label| label);
+        Message::of_parts(at, [from, *to], shown, packet.segment(), label.as_ref())
+    }
+
+    fn of_parts(
+        at: Time,
+        [from, to]: [NodeId; 2],
+        message: &dyn AnyValue,
+        segment: Option<&Segment>,
+        label: Option<&Label>,
+    ) -> Option<Message> {
+        let purpose = segment.map(Segment::purpose);
         let is_new = label.is_none_or(|label| !label.is_retransmitted);
 
         (purpose != Some(Purpose::Received)).then(|| Message {
@@ -89,7 +105,7 @@ pub(super) fn closes(purpose: Option<Purpose>) -> bool {
 impl Observer for Events {
     fn observe(&mut self, Record { time: at, what }: Record<'_>) {
         match what {
-What::Fault { fault: Fault::Threads { .. }, .. } => {}
+            What::Fault { fault: Fault::Threads { .. }, .. } => {}
             What::Fault { fault, .. } => self.faults.push((at, fault.clone())),
             What::Invoked { client, value, .. } if !is_minor(value) => {
                 let text = format!("begins {}", text_up_to(value, LONGEST));
@@ -122,7 +138,10 @@ What::Fault { fault: Fault::Threads { .. }, .. } => {}
         if let Some(event) = fact.downcast_ref() {
             self.exchanges.follow(at, node, event);
         }
-self.threads.extend(fact.downcast_ref::<ThreadEvent>().map(|event| (at, node, event.clone())));
+        self.threads.extend(fact.downcast_ref::<ThreadEvent>().map(|event| (at, node, event.clone())));
+        if let Some(unsent) = fact.downcast_ref() {
+            self.sent.extend(Message::unsent(at, node, unsent));
+        }
         if let Some(FailedRequest { reason }) = fact.downcast_ref() {
             self.failures.push(line(super::shortened(reason, LONGEST)));
         }
