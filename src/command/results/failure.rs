@@ -105,6 +105,14 @@ pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Searc
         is_cancelled: &interrupt::is_cancelled,
     };
     report(progress::show(ProgressLog::of_command(), status, || found.shrink(runner, &shrinking)));
+
+    // A cancellation also changes what programs do.
+    if found.finding.memo.is_spoiled() && found.finding.nondeterminism.is_none() && !interrupt::is_cancelled()
+    {
+        warn(
+            "a program differs between runs with the same inputs, so a replay may not fail; see `netsplit guide limits`",
+        );
+    }
 }
 
 /// Adds the file of a failure to `directory`, or else saves it in the default directory. Returns its path, or `None` if it has no

@@ -36,3 +36,19 @@ fn shrinking_moves_no_fault_into_the_start_up() {
     place.write("s.toml", &format!("duration = '9s'\n[nodes.app]\n{node}\n[[faults]]\n{fault}"));
     expect(place.netsplit("run s.toml"), 1, "kill app at 2s until 3s");
 }
+
+#[test]
+fn a_program_that_does_not_repeat_is_shrunk_with_a_warning() {
+    let Some(place) = Place::new("shrinks-unrepeatable") else { return };
+    let warns = |bytes: &str| {
+        let script = format!("import os; print('BUG', list({bytes}))");
+        let node = format!("command = ['python3', '-Sc', {script:?}]\nnever_prints = 'BUG'");
+        place.write("s.toml", &format!("duration = '1s'\n[nodes.app]\n{node}"));
+        let result = place.netsplit("run s.toml");
+        expect(result.clone(), 1, "shrunk to no faults");
+        result.1.contains("a program differs between runs")
+    };
+
+    assert!(warns("os.pread(os.open('/dev/urandom', 0), 8, 0)"), "`pread` is not simulated");
+    assert!(!warns("os.urandom(8)"));
+}
