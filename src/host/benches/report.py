@@ -2,8 +2,8 @@
 """Measures the CPU time from the command to the shrunk report of a failure, for two builds of netsplit.
 
 The scenarios in failures/ list their faults and their `call_time`, so both builds find and shrink the same failure.
-Fails if the new build takes more than half of the time in the geometric mean, or leaves more faults. Needs Python
-3.11, and root or kernel.perf_event_paranoid <= 2.
+Fails if the new build takes more than half of the time in the geometric mean of all, or leaves more faults. Needs
+Python 3.11, and root or kernel.perf_event_paranoid <= 2.
 """
 
 import argparse
@@ -67,7 +67,7 @@ def main() -> None:
 
     mean = statistics.geometric_mean(ratios)
     print(f"{'geometric mean':32}{mean:8.2f}")
-    if mean > MAX_RATIO:
+    if mean > MAX_RATIO and not arguments.names:
         sys.exit(f"expected a geometric mean of at most {MAX_RATIO}")
 
 
