@@ -169,8 +169,15 @@ impl Running {
             Event::Line(line) => internal::Event::Line(line),
             Event::Kill => internal::Event::Kill,
         };
-        let turn =
-            self.0.turn(internal::Input { dns: Vec::new(), thread_faults: None, now, wall_offset, event, disk, lists_calls })?;
+        let turn = self.0.turn(internal::Input {
+            dns: Vec::new(),
+            thread_faults: None,
+            now,
+            wall_offset,
+            event,
+            disk,
+            lists_calls,
+        })?;
         let internal::Turn {
             lines,
             unfinished,

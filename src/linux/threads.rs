@@ -64,6 +64,8 @@ pub enum ThreadEvent {
         stalled: i32,
         /// The other thread.
         position: Position,
+        /// The number of the syscall.
+        number: i64,
         /// The syscall, with its arguments.
         call: String,
         /// Whether it only sleeps or synchronizes.

@@ -13,6 +13,7 @@ mod output;
 mod recovery;
 mod repeats;
 mod services;
+mod threads;
 mod trust;
 mod verdicts;
 mod volumes;

@@ -352,9 +352,9 @@ impl Experiment<'_> {
         let (lookups, is_deserted, undecided) = (judge.lookups(), judge.is_deserted(), judge.inconclusive());
         let stuck = [(CLIENTS_FINISH, judge.stuck.take()), (NO_SPIN, judge.spinner.take())];
         let mut checks = judge.conclude(world, now, is_cut, &|held| self.never(sim, healed, held));
-for (name, how) in stuck {
- checks.extend(how.map(|how| Checked::violated(name, When::EventuallyAfterHeal.word(), how, now)));
-}
+        for (name, how) in stuck {
+            checks.extend(how.map(|how| Checked::violated(name, When::EventuallyAfterHeal.word(), how, now)));
+        }
         if let Some(why) = (is_starting && is_late && world.is_whole()).then(|| sim.why_not_ready()).flatten()
         {
             let how = format!("not ready at {now}: {why}");
@@ -438,7 +438,7 @@ for (name, how) in stuck {
                 self.settle(sim, within, judge, &mut |sim, judge| is_over(sim, judge) || sim.now() > limit);
             }
         }
-threads::run(sim, judge, limit, is_over);
+        threads::run(sim, judge, limit, is_over);
     }
 
     /// Repairs everything, and runs on until all eventual properties are judged and the promises have seen enough.

@@ -46,10 +46,10 @@ mod sweep;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod tally;
+mod threads;
 #[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod timed;
-mod threads;
 mod triggers;
 #[doc(hidden)]
 pub mod twice;

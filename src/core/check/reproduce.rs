@@ -4,9 +4,9 @@ use super::experiment::{End, Experiment, Stop, Trial};
 use super::finding::Memo;
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
 use super::threads;
-use crate::faults::fault::FaultKind;
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
+use crate::faults::fault::FaultKind;
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
@@ -125,9 +125,9 @@ impl Experiment<'_> {
             false => shrink(&subject, case, options, progress, is_stopped),
         };
         let minimize = |case: &Case| match sim.world().has_programs() {
- true => threads::shrink(subject, case, shrinking, &shrink_rest),
- false => shrink_rest(subject, case),
-};
+            true => threads::shrink(subject, case, shrinking, &shrink_rest),
+            false => shrink_rest(subject, case),
+        };
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {
             true => self.shrink_with_triggers(case, violated, &minimize)?,
             false => minimize(case)?,
@@ -146,5 +146,5 @@ fn limit_after(violation: Time) -> Time {
 
 fn first_fault(case: &Case) -> Time {
     let timed = case.faults.iter().filter(|spell| spell.fault.kind() != Some(FaultKind::Threads));
- timed.map(|spell| spell.at).min().unwrap_or(Time::MAX)
+    timed.map(|spell| spell.at).min().unwrap_or(Time::MAX)
 }

@@ -69,7 +69,8 @@ fn joined(rest: &Case, threads: &[Spell]) -> Case {
 
 /// Returns the faults with the stalls that have happened, in their order, in place of random ones.
 fn listed(threads: &[Spell], heard: &Heard) -> Vec<Spell> {
-    let is_setting = |it: &&Spell| matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))));
+    let is_setting =
+        |it: &&Spell| matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))));
     let stalls = heard.threads.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
     threads.iter().filter(is_setting).cloned().chain(stalls.map(from_start)).collect()
 }
@@ -86,7 +87,10 @@ impl Search<'_> {
         }
         self.runs += 1;
         let (failure, _) = (self.subject.run)(&joined(&rest, &threads), false);
-        (self.shrinking.progress)(Progress { runs: self.runs, items: self.rest.items() + self.threads.len() });
+        (self.shrinking.progress)(Progress {
+            runs: self.runs,
+            items: self.rest.items() + self.threads.len(),
+        });
 
         let Some(failure) = failure.filter(|it| it.is_like(&self.failure)) else { return false };
         (self.rest, self.threads, self.failure) = (rest, threads, failure);
@@ -118,19 +122,24 @@ impl Search<'_> {
                     return false;
                 }
                 let start = end.saturating_sub(length);
-                in_vain += u32::from(!self.try_threads([&self.threads[..start], &self.threads[end..]].concat()));
+                in_vain +=
+                    u32::from(!self.try_threads([&self.threads[..start], &self.threads[end..]].concat()));
                 end = start;
             }
             length = if length > 1 || self.threads.len() < before { length.div_ceil(2) } else { 0 };
         }
 
-        while self.threads.split_last().map(|(_, rest)| rest.to_vec()).is_some_and(|it| self.try_threads(it)) {}
+        while self.threads.split_last().map(|(_, rest)| rest.to_vec()).is_some_and(|it| self.try_threads(it))
+        {
+        }
         true
     }
 
     /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
     fn remove_restart(&mut self) -> Option<bool> {
-        let restarted = |spell: &Spell| spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)));
+        let restarted = |spell: &Spell| {
+            spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
+        };
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
         let whole = joined(&self.rest, &self.threads);

@@ -155,7 +155,7 @@ impl<'j> Judge<'j> {
             is_due: false,
             is_deserted: false,
             stuck: None,
-spinner: None,
+            spinner: None,
             on_violation: None,
         }
     }

@@ -126,7 +126,10 @@ impl Observer for Impact {
             What::Fault { fault, lost_writes, lost_state } => {
                 let runs_handler = matches!(
                     fault,
-                    Fault::Terminate { .. } | Fault::Request { .. } | Fault::FireEarly { .. } | Fault::Threads { fault: ThreadFault::Cpus(_) | ThreadFault::Schedule(_), .. }
+                    Fault::Terminate { .. }
+                        | Fault::Request { .. }
+                        | Fault::FireEarly { .. }
+                        | Fault::Threads { fault: ThreadFault::Cpus(_) | ThreadFault::Schedule(_), .. }
                 );
                 self.fault(record.time, fault, lost_writes > 0 || lost_state || runs_handler);
                 self.watches_sends |= matches!(fault, Fault::Reset(_) | Fault::Throttle { .. });
@@ -162,7 +165,8 @@ impl Observer for Impact {
         if let Some(&stall @ ThreadFault::Stall(_)) = fact.downcast_ref() {
             for Applied { fault, touched, .. } in &mut self.applied {
                 let Fault::Threads { node: hit, fault } = *fault else { continue };
-                *touched |= hit == node && (fault == stall || matches!(fault, ThreadFault::RandomStalls { .. }));
+                *touched |=
+                    hit == node && (fault == stall || matches!(fault, ThreadFault::RandomStalls { .. }));
             }
         }
 

@@ -59,7 +59,7 @@ fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
         Fault::Restart(_) => ("restart", None),
         Fault::Pause(_) => ("pause", None),
         Fault::Resume(_) => ("resume", None),
-Fault::Threads { fault, .. } => ("threads", Some(fault.to_string())),
+        Fault::Threads { fault, .. } => ("threads", Some(fault.to_string())),
         Fault::Reset(_) => ("reset", None),
         Fault::JumpClock { by, .. } => ("jump", Some(by.to_string())),
         Fault::DriftClock { parts_per_million, .. } => ("drift", Some(parts_per_million.to_string())),

@@ -162,8 +162,8 @@ pub(crate) trait Environment {
     fn disk(&self) -> Disk {
         Disk::default()
     }
-    /// See [`Context::ip_faults`](super::process::Context::ip_faults).
-    fn ip_faults(&self) -> &[Fault] {
+    /// See [`Context::host_faults`](super::process::Context::host_faults).
+    fn host_faults(&self) -> &[Fault] {
         &[]
     }
     /// Returns a number below `bound`, which is at least 1.

@@ -33,7 +33,7 @@ impl Engine {
         let mut environment =
             NodeEnvironment::new(node, self.now, &self.world, &self.random, &self.disks, next_draw, observed);
         environment.compared = self.is_compared;
-        environment.ip_faults = Some(&self.ip_faults);
+        environment.host_faults = Some(&self.host_faults);
         {
             #[cfg(feature = "tracing")]
             let _capture = super::logs::Capture::begin(&mut self.observers, node, self.now);

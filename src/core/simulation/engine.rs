@@ -6,7 +6,7 @@ use super::caveats::Caveats;
 use super::cues::Cues;
 use super::disks::Disks;
 use super::failures::Failing;
-use super::ip_faults::IpFaults;
+use super::host_faults::HostFaults;
 use super::operations::Operations;
 use super::order::Order;
 use super::parts::{CheckedPart, Finder};
@@ -42,7 +42,7 @@ pub struct Engine {
     pub(super) world: World,
     pub(super) network: Network,
     pub(super) disks: Disks,
-    pub(super) ip_faults: IpFaults,
+    pub(super) host_faults: HostFaults,
     pub(super) caveats: Caveats,
     pub(super) scheduler: Scheduler<Pending>,
     pub(super) backlogs: Backlogs,
@@ -128,7 +128,7 @@ impl Engine {
             world: World::new(),
             network: Network::default(),
             disks: Disks::new(),
-            ip_faults: IpFaults::default(),
+            host_faults: HostFaults::default(),
             caveats: Caveats::default(),
             scheduler: Scheduler::new(),
             backlogs: Backlogs::new(),

@@ -1,7 +1,7 @@
 //! The environment that handlers see in simulation: clocks and random numbers.
 
 use super::disks::Disks;
-use super::ip_faults::IpFaults;
+use super::host_faults::HostFaults;
 use crate::base::clock::Offset;
 use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
@@ -27,7 +27,7 @@ pub(super) struct NodeEnvironment<'a> {
     pub(super) misled: Cell<bool>,
     random: &'a Random,
     disks: &'a Disks,
-    pub(super) ip_faults: Option<&'a IpFaults>,
+    pub(super) host_faults: Option<&'a HostFaults>,
     key: NodeKey,
     /// The number of random numbers that the node has drawn.
     pub(super) draws: u64,
@@ -67,7 +67,7 @@ impl<'a> NodeEnvironment<'a> {
             now,
             wall_offset,
             disks,
-            ip_faults: None,
+            host_faults: None,
             monotonic_clock,
             gain,
             misled,
@@ -90,7 +90,7 @@ impl<'a> NodeEnvironment<'a> {
             wall_offset: Offset::default(),
             monotonic_clock: now,
             disks,
-            ip_faults: None,
+            host_faults: None,
             gain: Offset::default(),
             misled,
             random,
@@ -143,8 +143,8 @@ impl Environment for NodeEnvironment<'_> {
         let [_, number] = self.random.at(Domain::Sync, self.key.place(), self.now.as_nanoseconds());
         self.disks.of(self.node, number)
     }
-    fn ip_faults(&self) -> &[Fault] {
-        self.ip_faults.map_or(&[], |faults| &faults.0)
+    fn host_faults(&self) -> &[Fault] {
+        self.host_faults.map_or(&[], |faults| &faults.0)
     }
     fn monotonic(&self) -> Option<Time> {
         self.misled.set(self.misled.get() || self.monotonic_clock != self.now);

@@ -259,8 +259,10 @@ impl Engine {
                 Event::Notice(node, Notice::Terminate)
             }
             Fault::Reset(_) | Fault::Terminate { .. } => return,
-            Fault::Dns { .. } | Fault::RepairDns { .. } => return self.apply_ip_fault(fault),
-            Fault::Readdress(_) | Fault::Silence(_) | Fault::Threads { .. } => return self.apply_ip_fault(fault),
+            Fault::Dns { .. } | Fault::RepairDns { .. } => return self.apply_host_fault(fault),
+            Fault::Readdress(_) | Fault::Silence(_) | Fault::Threads { .. } => {
+                return self.apply_host_fault(fault);
+            }
             Fault::Request { node, request } => return self.make_request(fault, node, &request),
             Fault::FireEarly { node, timer } => return self.fire_early(fault, node, &timer),
             Fault::JumpClock { node, by } => Event::Clock { node, clock: Some(clock(node).jumped(by)) },
@@ -351,7 +353,7 @@ impl Engine {
         for (node, fault) in self.disks.faults.clone() {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
         }
-        for repair in Vec::from_iter(self.ip_faults.0.iter().filter_map(Fault::repair)) {
+        for repair in Vec::from_iter(self.host_faults.0.iter().filter_map(Fault::repair)) {
             self.schedule(Duration::ZERO, repair);
         }
         for node in self.world.ids() {

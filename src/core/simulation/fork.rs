@@ -21,7 +21,7 @@ impl Engine {
             world: self.world.clone(),
             network: self.network.clone(),
             disks: self.disks.clone(),
-            ip_faults: self.ip_faults.clone(),
+            host_faults: self.host_faults.clone(),
             caveats: self.caveats.clone(),
             scheduler: self.scheduler.clone(),
             backlogs: self.backlogs.clone(),

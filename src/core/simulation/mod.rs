@@ -45,7 +45,7 @@ mod explicit;
 mod failures;
 mod faults;
 mod fork;
-mod ip_faults;
+mod host_faults;
 #[cfg(feature = "tracing")]
 mod logs;
 mod manual;

@@ -127,7 +127,7 @@ impl Host {
             supervisor: Supervisor::default(),
             stop_signal: Signal::TERM,
             seen: Seen::default(),
-threads: Default::default(),
+            threads: Default::default(),
             wire: Wire::default(),
             operations: Operations::default(),
             readiness: Readiness::default(),
@@ -178,7 +178,7 @@ threads: Default::default(),
             Note::Discarded(loss).record(ctx);
         }
         self.operations.restart();
-self.threads.start();
+        self.threads.start();
         self.readiness.start(ctx);
         self.streams.iter_mut().for_each(Streams::restart);
         self.supervisor.started(ctx.monotonic());
@@ -346,9 +346,9 @@ impl Process for Host {
             assertions: checks::assertions,
             not_checked: unchecked::at_end,
             is_finished_job: |world, node| world.get::<Host>(node).is_some_and(Host::is_finished_job),
-may_stall: threads::may_stall,
-stalled: threads::stalled,
-spinner: threads::spinner,
+            may_stall: threads::may_stall,
+            stalled: threads::stalled,
+            spinner: threads::spinner,
             observer: account::observer,
             account: account::account,
             is_cancelled,
@@ -381,7 +381,7 @@ impl Clone for Host {
             supervisor: self.supervisor.clone(),
             stop_signal: self.stop_signal,
             seen: self.seen.clone(),
-threads: self.threads.clone(),
+            threads: self.threads.clone(),
             wire: Wire::default(),
             operations: self.operations.clone(),
             readiness: self.readiness.clone(),

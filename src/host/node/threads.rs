@@ -33,14 +33,16 @@ impl Threads {
     /// Returns the faults for the next turn, if they have changed.
     pub(super) fn new_faults(&mut self, ctx: &Context<Host>) -> Option<ThreadFaults> {
         let mut faults = ThreadFaults::default();
-        for fault in ctx.ip_faults() {
+        for fault in ctx.host_faults() {
             let &Fault::Threads { node, fault } = fault else { continue };
             match fault {
                 _ if node != ctx.id() => {}
                 ThreadFault::RandomStalls { lasting, seed } if ctx.true_time() < Time::ZERO + lasting => {
                     faults.random_stalls = Some(seed ^ u64::from(self.starts).reverse_bits());
                 }
-                ThreadFault::Stall(stall) if stall.restarts == self.starts - 1 => faults.stalls.push(to_kernel(stall)),
+                ThreadFault::Stall(stall) if stall.restarts == self.starts - 1 => {
+                    faults.stalls.push(to_kernel(stall))
+                }
                 ThreadFault::Cpus(count) => faults.cpus = Some(count),
                 ThreadFault::Schedule(number) if self.starts == 1 => faults.schedule = Some(number),
                 _ => {}
@@ -51,7 +53,9 @@ impl Threads {
 
     pub(super) fn follow(&mut self, event: ThreadEvent, ctx: &mut Context<Host>) {
         match &event {
-            &ThreadEvent::Schedule(number) if self.starts > 1 => ctx.report_fact(ThreadFault::Schedule(number)),
+            &ThreadEvent::Schedule(number) if self.starts > 1 => {
+                ctx.report_fact(ThreadFault::Schedule(number))
+            }
             &ThreadEvent::Stalls { stall, .. } => {
                 let stall = from_kernel(stall, self.starts - 1);
                 self.stalled += stall.duration;

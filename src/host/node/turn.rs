@@ -51,7 +51,7 @@ impl Host {
             event,
             disk: disk_state(ctx.disk()),
             dns: self.dns_entries(ctx),
-thread_faults: self.threads.new_faults(ctx),
+            thread_faults: self.threads.new_faults(ctx),
             lists_calls: ctx.is_compared(),
         };
         let (machine, running) =
@@ -65,7 +65,7 @@ thread_faults: self.threads.new_faults(ctx),
             ctx.report_fact(Moment::Rename);
         }
         self.report_lookups(&turn.lookups, ctx);
-turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
+        turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
         let Turn {
             lines,
             unfinished,

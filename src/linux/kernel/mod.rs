@@ -237,8 +237,8 @@ impl Kernel {
 
     /// Returns the number of CPUs that programs see.
     pub(crate) fn cpus(&self) -> u32 {
- self.thread_faults.cpus.unwrap_or(1)
-}
+        self.thread_faults.cpus.unwrap_or(1)
+    }
 
     pub(crate) fn advance_to(&mut self, now: u64) {
         self.now = self.now.max(now);
@@ -283,8 +283,8 @@ impl Kernel {
         self.set_wall_offset(input.wall_offset);
         self.disk_state = input.disk;
         if let Some(faults) = input.thread_faults {
- self.thread_faults = faults;
-}
+            self.thread_faults = faults;
+        }
         if !input.dns.is_empty() {
             self.set_dns(input.dns);
         }

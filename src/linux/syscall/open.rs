@@ -72,8 +72,8 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
             procfs::open(call, name, &real.file, flags)
         }
         (libc::S_IFREG, _) if call.kernel.cpus() > 1 && !writes && procfs::is_list_of_cpus(&path) => {
- procfs::open_text(call, &format!("0-{}\n", call.kernel.cpus() - 1), flags)
-}
+            procfs::open_text(call, &format!("0-{}\n", call.kernel.cpus() - 1), flags)
+        }
         (libc::S_IFIFO, _) => {
             ensure(flags & libc::O_DIRECTORY == 0, ENOTDIR)?;
             let ino = call.kernel.disk.ino(&real.stat);

@@ -128,16 +128,16 @@ fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
         }
         "stat" => {
             let times = format!("100 0 100 {} 0 0 0 0 0 0", 1_000 + kernel.now / TICK);
-let each: String = (0..kernel.cpus()).map(|cpu| format!("cpu{cpu} {times}\n")).collect();
+            let each: String = (0..kernel.cpus()).map(|cpu| format!("cpu{cpu} {times}\n")).collect();
             format!(
                 "cpu  {times}\n{each}intr 0\nctxt 0\nbtime {}\nprocesses 1\n",
                 kernel.wall_offset / SECOND
             )
         }
         "cpuinfo" => {
- let of_cpu = |cpu| crate::arch::CPUINFO.replacen(": 0", &format!(": {cpu}"), 1);
- (0..kernel.cpus()).map(of_cpu).collect()
-}
+            let of_cpu = |cpu| crate::arch::CPUINFO.replacen(": 0", &format!(": {cpu}"), 1);
+            (0..kernel.cpus()).map(of_cpu).collect()
+        }
         "uptime" => format!("{0}.{1:02} {0}.{1:02}\n", kernel.now / SECOND, kernel.now % SECOND / TICK),
         "version" => format!("Linux version {RELEASE} {VERSION}\n"),
         "sys/kernel/osrelease" => format!("{RELEASE}\n"),

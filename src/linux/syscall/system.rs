@@ -106,14 +106,14 @@ pub(super) fn sched_getaffinity(call: &mut Call<'_>, tid: Tid, size: u32, to: Pt
 }
 
 fn all_cpus(call: &Call<'_>) -> u64 {
- u64::MAX >> (u64::BITS - call.kernel.cpus())
+    u64::MAX >> (u64::BITS - call.kernel.cpus())
 }
 
 pub(super) fn sched_setaffinity(call: &mut Call<'_>, tid: Tid, size: u32, set: u64) -> Result<()> {
     thread(call, tid)?;
     let mut bytes = [0; size_of::<u64>()];
- call.real.read(set, &mut bytes[..size_of::<u64>().min(size as usize)])?;
- ensure(u64::from_le_bytes(bytes) & all_cpus(call) != 0, EINVAL)
+    call.real.read(set, &mut bytes[..size_of::<u64>().min(size as usize)])?;
+    ensure(u64::from_le_bytes(bytes) & all_cpus(call) != 0, EINVAL)
 }
 
 pub(super) fn sched_getscheduler(call: &mut Call<'_>, tid: Tid) -> Result<i32> {

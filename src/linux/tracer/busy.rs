@@ -56,7 +56,9 @@ impl Tracer {
         if self.report_spin(kernel, tid, real) {
             self.busy.wake_spinners(kernel);
         }
-        self.stalls.has_given_up |= self.busy.spins >= MAX_SPINS;
+        if self.busy.spins >= MAX_SPINS {
+            self.stalls.random.give_up(kernel);
+        }
         self.stops.insert(tid, Stop::Spinning);
         kernel.block(tid, Wait::Spin, None);
         Next::Leave
@@ -82,7 +84,7 @@ impl Tracer {
         }
         // It probably waits for a stalled thread, in a loop that counts.
         if kernel.now < self.stalls.until {
-            self.stalls.has_given_up = true;
+            self.stalls.random.give_up(kernel);
             kernel.turn.guesses += 1;
             kernel.block(tid, Wait::Delay, Some(self.stalls.until + 1));
             return Next::Leave;

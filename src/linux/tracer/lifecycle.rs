@@ -217,7 +217,7 @@ impl Tracer {
             call.1.held.into_iter().for_each(|file| kernel.release(file));
         }
         self.spins.remove(&tid);
-self.busy.end(kernel, tid);
+        self.busy.end(kernel, tid);
         self.tracees.remove(tid);
         kernel.remove_thread(tid);
     }

@@ -193,9 +193,9 @@ impl Tracer {
             slice: ahead::Slice::Due,
             runs_ahead: container.call_time > 0 && container.volumes.mounts.is_empty(),
             idleness: 0,
-busy: Default::default(),
-stalls: Default::default(),
-schedule: Schedule::Unknown,
+            busy: Default::default(),
+            stalls: Default::default(),
+            schedule: Schedule::Unknown,
             has_new_signals: false,
             log,
             lists_calls: false,
@@ -227,7 +227,7 @@ schedule: Schedule::Unknown,
         while self.held_until().is_none() {
             kernel.expire();
             self.route_signals(kernel);
-self.follow_schedule(kernel);
+            self.follow_schedule(kernel);
             if kernel.now > self.horizon && !self.begin_slice(kernel, now) || is_cancelled() {
                 return;
             }
@@ -238,8 +238,8 @@ self.follow_schedule(kernel);
                 let tid = kernel.ready.remove(next);
                 self.run(kernel, tid);
                 if !matches!(self.stops.get(&tid), Some(run::Stop::Spinning)) {
- self.busy.wake_spinners(kernel);
-}
+                    self.busy.wake_spinners(kernel);
+                }
                 continue;
             }
             match kernel.deadline().filter(|deadline| *deadline <= self.horizon) {

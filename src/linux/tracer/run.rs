@@ -89,16 +89,16 @@ impl Tracer {
         match self.stops.insert(tid, Stop::Plain).unwrap_or(Stop::Plain) {
             Stop::Plain => self.resume(kernel, tid, real, 0),
             Stop::Spinning => {
- let spin = Stepper::new(real, &mut self.tracees, &self.watch).look_for_spin();
- match spin {
- Ok(()) => {
- self.busy.end(kernel, tid);
- Next::Continue
- }
- Err(Halt::Stopped(status)) => self.stopped(kernel, tid, real, status),
- Err(_) => self.park(kernel, tid, real),
- }
-}
+                let spin = Stepper::new(real, &mut self.tracees, &self.watch).look_for_spin();
+                match spin {
+                    Ok(()) => {
+                        self.busy.end(kernel, tid);
+                        Next::Continue
+                    }
+                    Err(Halt::Stopped(status)) => self.stopped(kernel, tid, real, status),
+                    Err(_) => self.park(kernel, tid, real),
+                }
+            }
             Stop::Fresh => {
                 let next = self.resume(kernel, tid, real, 0);
                 self.set_up_cpu(kernel, tid, real);
@@ -148,7 +148,8 @@ impl Tracer {
                     self.stalls.begin(kernel, stall, real);
                     return Next::Leave;
                 }
-                Err(Halt::Stopped(Status::Event(libc::PTRACE_EVENT_SECCOMP))) if rounds > 0 && self.page.is_used_up() => {}
+                Err(Halt::Stopped(Status::Event(libc::PTRACE_EVENT_SECCOMP)))
+                    if rounds > 0 && self.page.is_used_up() => {}
                 Err(Halt::Stopped(status)) => return self.stopped(kernel, tid, real, status),
                 Err(_) => return self.park(kernel, tid, real),
             }
@@ -156,7 +157,13 @@ impl Tracer {
     }
 
     /// Runs a thread to its stall, or else until it stops or spins.
-    fn run_to_stall(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread, signal: i32) -> Result<Stall, Halt> {
+    fn run_to_stall(
+        &mut self,
+        kernel: &mut Kernel,
+        tid: Tid,
+        real: RealThread,
+        signal: i32,
+    ) -> Result<Stall, Halt> {
         let mut stepper = Stepper::new(real, &mut self.tracees, &self.watch);
         self.stalls.walk(kernel, tid, &mut stepper)?.ok_or_else(|| stepper.run(signal))
     }
@@ -170,7 +177,7 @@ impl Tracer {
                 self.busy.end(kernel, tid);
                 self.spins.entry(tid).and_modify(|spins| *spins = 0);
                 let site = Site { registers: real.registers(), is_at_exit: false };
-self.stalls.count(tid, &site.registers, Chance::Entry);
+                self.stalls.count(tid, &site.registers, Chance::Entry);
                 if kernel.snapshots.are_taken {
                     self.snapshot_at_call(kernel, tid, real, &site.registers);
                 }
@@ -202,9 +209,9 @@ self.stalls.count(tid, &site.registers, Chance::Entry);
         let (pid, (site, progress)) = (kernel.thread(tid).pid, &mut *stop);
         let mut call = Call { kernel, tracees: &mut self.tracees, pid, tid, real, site, progress };
         if self.stalls.at_entry(&mut call) {
- self.stops.insert(tid, Stop::Call(stop));
- return Next::Leave;
-}
+            self.stops.insert(tid, Stop::Call(stop));
+            return Next::Leave;
+        }
 
         if !call.progress.is_retry && (self.log.is_some() || self.lists_calls) {
             let text = format!("thread {tid}: {}", syscall::describe(&call));
@@ -226,9 +233,9 @@ self.stalls.count(tid, &site.registers, Chance::Entry);
         self.charge(kernel, progress, &reply);
         let (result, next) = match reply {
             Ok(Reply::Native) if !site.is_at_exit => {
- self.offer_stall(tid, site, progress);
- return self.resume(kernel, tid, real, 0);
-}
+                self.offer_stall(tid, site, progress);
+                return self.resume(kernel, tid, real, 0);
+            }
             Ok(Reply::Native) => {
                 let (number, arguments) = (site.registers.number(), site.registers.arguments());
                 (self.tracees.syscall(real, site, number, arguments), Next::Continue)
@@ -240,7 +247,7 @@ self.stalls.count(tid, &site.registers, Chance::Entry);
             Err(error) => (Err(error), Next::Continue),
         };
         self.finish(real, site, progress, result);
-self.offer_stall(tid, site, progress);
+        self.offer_stall(tid, site, progress);
         if progress.has_signalled {
             self.reap_killed(kernel);
         }
@@ -250,7 +257,8 @@ self.offer_stall(tid, site, progress);
     /// Lets a thread stall after its syscall, unless a signal comes first.
     fn offer_stall(&mut self, tid: Tid, site: &Site, progress: &Progress) {
         if !progress.is_interrupted && !progress.has_signalled {
-            self.stalls.offer(tid, Chance::Return { is_inside: !site.is_at_exit, has_waited: progress.is_retry });
+            self.stalls
+                .offer(tid, Chance::Return { is_inside: !site.is_at_exit, has_waited: progress.is_retry });
         }
     }
 
@@ -262,12 +270,9 @@ self.offer_stall(tid, site, progress);
             Ok(Reply::Native | Reply::Value(1..)) => 0,
             _ => self.idleness.saturating_add(1),
         };
+        let doublings = (self.idleness / 1_024).max(self.stalls.slowdown(kernel.now));
         let call_time = if !is_native || progress.changes_disk { self.call_time } else { 0 };
-        kernel.spend(
-            (CALL << (self.idleness / 1_024).min(10))
-                + call_time
-                + DISK_CALL * u64::from(progress.changes_disk),
-        );
+        kernel.spend((CALL << doublings.min(10)) + call_time + DISK_CALL * u64::from(progress.changes_disk));
     }
 
     /// Makes a syscall return `result`.

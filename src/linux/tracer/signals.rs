@@ -105,8 +105,8 @@ impl Tracer {
             let is_interruptible =
                 !matches!(thread.wait, None | Some(Wait::Delay | Wait::Vfork | Wait::Stopped));
             if thread.wait == Some(Wait::Spin) {
- kernel.wake(tid);
-} else if let Some(call) = call.take().filter(|_| is_interruptible) {
+                kernel.wake(tid);
+            } else if let Some(call) = call.take().filter(|_| is_interruptible) {
                 call.1.is_interrupted = true;
                 kernel.unblock(tid);
                 // It takes the signal at once, or the next thread to run would.

@@ -60,7 +60,7 @@ impl Watch {
     }
 
     pub(super) fn begin(&self, RealThread(id): RealThread, expects_spin: bool) {
- self.expects_spin.store(expects_spin, Relaxed);
+        self.expects_spin.store(expects_spin, Relaxed);
         self.count.fetch_add(1, Relaxed);
         self.running.store(id, Relaxed);
     }
@@ -174,9 +174,9 @@ fn keep() {
                 RealThread(thread).signal(libc::SIGSTOP);
             } else {
                 seen.insert(thread, (count, start, spent));
-if !sleeps && spent > last && watch.suspects_spin(spent.saturating_sub(start)) {
- RealThread(thread).signal(libc::SIGSTOP);
-}
+                if !sleeps && spent > last && watch.suspects_spin(spent.saturating_sub(start)) {
+                    RealThread(thread).signal(libc::SIGSTOP);
+                }
             }
         }
     }

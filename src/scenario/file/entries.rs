@@ -333,7 +333,7 @@ impl FaultEntry {
             nodes(&self.silence, Fault::Silence),
             nodes(&self.readdress, Fault::Readdress),
             self.dns.as_ref().map(Action::Dns),
-self.threads.as_ref().map(Action::Threads),
+            self.threads.as_ref().map(Action::Threads),
             self.terminate.as_ref().map(Action::Terminate),
             self.throttle.as_ref().map(Action::Throttle),
             self.isolate.as_ref().map(Action::Isolate),
@@ -362,7 +362,7 @@ self.threads.as_ref().map(Action::Threads),
             Action::Slow(_) => Some(FaultKind::SlowLinks),
             Action::Disk(_) => Some(FaultKind::Disk),
             Action::Dns(_) => Some(FaultKind::Dns),
-Action::Threads(_) => Some(FaultKind::Threads),
+            Action::Threads(_) => Some(FaultKind::Threads),
             Action::Terminate(_) => Some(FaultKind::Terminate),
             Action::Throttle(_) => Some(FaultKind::Throttle),
             Action::Unreliable(_, LinkFault::Loss(_)) => Some(FaultKind::Loss),
@@ -383,7 +383,7 @@ Action::Threads(_) => Some(FaultKind::Threads),
             Action::Clock(ClockEntry { node, .. })
             | Action::Disk(DiskEntry { node, .. })
             | Action::Threads(ThreadsEntry { node, .. })
-| Action::Dns(DnsEntry { node, .. }) => Some(node),
+            | Action::Dns(DnsEntry { node, .. }) => Some(node),
             Action::Slow(SlowEntry { node, .. })
             | Action::Throttle(ThrottleEntry { node, .. })
             | Action::Unreliable(UnreliableEntry { node, .. }, _) => node.as_ref(),
@@ -535,7 +535,7 @@ impl<'de> Deserialize<'de> for DrawnKind {
             nemesis::duplicates,
             nemesis::wipes,
             nemesis::silences,
-nemesis::stalls,
+            nemesis::stalls,
         ];
         let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new()), &kinds_of_names()].concat();
         if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {

@@ -82,7 +82,8 @@ impl FaultLine {
 
         // Reports print `, at 1s` for a fault that is repaired at once.
         let has_repair =
-            !["reset", "silence", "readdress", "threads", "restart", "resume", "set", "heal", "repair"].contains(&kind);
+            !["reset", "silence", "readdress", "threads", "restart", "resume", "set", "heal", "repair"]
+                .contains(&kind);
         let is_instant = kind == "wipe" || has_repair && matches!(time, [",", "at", _]);
         let duration = duration.or(is_instant.then_some(Duration::ZERO));
         Ok(FaultLine { what: what.join(" "), action, start, duration })
@@ -198,7 +199,9 @@ fn action(words: &[&str]) -> Option<Table> {
             Some(drift) => of_nodes(names, "drift", Value::Integer(drift.parse().ok()?)),
             None => of_nodes(names, "jump", (*change).into()),
         },
-("threads", ["of", name, fault @ ..]) => of_nodes(std::slice::from_ref(name), "fault", fault.join(" ").into()),
+        ("threads", ["of", name, fault @ ..]) => {
+            of_nodes(std::slice::from_ref(name), "fault", fault.join(" ").into())
+        }
         ("dns", [names @ .., key @ ("missing" | "unanswered")]) => of_nodes(names, key, true.into()),
         ("disk" | "dns", [names @ .., "slow", by]) => of_nodes(names, "slow", added(by)),
         ("disk", [names @ .., "write", "errors"]) => of_nodes(names, "write_errors", true.into()),

@@ -98,9 +98,9 @@ impl Scenario {
         {
             return Err(self.error(entry.span(), format!("a {kind} takes no time, so it has no `for`")));
         }
-if until.is_some() && kind == Some(FaultKind::Threads) {
- return Err(self.error(entry.span(), "a fault of threads has no repair, so it has no `for`"));
-}
+        if until.is_some() && kind == Some(FaultKind::Threads) {
+            return Err(self.error(entry.span(), "a fault of threads has no repair, so it has no `for`"));
+        }
         if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
             return Err(self.error(entry.span(), "`grace` needs `terminate`"));
         }
@@ -111,7 +111,12 @@ if until.is_some() && kind == Some(FaultKind::Threads) {
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
         let make = match fault.actions()[0] {
             _ if !fault.repair => make,
-            Action::Nodes(..) | Action::Terminate(_) | Action::Clock(_) | Action::Edit(..) | Action::Heal | Action::Threads(_) => {
+            Action::Nodes(..)
+            | Action::Terminate(_)
+            | Action::Clock(_)
+            | Action::Edit(..)
+            | Action::Heal
+            | Action::Threads(_) => {
                 return Err(self.error(entry.span(), "`repair` needs a fault of links, disks or DNS"));
             }
             _ => repairs(make),
@@ -243,7 +248,7 @@ if until.is_some() && kind == Some(FaultKind::Threads) {
                     faults.iter().map(|&fault| Fault::Disk { node, fault }).collect()
                 })
             }
-Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&threads.fault)?),
+            Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&threads.fault)?),
             Action::Dns(dns) => each(find(&dns.node)?, self.dns_faults(dns)?),
             Action::Heal => Arc::new(|_: &World| vec![Fault::Heal]),
         };
@@ -281,7 +286,8 @@ Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&thread
                 | FaultKind::Throttle
                 | FaultKind::Silence
                 | FaultKind::Readdress
-                | FaultKind::Dns | FaultKind::Threads),
+                | FaultKind::Dns
+                | FaultKind::Threads),
             ) = entry.get_ref().kind()
             {
                 return Err(self.error(
@@ -311,7 +317,10 @@ Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&thread
     }
 
     /// Returns what makes the fault of a node's threads.
-    fn thread_fault(&self, text: &Spanned<String>) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
+    fn thread_fault(
+        &self,
+        text: &Spanned<String>,
+    ) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
         let fault = text.get_ref().parse().map_err(|problem: String| self.error(text.span(), problem))?;
         Ok(move |node| vec![Fault::Threads { node, fault }])
     }

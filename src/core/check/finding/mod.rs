@@ -88,7 +88,7 @@ impl Finding {
             trace: None,
             memo: Memo::default(),
             digest: None,
-has_nemesis: experiment.faults.nemesis.is_some(),
+            has_nemesis: experiment.faults.nemesis.is_some(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),

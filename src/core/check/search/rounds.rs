@@ -79,12 +79,12 @@ impl<'e> Rounds<'e> {
         let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
         let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
             .and_then(|(nemesis, sim)| experiment.habits_of(&sim, seeds.start, nemesis.end() / 2, goes_on));
-let stalls = Stalls::new(experiment, seeds.start);
+        let stalls = Stalls::new(experiment, seeds.start);
         let (events, in_sample) = match &habits {
             // Programs have no strategy whose effort is counted in events, so no seed runs twice for that.
             Some(habits) if habits.has_programs => (FIRST_EVENTS / FIRST_SEEDS, None),
             Some(_) => experiment.events_of(&seeds, goes_on),
-None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
+            None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             None => (0, None),
         };
         // Sweeps of other seeds take other walks.
@@ -103,7 +103,7 @@ None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             },
             events,
             walks,
-stalls,
+            stalls,
             spread: habits.and_then(|habits| Spread::new(experiment, habits)),
             spares_start_up,
             #[cfg(feature = "explorer")]
@@ -164,7 +164,8 @@ stalls,
             return Some(found(Way::Walk)(run));
         }
         // `Way` is released, and stalls are a perturbation, too.
-        if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say)) {
+        if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say))
+        {
             return Some(found(Way::Spread)(run));
         }
         if let Some(spread) = &self.spread

@@ -1,5 +1,6 @@
 //! Runs of real programs with stalled threads, for sweeps without a nemesis. The seeds themselves stay undisturbed, with their figures.
 
+use super::remark::Remark;
 use super::runs::{GoesOn, Sampler, Seen, Watchdog};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -10,7 +11,6 @@ use crate::check::shrink::Case;
 use crate::faults::nemesis::{self, Drawn};
 use crate::simulation::programs::Programs;
 use std::ops::Range;
-use super::remark::Remark;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 /// Each seed gets a run with stalls until these runs have had so many events. Then one in so many seeds does.
@@ -33,15 +33,26 @@ impl<'e> Stalls<'e> {
         let sim = caught(|| (experiment.scenario)(seed)).ok()?;
         let (world, programs) = (sim.world(), Programs::of(sim.world())?);
         let may_stall = world.ids().any(|node| (programs.may_stall)(world, node));
-        may_stall.then(|| Stalls { experiment, has_effect: AtomicBool::new(false), events: AtomicU64::new(0) })
+        may_stall.then(|| Stalls {
+            experiment,
+            has_effect: AtomicBool::new(false),
+            events: AtomicU64::new(0),
+        })
     }
 
     /// Searches for the seeds of a round.
-    pub(super) fn search(&self, seeds: Range<u64>, threads: usize, goes_on: GoesOn<'_>, say: &dyn Fn(Remark)) -> Option<Seen> {
+    pub(super) fn search(
+        &self,
+        seeds: Range<u64>,
+        threads: usize,
+        goes_on: GoesOn<'_>,
+        say: &dyn Fn(Remark),
+    ) -> Option<Seen> {
         let split = seeds.start + (seeds.end - seeds.start).div_ceil(SEEDS_PER_RUN);
         let is_worthwhile = || self.has_effect.load(Relaxed) && self.events.load(Relaxed) < EVENTS;
-        self.first_violation(seeds.start..split, threads, goes_on, say)
-            .or_else(|| is_worthwhile().then(|| self.first_violation(split..seeds.end, threads, goes_on, say))?)
+        self.first_violation(seeds.start..split, threads, goes_on, say).or_else(|| {
+            is_worthwhile().then(|| self.first_violation(split..seeds.end, threads, goes_on, say))?
+        })
     }
 }
 
@@ -56,13 +67,15 @@ impl Sampler for Stalls<'_> {
         let mut added = Default::default();
         let trial = Trial { stop: Stop::AtFirst, ..Trial::of(seed) };
         let watchdog = Watchdog::new(goes_on);
- let mut run = watchdog.run(self.experiment, &trial, &mut |sim| {
+        let mut run = watchdog.run(self.experiment, &trial, &mut |sim| {
             sim.detach_all();
             let world = sim.world();
-            let may_stall = |node: &NodeId| Programs::of(world).is_some_and(|it| (it.may_stall)(world, *node));
+            let may_stall =
+                |node: &NodeId| Programs::of(world).is_some_and(|it| (it.may_stall)(world, *node));
             let nodes: Vec<NodeId> = world.ids().filter(may_stall).collect();
 
-            let Drawn { plan, mut before_start, .. } = nemesis::stalls().until(lasting).draw(&Random::new(seed), &nodes);
+            let Drawn { plan, mut before_start, .. } =
+                nemesis::stalls().until(lasting).draw(&Random::new(seed), &nodes);
             match world.ready_at() {
                 None if sim.spares_start_up() || !nemesis::strikes_start_up(seed) => sim.postpone(&plan),
                 _ => before_start.extend(&plan),
@@ -72,8 +85,9 @@ impl Sampler for Stalls<'_> {
         })?;
 
         let world = run.sim.world();
-        self.has_effect.fetch_or(Programs::of(world).is_some_and(|it| !(it.stalled)(world).is_zero()), Relaxed);
-self.events.fetch_add(watchdog.events(), Relaxed);
+        self.has_effect
+            .fetch_or(Programs::of(world).is_some_and(|it| !(it.stalled)(world).is_zero()), Relaxed);
+        self.events.fetch_add(watchdog.events(), Relaxed);
         run.plan.extend(&added);
         Some((Case::new(seed, &run.plan, &[]), run.violated()?.clone()))
     }

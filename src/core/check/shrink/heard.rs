@@ -5,9 +5,9 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit, ThreadFault};
-use crate::protocol::value::AnyValue;
 use crate::network::{Address, Fate};
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
+use crate::protocol::value::AnyValue;
 use crate::simulation::Engine;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -99,8 +99,8 @@ impl Observer for Listener {
     }
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
- self.threads.extend(fact.downcast_ref::<ThreadFault>().map(|fault| (node, *fault)));
-}
+        self.threads.extend(fact.downcast_ref::<ThreadFault>().map(|fault| (node, *fault)));
+    }
 }
 
 impl Listener {
@@ -111,7 +111,7 @@ impl Listener {
             numbers: self.numbers.clone(),
             clients: self.clients.clone(),
             nodes: self.nodes.clone(),
-threads: self.threads.clone(),
+            threads: self.threads.clone(),
             ..Heard::default()
         };
         for message @ Message { address, kind, .. } in &self.messages {

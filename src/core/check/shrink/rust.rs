@@ -158,9 +158,9 @@ fn fault(fault: &Fault) -> String {
         Fault::Heal => "Fault::Heal".to_string(),
         Fault::Crash(id) => one("Crash", id),
         Fault::Kill(id) => one("Kill", id),
-Fault::Threads { node: id, fault } => {
- format!("Fault::Threads {{ node: {}, fault: \"{fault}\".parse().unwrap() }}", node(*id))
-}
+        Fault::Threads { node: id, fault } => {
+            format!("Fault::Threads {{ node: {}, fault: \"{fault}\".parse().unwrap() }}", node(*id))
+        }
         Fault::Reset(id) => one("Reset", id),
         Fault::Silence(id) => one("Silence", id),
         Fault::Readdress(id) => one("Readdress", id),

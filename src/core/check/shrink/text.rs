@@ -212,10 +212,10 @@ fn read_fault(text: &str) -> Option<Fault> {
             Fault::Throttle { links: links(sides)?, bytes_per_second: rate.parse().ok()? }
         }
         "pause" => Fault::Pause(rest.parse().ok()?),
-"threads" => {
- let (node, fault) = rest.strip_prefix("of ")?.split_once(' ')?;
- Fault::Threads { node: node.parse().ok()?, fault: fault.parse().ok()? }
-}
+        "threads" => {
+            let (node, fault) = rest.strip_prefix("of ")?.split_once(' ')?;
+            Fault::Threads { node: node.parse().ok()?, fault: fault.parse().ok()? }
+        }
         "dns" => {
             let (node, fault) = rest.split_once(' ')?;
             Fault::Dns { node: node.parse().ok()?, fault: DnsFault::parse(fault)? }

@@ -179,7 +179,7 @@ impl fmt::Display for FaultKind {
             FaultKind::Dns => "dns",
             FaultKind::Readdress => "readdress",
             FaultKind::Silence => "silence",
-FaultKind::Threads => "threads",
+            FaultKind::Threads => "threads",
             FaultKind::Request => "request",
             FaultKind::EarlyTimer => "early timer",
         })
@@ -208,7 +208,7 @@ impl Fault {
             Fault::Dns { .. } => Some(FaultKind::Dns),
             Fault::Readdress(_) => Some(FaultKind::Readdress),
             Fault::Silence(_) => Some(FaultKind::Silence),
-Fault::Threads { .. } => Some(FaultKind::Threads),
+            Fault::Threads { .. } => Some(FaultKind::Threads),
             Fault::Request { .. } => Some(FaultKind::Request),
             Fault::FireEarly { .. } => Some(FaultKind::EarlyTimer),
             Fault::HealThrottle { .. } | Fault::HealLink { .. } | Fault::RepairDns { .. } => None,
@@ -332,7 +332,7 @@ Fault::Threads { .. } => Some(FaultKind::Threads),
             Fault::Dns { fault: DnsFault::Slow(Duration::ZERO), .. } => {
                 Some("a slow lookup must add more than 0s".to_string())
             }
-Fault::Threads { fault, .. } => fault.flaw(),
+            Fault::Threads { fault, .. } => fault.flaw(),
             Fault::Throttle { bytes_per_second: 0, .. } => Some("a bandwidth must not be zero".to_string()),
             Fault::Link { fault, .. } | Fault::HealLink { fault, .. } => {
                 (!fault.is_valid()).then(|| "a probability must be from 0 to 1".to_string())
@@ -383,7 +383,7 @@ impl fmt::Display for Fault {
             Fault::RepairDns { node, fault } => write!(f, "repair dns {node} {fault}"),
             Fault::Readdress(node) => write!(f, "readdress {node}"),
             Fault::Silence(node) => write!(f, "silence {node}"),
-Fault::Threads { node, fault } => write!(f, "threads of {node} {fault}"),
+            Fault::Threads { node, fault } => write!(f, "threads of {node} {fault}"),
             Fault::Request { node, request } => write!(f, "request {node} ({request})"),
             Fault::FireEarly { node, timer } => write!(f, "fire {node} ({timer})"),
             Fault::Link { links, fault } => write!(f, "{fault} on {links}"),

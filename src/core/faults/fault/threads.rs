@@ -120,7 +120,7 @@ impl FromStr for ThreadFault {
         let fault = ThreadFault::parse(text).ok_or_else(|| {
             format!("`{text}`: expected `stall randomly over 5s with seed 7`, `stall 2#17+40 by 3ms` or `see 4 CPUs`")
         })?;
- fault.flaw().map_or(Ok(fault), Err)
+        fault.flaw().map_or(Ok(fault), Err)
     }
 }
 

@@ -180,7 +180,7 @@ impl fmt::Display for AnyKind {
             AnyKind::UnansweredLookups => "unanswered_lookups",
             AnyKind::NewAddresses => "new_addresses",
             AnyKind::Silences => "silences",
-AnyKind::Stalls => "stalls",
+            AnyKind::Stalls => "stalls",
         })
     }
 }
@@ -200,7 +200,7 @@ impl AnyKind {
             AnyKind::Losses => 20,
             AnyKind::Duplicates => 21,
             AnyKind::Wipes => 22,
-AnyKind::Stalls => 23,
+            AnyKind::Stalls => 23,
             AnyKind::MissingNames => 30,
             AnyKind::SlowLookups => 31,
             AnyKind::UnansweredLookups => 32,
@@ -224,7 +224,7 @@ AnyKind::Stalls => 23,
             AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => FaultKind::Dns,
             AnyKind::NewAddresses => FaultKind::Readdress,
             AnyKind::Silences => FaultKind::Silence,
-AnyKind::Stalls => FaultKind::Threads,
+            AnyKind::Stalls => FaultKind::Threads,
         }
     }
 
@@ -241,8 +241,8 @@ AnyKind::Stalls => FaultKind::Threads,
             AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
             AnyKind::Wipes => return vec![Fault::Wipe(one_of(nodes, stream))],
             AnyKind::NewAddresses => return vec![Fault::Readdress(one_of(nodes, stream))],
-// They have no times to sample: see `stalls::draw`.
-AnyKind::Stalls => return Vec::new(),
+            // They have no times to sample: see `stalls::draw`.
+            AnyKind::Stalls => return Vec::new(),
             AnyKind::Silences => return vec![Fault::Silence(one_of(nodes, stream))],
             AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => {
                 return vec![Fault::Dns {

@@ -552,8 +552,8 @@ impl Nemesis {
         let actions = lookups::with_companions(&self.actions, random);
         few::draw(&actions, random, whole, &mut drawn);
         for action in actions.iter().filter(|action| action.kind == AnyKind::Stalls) {
- stalls::draw(action, random, nodes, self.until, &mut drawn);
-}
+            stalls::draw(action, random, nodes, self.until, &mut drawn);
+        }
 
         let is_repeated = |action: &Action| action.weight.is_none() && action.kind != AnyKind::Stalls;
         let all = (0..self.actions.len()).filter(|index| is_repeated(&self.actions[*index]));
@@ -667,14 +667,16 @@ impl Action {
 const STRIKES_START_UP: u64 = 8;
 
 pub(crate) fn strikes_start_up(seed: u64) -> bool {
- seed % STRIKES_START_UP == STRIKES_START_UP - 1
+    seed % STRIKES_START_UP == STRIKES_START_UP - 1
 }
 
 impl Drawn {
     /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether this is such a seed.
     pub(crate) fn strike_start_up(&mut self, seed: u64) -> bool {
         let first = self.plan.iter().find(|planned| planned.fault.kind() != Some(FaultKind::Threads));
-        let Some(first) = first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| strikes_start_up(seed)) else {
+        let Some(first) =
+            first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| strikes_start_up(seed))
+        else {
             return false;
         };
         let random = Random::new(seed);

@@ -12,13 +12,19 @@ const SEEDS: u64 = 3;
 /// The numbers of CPUs that seeds with stalls choose from.
 const CPUS: [u32; 4] = [1, 1, 2, 4];
 
-/// Stalls the threads of all nodes at random places for 16 us to 33 ms, which finds races between threads and between processes. In
+/// Stalls the threads of all nodes at random places for 0.1 to 33 ms, which finds races between threads and between processes. In
 /// half of the seeds, programs also see several CPUs. Affects only real programs.
 pub fn stalls() -> Nemesis {
     Nemesis::of_any(AnyKind::Stalls)
 }
 
-pub(super) fn draw(action: &Action, random: &Random, servers: &[NodeId], lasting: Duration, drawn: &mut Drawn) {
+pub(super) fn draw(
+    action: &Action,
+    random: &Random,
+    servers: &[NodeId],
+    lasting: Duration,
+    drawn: &mut Drawn,
+) {
     if action.weight.is_some() && !random.seed().is_multiple_of(SEEDS) {
         return;
     }

@@ -369,7 +369,7 @@ impl Metrics {
                 fault.to_string()
             }
             Fault::Link { links, fault } => format!("{fault} on {}", self.groups(links)),
-Fault::Threads { node, fault } => format!("threads of {} {fault}", name(node)),
+            Fault::Threads { node, fault } => format!("threads of {} {fault}", name(node)),
             Fault::Reset(node) => format!("reset {}", name(node)),
             Fault::Silence(node) => format!("silence {}", name(node)),
             Fault::Readdress(node) => format!("readdress {}", name(node)),

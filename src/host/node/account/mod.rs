@@ -63,8 +63,8 @@ pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violat
     let account = Account { events, world, how: &breach.how, end: breach.at, strikes, subject };
 
     let mut entries = account.faults();
-entries.extend(account.stalls());
-entries.extend(account.spins());
+    entries.extend(account.stalls());
+    entries.extend(account.spins());
     let mut last = Entry::new(
         account.end,
         EntryKind::Violation,

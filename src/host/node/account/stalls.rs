@@ -7,17 +7,20 @@ use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
 use netsplit::time::{Duration, Time, format_span};
 use netsplit_linux::internal::{Position, Stall, ThreadEvent};
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// The max number of stalls that get a row, of other threads for each, and of their syscalls.
 const MAX_STALLS: usize = 2;
-const MAX_THREADS: usize = 3;
-const MAX_CALLS: usize = 4;
-const LONGEST_CALL: usize = 48;
-const LONGEST_POSITION: usize = 160;
+const MAX_THREADS: usize = 2;
+const MAX_CALLS: usize = 3;
+const LONGEST_CALL: usize = 40;
+const LONGEST_POSITION: usize = 120;
 
 /// A syscall of another thread.
 struct Call<'e> {
     position: &'e Position,
+    number: i64,
     text: &'e str,
     is_minor: bool,
 }
@@ -34,7 +37,8 @@ impl Account<'_> {
             }
         }
 
-        let mut entries: Vec<Entry> = rows.iter().rev().take(MAX_STALLS).filter_map(|(_, it)| it.clone()).collect();
+        let mut entries: Vec<Entry> =
+            rows.iter().rev().take(MAX_STALLS).filter_map(|(_, it)| it.clone()).collect();
         if let others @ 1.. = rows.len() - entries.len() {
             let text = format!("stalls of threads from here on, which are left out: {others}");
             entries.push(Entry::new(rows[0].0, EntryKind::Fault, "", text));
@@ -58,26 +62,31 @@ impl Account<'_> {
         stall: &Stall,
         (position, call): &(Position, Option<String>),
     ) -> Entry {
-        let text = format!("STALL for {} of {}", format_span(Duration::from_nanos(stall.duration)), place(position));
+        let text =
+            format!("STALL for {} of {}", format_span(Duration::from_nanos(stall.duration)), place(position));
         let mut entry = Entry::new(at, EntryKind::Fault, self.world.name(node), text);
 
         let relation = if stall.after.is_some() { "its last syscall was" } else { "it is about to call" };
         entry.details.extend(call.iter().map(|call| format!("{relation} {}", shortened(call, LONGEST_CALL))));
 
         let others = self.meanwhile(index, node, stall.thread);
-        entry.details.extend(others.iter().take(MAX_THREADS).map(|calls| summary(calls)));
-        entry.details.extend(others.is_empty().then(|| "meanwhile, no other thread makes a syscall".to_string()));
+        entry.details.extend(others.iter().take(MAX_THREADS).flat_map(|calls| summary(calls)));
+        entry
+            .details
+            .extend(others.is_empty().then(|| "meanwhile, no other thread makes a syscall".to_string()));
         entry
     }
 
-    /// Returns the syscalls of each other thread during the stall with this index. Threads that only wait come last.
+    /// Returns the syscalls of each other thread during the stall with this index. The most varied come first.
     fn meanwhile(&self, index: usize, node: NodeId, thread: i32) -> Vec<Vec<Call<'_>>> {
         let mut threads: Vec<Vec<Call<'_>>> = Vec::new();
         for (_, _, event) in self.events.threads[index + 1..].iter().filter(|(_, other, _)| *other == node) {
             match event {
                 ThreadEvent::Stalls { stall, .. } if stall.thread == thread => break,
-                ThreadEvent::Meanwhile { stalled, position, call, is_minor } if *stalled == thread => {
-                    let call = Call { position, text: call, is_minor: *is_minor };
+                ThreadEvent::Meanwhile { stalled, position, number, call, is_minor }
+                    if *stalled == thread =>
+                {
+                    let call = Call { position, number: *number, text: call, is_minor: *is_minor };
                     match threads.iter_mut().find(|calls| calls[0].position.thread == position.thread) {
                         Some(calls) => calls.push(call),
                         None => threads.push(vec![call]),
@@ -86,7 +95,10 @@ impl Account<'_> {
                 _ => {}
             }
         }
-        threads.sort_by_key(|calls| calls.iter().all(|call| call.is_minor));
+        let kinds = |calls: &[Call<'_>]| {
+            BTreeSet::from_iter(calls.iter().filter(|it| !it.is_minor).map(|it| it.number)).len()
+        };
+        threads.sort_by_key(|calls| Reverse(kinds(calls)));
         threads
     }
 }
@@ -95,16 +107,21 @@ fn place(position: &Position) -> String {
     shortened(&describe(position), LONGEST_POSITION)
 }
 
-/// Describes the syscalls of one thread.
-fn summary(calls: &[Call<'_>]) -> String {
-    let mut major: Vec<&Call<'_>> = calls.iter().filter(|call| !call.is_minor).collect();
-    major.dedup_by_key(|call| call.text);
-    let Some(first) = major.first() else {
-        let times = if calls.len() == 1 { "once".to_string() } else { format!("{} times", calls.len()) };
-        return format!("meanwhile, {} sleeps or synchronizes {times}", place(calls[calls.len() - 1].position));
-    };
+/// Describes one thread, and lists its syscalls unless they are minor. Of many, the rarest say most.
+fn summary(calls: &[Call<'_>]) -> Vec<String> {
+    let mut major = Vec::from_iter(calls.iter().filter(|call| !call.is_minor).enumerate());
+    let count = major.len();
+    major.sort_by_key(|(index, call)| {
+        (calls.iter().filter(|other| other.number == call.number).count(), call.number, *index)
+    });
+    major.dedup_by_key(|(_, call)| call.text);
+    major.truncate(MAX_CALLS);
+    major.sort_by_key(|(index, _)| *index);
 
-    let mut texts = Vec::from_iter(major.iter().take(MAX_CALLS).map(|call| shortened(call.text, LONGEST_CALL)));
-    texts.extend((major.len() > MAX_CALLS).then(|| format!("and {} more", major.len() - MAX_CALLS)));
-    format!("meanwhile, {} calls {}", place(first.position), texts.join(", "))
+    let Some((_, first)) = major.first() else {
+        return vec![format!("meanwhile, {} runs and then waits", place(calls[calls.len() - 1].position))];
+    };
+    let mut texts = Vec::from_iter(major.iter().map(|(_, call)| shortened(call.text, LONGEST_CALL)));
+    texts.extend((count > major.len()).then(|| format!("and {} more", count - major.len())));
+    vec![format!("meanwhile, {}", place(first.position)), format!("  calls {}", texts.join(", "))]
 }

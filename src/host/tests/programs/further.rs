@@ -36,7 +36,7 @@ impl Node {
                 event,
                 disk: DiskState::default(),
                 dns: Vec::new(),
-thread_faults: None,
+                thread_faults: None,
                 lists_calls: false,
             };
             let turn = self.running.turn(input).expect("the kernel has no bug");

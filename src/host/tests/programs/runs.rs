@@ -139,7 +139,7 @@ fn twice_names_the_first_call_that_differs() {
 }
 
 #[test]
-fn a_thread_that_waits_by_spinning_makes_way_and_the_run_says_so() {
+fn a_thread_that_waits_by_spinning_makes_way() {
     need_python!();
     // The C function spins without Python's lock, and without a system call.
     let script = "
@@ -152,8 +152,12 @@ c.sched_yield(), c.pthread_spin_unlock(lock)";
     let node = sim.add("node", python(script));
     let story = sim.observe(netsplit::story::Story::whole());
     sim.run_for(seconds(1));
-    assert!(sim.world()[node].has_printed("got it") && sim.world()[node].guesses() > 0);
-    assert!(sim.observer(story).draw().contains("the run may not repeat"));
+    assert!(sim.world()[node].has_printed("got it"));
+
+    // Only single steps show that the loop changes nothing.
+    let is_guess = cfg!(target_arch = "aarch64");
+    assert_eq!(sim.world()[node].guesses() > 0, is_guess);
+    assert_eq!(sim.observer(story).draw().contains("the run may not repeat"), is_guess);
 }
 
 #[test]

@@ -42,6 +42,10 @@ impl Mapping {
         self.path.rsplit('/').next().unwrap_or_default()
     }
 
+    fn is_c_library(&self) -> bool {
+        ["libc.", "libc-", "libpthread", "ld-"].iter().any(|name| self.name().starts_with(name))
+    }
+
     fn offset_of(&self, address: u64) -> u64 {
         address - self.addresses.start + self.offset
     }
@@ -64,6 +68,10 @@ impl Mappings {
 
     fn find(&self, address: u64) -> Option<&Mapping> {
         self.0.iter().find(|mapping| mapping.addresses.contains(&address))
+    }
+
+    pub(super) fn is_c_library(&self, address: u64) -> bool {
+        self.find(address).is_some_and(Mapping::is_c_library)
     }
 
     /// Returns a number for the code at an address that is the same wherever Linux maps its file.
@@ -108,9 +116,13 @@ impl Functions {
     pub(super) fn position(&mut self, thread: Tid, real: RealThread) -> Position {
         let (mappings, registers) = (Mappings::of(real), real.registers());
         let (address, stack) = (registers.instruction(), registers.stack());
-        let mut name_of = |address| self.name_of(address, mappings.find(address)?, real);
+        let mut name_of = |address| {
+            let mapping = mappings.find(address)?;
+            self.symbols(mapping, real).function_at(mapping.offset_of(address))
+        };
 
         let mut inner = name_of(address);
+        let is_named = inner.is_some();
         let unnamed = || match mappings.find(address).filter(|it| !it.path.is_empty()) {
             _ if crate::arch::clock::is_in_page(address) => "clock_gettime".to_string(),
             Some(mapping) => format!("{}+{:#x}", mapping.name(), mapping.offset_of(address)),
@@ -119,28 +131,54 @@ impl Functions {
         let mut functions = vec![inner.clone().unwrap_or_else(unnamed)];
 
         for (address, callee) in mappings.return_addresses(real, stack..stack.saturating_add(STACK)) {
+            if inner
+                .as_ref()
+                .is_some_and(|name| name == "main" || name.contains("__rust_begin_short_backtrace"))
+            {
+                break;
+            }
+
             // An earlier call has left this word, if it leads to another function.
             let is_stale = callee.and_then(&mut name_of).is_some_and(|callee| Some(callee) != inner);
             if !is_stale && functions.len() < MAX_FUNCTIONS {
                 inner = name_of(address - 1);
                 functions.extend(inner.clone().filter(|name| !functions.contains(name)));
             }
-            if inner.as_deref() == Some("main") {
-                break;
-            }
+        }
+
+        // The C library has no symbols for its inner functions.
+        if !is_named && functions.len() > 1 {
+            functions[0] = "?".to_string();
         }
 
         let name = read_to_string(real.proc("comm")).unwrap_or_default().trim_end().to_string();
         Position { thread, name, functions }
     }
 
-    fn name_of(&mut self, address: u64, mapping: &Mapping, real: RealThread) -> Option<String> {
+    /// Returns the addresses of functions that are good places for breakpoints. Those of a runtime hide those of the C library, which
+    /// then serve that runtime.
+    pub(super) fn landmarks(&mut self, real: RealThread) -> Vec<u64> {
+        let Mappings(all) = Mappings::of(real);
+        let runtimes =
+            all.iter().filter(|it| !it.name().contains(".so") || it.name().starts_with("libpython"));
+        let files = runtimes.chain(all.iter().filter(|it| it.is_c_library()));
+
+        let landmarks = |mapping: &Mapping| {
+            let offsets = self.symbols(mapping, real).landmarks.iter();
+            Vec::from_iter(
+                offsets.filter_map(|it| it.checked_sub(mapping.offset)?.checked_add(mapping.addresses.start)),
+            )
+        };
+        files.map(landmarks).find(|found| !found.is_empty()).unwrap_or_default()
+    }
+
+    fn symbols(&mut self, mapping: &Mapping, real: RealThread) -> &Symbols {
         let read = || {
-            let mut path = real.proc("root").into_os_string();
-            path.push(&mapping.path);
+            // A deleted file or a pseudo-file has no such path. Its name must not lead to a device or a FIFO.
+            let path = real.proc("root").join(mapping.path.strip_prefix('/')?);
+            path.symlink_metadata().ok().filter(|it| it.is_file())?;
             Symbols::read(&File::open(path).ok()?)
         };
-        let symbols = self.0.entry(mapping.path.clone()).or_insert_with(|| read().unwrap_or_default());
-        symbols.function_at(mapping.offset_of(address))
+        self.0.entry(mapping.path.clone()).or_insert_with(|| read().unwrap_or_default())
     }
 }

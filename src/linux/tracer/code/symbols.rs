@@ -11,11 +11,26 @@ const SHT_SYMTAB: u64 = 2;
 const SHT_DYNSYM: u64 = 11;
 const STT_FUNC: u64 = 2;
 
+/// Functions that lie close to a program's own use of shared data, however far that is from a syscall: locks, and in Go also the
+/// resumption of a goroutine, because its locks are inlined.
+const LANDMARKS: [&CStr; 8] = [
+    c"pthread_mutex_lock",
+    c"pthread_mutex_unlock",
+    c"PyThread_acquire_lock_timed",
+    c"PyThread_release_lock",
+    c"_PyEval_EvalFrameDefault",
+    c"gogo",
+    c"sync.(*Mutex).Unlock",
+    c"sync.(*RWMutex).RUnlock",
+];
+
 #[derive(Default)]
 pub(super) struct Symbols {
     /// The offsets of each function in the file, and that of its name in `names`.
     functions: Vec<(Range<u64>, usize)>,
     names: Vec<u8>,
+    /// The offsets of the [`LANDMARKS`] that it has.
+    pub(super) landmarks: Vec<u64>,
 }
 
 /// Reads a number of `N` bytes.
@@ -53,8 +68,13 @@ impl Symbols {
             let is_function = field::<1>(symbol, offset_of!(Symbol, st_info)) & 0xf == STT_FUNC;
             is_function.then(|| (first..end, field::<4>(symbol, offset_of!(Symbol, st_name)) as usize))
         };
-        let functions = content(table)?.chunks_exact(size_of::<Symbol>()).filter_map(function).collect();
-        Some(Symbols { functions, names })
+        let functions: Vec<_> =
+            content(table)?.chunks_exact(size_of::<Symbol>()).filter_map(function).collect();
+
+        let is_landmark =
+            |rest: &[u8]| LANDMARKS.iter().any(|name| rest.starts_with(name.to_bytes_with_nul()));
+        let landmarks = functions.iter().filter(|(_, name)| names.get(*name..).is_some_and(is_landmark));
+        Some(Symbols { landmarks: landmarks.map(|(offsets, _)| offsets.start).collect(), functions, names })
     }
 
     /// Returns the shortest name of the function at an offset in the file. The C library has aliases such as `__pthread_mutex_lock`.

@@ -4,6 +4,7 @@
 //! find nothing to run: time has to pass.
 
 mod picker;
+mod trail;
 
 use super::code::{Functions, Mappings};
 use super::stepper::{Halt, Stepper};
@@ -21,6 +22,7 @@ use std::collections::BTreeMap;
 const DESCRIBED: usize = 3;
 /// The max number of syscalls of other threads that are described for each.
 const MAX_MEANWHILE: u32 = 64;
+const GIVEN_UP: &str = "further stalls in a run in which threads keep spinning, as on a spinlock";
 const NO_STEPS: &str = "stalls of threads between syscalls, on this CPU";
 const NO_BREAKPOINTS: &str = "stalls of threads at breakpoints, since this machine has no debug registers";
 
@@ -28,15 +30,41 @@ const NO_BREAKPOINTS: &str = "stalls of threads at breakpoints, since this machi
 pub(super) struct Stalls {
     /// They stay when a thread executes a program, so that addresses are unique.
     cursors: BTreeMap<Tid, Cursor>,
-    /// With its seed.
-    picker: Option<(u64, Picker)>,
+    pub(super) random: RandomStalls,
     /// The stalls that are being described: the thread, the end, and the number of syscalls that are still wanted.
     watched: Vec<(Tid, u64, u32)>,
     /// The end of the stall that ends last.
     pub(super) until: u64,
-    /// Whether random stalls have ended early.
-    pub(super) has_given_up: bool,
+    /// The syscalls since a thread has been stalled without a break.
+    calls_meanwhile: u32,
     pub(super) functions: Functions,
+}
+
+#[derive(Default)]
+pub(super) struct RandomStalls {
+    /// With its seed.
+    picker: Option<(u64, Picker)>,
+    has_given_up: bool,
+}
+
+impl RandomStalls {
+    /// Returns the picker, if there are random stalls and the running thread has a rival.
+    fn picker(&mut self, kernel: &Kernel) -> Option<&mut Picker> {
+        let seed = kernel.thread_faults.random_stalls.filter(|_| !self.has_given_up)?;
+        let is_active = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::Vfork | Wait::Exited));
+        kernel.threads.values().filter(|thread| is_active(&thread.wait)).nth(1)?;
+
+        self.picker.take_if(|(earlier, _)| *earlier != seed);
+        Some(&mut self.picker.get_or_insert_with(|| (seed, Picker::new(seed, kernel.now))).1)
+    }
+
+    /// Ends them for this boot, because threads spin.
+    pub(super) fn give_up(&mut self, kernel: &mut Kernel) {
+        if self.picker.take().is_some() {
+            self.has_given_up = true;
+            kernel.note(Note::Unsupported(GIVEN_UP.into()));
+        }
+    }
 }
 
 /// The progress of a thread.
@@ -85,8 +113,9 @@ impl Stalls {
         let mut here = faults.stalls.iter().filter(|it| (it.thread, it.syscall) == (tid, syscall)).peekable();
         cursor.call = here.peek().map(|_| syscall::describe(call));
         let stall = here.find(|it| it.after.is_none()).copied().or_else(|| {
-            let picker = self.picker(call.kernel)?;
-            let duration = picker.picks_entry(tid, site, now).then(|| picker.duration(tid))?;
+            let picker = self.random.picker(call.kernel)?;
+            let duration =
+                picker.picks_entry(tid, site, is_minor(call), now).then(|| picker.duration(tid))?;
             Some(Stall { thread: tid, syscall, after: None, duration })
         });
 
@@ -112,42 +141,45 @@ impl Stalls {
         if matches!(walked, Err(Halt::CannotStep | Halt::CannotBreak)) { Ok(None) } else { walked }
     }
 
-    fn try_walk(&mut self, kernel: &Kernel, tid: Tid, stepper: &mut Stepper<'_>) -> Result<Option<Stall>, Halt> {
+    fn try_walk(
+        &mut self,
+        kernel: &Kernel,
+        tid: Tid,
+        stepper: &mut Stepper<'_>,
+    ) -> Result<Option<Stall>, Halt> {
         let cursor = self.cursors.entry(tid).or_default();
         let Some(Chance::Return { is_inside, has_waited }) = cursor.chance.take() else { return Ok(None) };
         let (syscall, site) = (cursor.syscalls, cursor.site);
         let mut leave = || if is_inside { stepper.cross_syscall() } else { Ok(()) };
 
-        let mut here = kernel.thread_faults.stalls.iter().filter(|it| (it.thread, it.syscall) == (tid, syscall));
+        let mut here =
+            kernel.thread_faults.stalls.iter().filter(|it| (it.thread, it.syscall) == (tid, syscall));
         if let Some((stall, route)) = here.find_map(|stall| Some((*stall, stall.after?))) {
             leave()?;
             return follow(route, stepper).map(|()| Some(stall));
         }
 
-        let Some(picker) = self.picker(kernel) else { return Ok(None) };
+        let Some(picker) = self.random.picker(kernel) else { return Ok(None) };
         if !picker.picks_return(tid, site, has_waited, kernel.now) {
             return Ok(None);
         }
         leave()?;
-        let after = Some(picker.wander(tid, site, stepper)?);
+        let after = Some(picker.wander(tid, site, &mut self.functions, stepper)?);
         Ok(Some(Stall { thread: tid, syscall, after, duration: picker.duration(tid) }))
     }
 
-    /// Returns the picker, if there are random stalls and the running thread has a rival.
-    fn picker(&mut self, kernel: &Kernel) -> Option<&mut Picker> {
-        let seed = kernel.thread_faults.random_stalls.filter(|_| !self.has_given_up)?;
-        let is_active = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::Vfork | Wait::Exited));
-        kernel.threads.values().filter(|thread| is_active(&thread.wait)).nth(1)?;
-
-        self.picker.take_if(|(earlier, _)| *earlier != seed);
-        Some(&mut self.picker.get_or_insert_with(|| (seed, Picker::new(seed, kernel.now))).1)
+    /// Counts a syscall, and returns how often its duration doubles. Threads that poll for a stalled one would make 100,000 otherwise.
+    pub(super) fn slowdown(&mut self, now: u64) -> u32 {
+        self.calls_meanwhile = if now < self.until { self.calls_meanwhile.saturating_add(1) } else { 0 };
+        self.calls_meanwhile / 8
     }
 
     /// Blocks the thread of a stall.
     pub(super) fn begin(&mut self, kernel: &mut Kernel, stall: Stall, real: RealThread) {
         let (tid, end) = (stall.thread, kernel.now.saturating_add(stall.duration));
         let is_described = kernel.thread_faults.stalls.iter().rev().take(DESCRIBED).any(|it| *it == stall);
-        let description = is_described.then(|| (self.functions.position(tid, real), self.cursors[&tid].call.clone()));
+        let description =
+            is_described.then(|| (self.functions.position(tid, real), self.cursors[&tid].call.clone()));
         self.watched.extend(is_described.then_some((tid, end, MAX_MEANWHILE)));
 
         kernel.turn.threads.push(ThreadEvent::Stalls { stall, description });
@@ -156,19 +188,30 @@ impl Stalls {
     }
 
     fn describe_meanwhile(&mut self, call: &mut Call<'_>) {
-        const MINOR: [i64; 4] = [libc::SYS_futex, libc::SYS_nanosleep, libc::SYS_clock_nanosleep, libc::SYS_sched_yield];
         if self.watched.is_empty() || call.progress.is_retry {
             return;
         }
 
         self.watched.retain(|(stalled, _, left)| *stalled != call.tid && *left > 0);
-        let (now, is_minor) = (call.kernel.now, MINOR.contains(&call.site.registers.number()));
+        let (now, is_minor) = (call.kernel.now, is_minor(call));
         for (stalled, _, left) in self.watched.iter_mut().filter(|(_, end, _)| now <= *end) {
             *left -= 1;
             let (position, text) = (self.functions.position(call.tid, call.real), syscall::describe(call));
-            call.kernel.turn.threads.push(ThreadEvent::Meanwhile { stalled: *stalled, position, call: text, is_minor });
+            call.kernel.turn.threads.push(ThreadEvent::Meanwhile {
+                stalled: *stalled,
+                position,
+                number: call.site.registers.number(),
+                call: text,
+                is_minor,
+            });
         }
     }
+}
+
+/// Returns whether a syscall only sleeps or synchronizes.
+fn is_minor(call: &Call<'_>) -> bool {
+    [libc::SYS_futex, libc::SYS_nanosleep, libc::SYS_clock_nanosleep, libc::SYS_sched_yield]
+        .contains(&call.site.registers.number())
 }
 
 fn follow(Route { breakpoint, steps }: Route, stepper: &mut Stepper<'_>) -> Result<(), Halt> {

@@ -1,17 +1,17 @@
-//! The faults of names, addresses and connections. The engine only lists them: the hosts of real programs carry them out.
+//! The faults of names, addresses, connections and threads. The engine only lists them: the hosts of real programs carry them out.
 
 use super::Engine;
-use crate::faults::fault::{Fault, FaultKind, ThreadFault};
 use crate::base::time::Time;
+use crate::faults::fault::{Fault, FaultKind, ThreadFault};
 use crate::observe::record::What;
 use crate::world::Event;
 
-/// See [`Context::ip_faults`](crate::process::Context::ip_faults).
+/// See [`Context::host_faults`](crate::process::Context::host_faults).
 #[derive(Clone, Default)]
-pub(super) struct IpFaults(pub(super) Vec<Fault>);
+pub(super) struct HostFaults(pub(super) Vec<Fault>);
 
 impl Engine {
-    pub(super) fn apply_ip_fault(&mut self, fault: &Fault) {
+    pub(super) fn apply_host_fault(&mut self, fault: &Fault) {
         match *fault {
             Fault::Readdress(node) if !self.world.is_program(node) || self.is_finished_job(node) => {}
             Fault::Readdress(node) if self.world.is_up(node) => {
@@ -21,9 +21,9 @@ impl Engine {
             }
             Fault::RepairDns { node, .. } => {
                 let is_repaired = |other: &Fault| other.repair().as_ref() == Some(fault);
-                let Some(place) = self.ip_faults.0.iter().position(is_repaired) else { return };
+                let Some(place) = self.host_faults.0.iter().position(is_repaired) else { return };
                 self.record_fault(fault, 0, false);
-                self.ip_faults.0.remove(place);
+                self.host_faults.0.remove(place);
                 self.transition(Event::Repair(node, FaultKind::Dns));
             }
             // Nothing needs to recover from these, so the quiet phase does not begin anew.
@@ -32,11 +32,11 @@ impl Engine {
                     *lasting = (self.now + *lasting).since(Time::ZERO);
                 }
                 self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
-                self.ip_faults.0.push(Fault::Threads { node, fault: listed });
+                self.host_faults.0.push(Fault::Threads { node, fault: listed });
             }
             _ => {
                 self.record_fault(fault, 0, false);
-                self.ip_faults.0.push(fault.clone());
+                self.host_faults.0.push(fault.clone());
                 if let Fault::Dns { node, .. } = *fault {
                     self.transition(Event::Impair(node, FaultKind::Dns));
                 }

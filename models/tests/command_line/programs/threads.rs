@@ -1,0 +1,113 @@
+//! Stalls find races between threads, accuse no correct program, and shrink to one that is explained.
+
+use super::{Place, expect, scenario};
+use std::process::Command;
+
+const SWEEP: &str = "sweep s.toml --jobs 1 --fail-fast";
+const STALLS: &str = "[nemesis]\nkinds = ['stalls']";
+
+/// Compiles `threads.c`, and writes a scenario with one of its programs.
+fn program(test: &str, name: &str, rest: &str) -> Option<Place> {
+    let place = Place::new(&format!("threads-{test}"))?;
+    place.write("threads.c", include_str!("threads.c"));
+    let status =
+        Command::new("cc").current_dir(&place.0).args(["-pthread", "-o", "bank", "threads.c"]).status();
+    assert!(status.is_ok_and(|status| status.success()), "cannot compile threads.c");
+
+    place.write("s.toml", &scenario(&["./bank", name], &format!("never_prints = 'BUG'\n{rest}")));
+    Some(place)
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_sweep_without_a_nemesis_shrinks_a_race_between_syscalls_to_one_stall() {
+    let Some(place) = program("split", "split", "") else { return };
+    expect(place.netsplit(&format!("{SWEEP} --seeds 16 --search-states 0")), 0, "0 failing");
+
+    let result = place.netsplit(SWEEP);
+    for part in [
+        "found by stalling threads",
+        "shrunk to 1 fault",
+        "deposit < deposit_in_two_sections",
+        "meanwhile, thread",
+    ] {
+        expect(result.clone(), 1, part);
+    }
+
+    let file = result.1.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
+    expect(place.netsplit(&format!("replay {file}")), 0, "same     digest");
+
+    // The line of the report can be typed.
+    let line = |start| result.1.lines().map(str::trim).find(|line| line.starts_with(start)).expect(start);
+    let mut typed = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+    typed.args([
+        "run",
+        "s.toml",
+        "--no-shrink",
+        "--seed",
+        &line("seed ")[5..],
+        "--fault",
+        line("threads of"),
+    ]);
+    assert_eq!(typed.current_dir(&place.0).output().expect("the command starts").status.code(), Some(1));
+}
+
+#[test]
+fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
+    let Some(place) = program("default", "log", "call_time = '0s'\n[nemesis]") else { return };
+    let sweep = "sweep s.toml --seeds 9 --search-states 0 --verbose";
+    let result = place.netsplit(sweep);
+    for part in ["stalls in 3 seeds", "calls openat("] {
+        expect(result.clone(), 1, part);
+    }
+    expect(place.netsplit(&format!("{sweep} --set nemesis.without=['stalls']")), 0, "0 failing");
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn correct_programs_hold_with_mutexes_spinlocks_and_their_own_traps() {
+    for (name, seeds) in [("mutex", 10), ("spinlock", 3), ("trap", 10)] {
+        let Some(place) = program("correct", name, &format!("prints = 'done'\n{STALLS}")) else { return };
+        let result = place.netsplit(&format!("{SWEEP} --seeds {seeds}"));
+        assert!(!result.1.contains("may differ"), "{}", result.1);
+        expect(result, 0, &format!("with an effect in {seeds}"));
+    }
+}
+
+#[test]
+fn a_program_that_needs_all_of_its_duration_gets_the_time_of_its_stalls_back() {
+    let Some(place) = program("tight", "mutex", "prints = 'done'") else { return };
+    expect(place.netsplit(&format!("{SWEEP} --seeds 8 --set duration=30ms --no-shrink")), 1, "under seed 0");
+    expect(place.netsplit(&format!("{SWEEP} --seeds 8 --set duration=40ms")), 0, "0 failing");
+}
+
+#[test]
+fn a_restart_that_only_changes_the_schedule_is_not_blamed() {
+    let Some(place) = program("luck", "luck", &super::fault("kill = 'node'")) else { return };
+    let mut reports = (0..32).map(|seed| place.netsplit(&format!("run s.toml --seed {seed}")).1);
+    let report = reports.find(|it| it.contains("KILL") || it.contains("follow schedule"));
+    assert!(report.as_ref().is_some_and(|it| !it.contains("KILL")), "{report:?}");
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_thread_that_spins_forever_is_named() {
+    let Some(place) = program("forever", "forever", "") else { return };
+    let result = place.netsplit("run s.toml --no-shrink");
+    for part in ["no thread spins forever", "node has made no syscall", "in wait_for_nothing"] {
+        expect(result.clone(), 1, part);
+    }
+}
+
+#[test]
+fn all_sources_agree_on_the_number_of_cpus() {
+    let Some(place) = Place::new("threads-cpus") else { return };
+    let script = "echo $(nproc) $(getconf _NPROCESSORS_ONLN) $(grep -c ^processor /proc/cpuinfo) $(grep -c ^cpu[0-9] /proc/stat)";
+    let run = |count| {
+        let fault =
+            format!("[[faults]]\nat = '0s'\nthreads = {{ node = 'node', fault = 'see {count} CPUs' }}");
+        place.run(&super::shell(script, &format!("prints = '3 3 3 3'\n{fault}")))
+    };
+    expect(run(3), 0, "holds");
+    expect(run(0), 2, "1 to 64 CPUs");
+}
