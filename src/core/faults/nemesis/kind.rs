@@ -3,7 +3,7 @@
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
-use crate::faults::fault::{DiskFault, Fault, FaultKind, LinkFault};
+use crate::faults::fault::{DiskFault, DnsFault, Fault, FaultKind, LinkFault};
 use crate::network::links::Links;
 use std::fmt::{self, Write};
 use std::time::Duration;
@@ -133,6 +133,9 @@ impl Kind {
 /// The longest time that a slow disk adds to a sync, in nanoseconds.
 const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 
+/// The delays of slow lookups, in nanoseconds. Resolvers wait five seconds for an answer.
+const LOOKUP_DELAYS: (u64, u64) = (125_000_000, 3_999_999_999);
+
 /// The bandwidths of throttled links, in bytes per second.
 const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
 
@@ -245,10 +248,7 @@ impl AnyKind {
             AnyKind::Stalls => return Vec::new(),
             AnyKind::Silences => return vec![Fault::Silence(one_of(nodes, stream))],
             AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => {
-                return vec![Fault::Dns {
-                    node: one_of(nodes, stream),
-                    fault: super::lookups::draw(self, stream),
-                }];
+                return vec![Fault::Dns { node: one_of(nodes, stream), fault: self.draw_dns(stream) }];
             }
             AnyKind::Throttles | AnyKind::Losses | AnyKind::Duplicates if nodes.len() < 2 => {
                 return Vec::new();
@@ -271,6 +271,17 @@ impl AnyKind {
             AnyKind::FullDisks => DiskFault::Full,
         };
         vec![Fault::Disk { node: one_of(nodes, stream), fault }]
+    }
+
+    /// Draws the fault of one of the three kinds of DNS.
+    pub(super) fn draw_dns(self, stream: &mut Stream<'_>) -> DnsFault {
+        match self {
+            AnyKind::SlowLookups => {
+                DnsFault::Slow(Duration::from_nanos(magnitude(stream, LOOKUP_DELAYS.0, LOOKUP_DELAYS.1)))
+            }
+            AnyKind::UnansweredLookups => DnsFault::Unanswered,
+            _ => DnsFault::Missing,
+        }
     }
 
     /// Returns the intervals between `from` and `end` in which the faults are in force: one, or several if they

@@ -3,16 +3,13 @@
 //! Docker's name server forwards the name of a stopped container to the host's, which refuses it, is slow or does not answer. Clients
 //! reconnect just then, so these faults also accompany kills and crashes.
 
-use super::kind::{AnyKind, magnitude, one_of};
+use super::kind::{AnyKind, one_of};
 use super::{Action, CHOICE, Drawn, Nemesis, Victims};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
-use crate::base::time::{Duration, Time};
+use crate::base::time::Time;
 use crate::faults::fault::{DnsFault, Fault, FaultKind};
 use std::borrow::Cow;
-
-/// The delays of slow lookups, in nanoseconds. Resolvers wait five seconds for an answer.
-const DELAYS: (u64, u64) = (125_000_000, 3_999_999_999);
 
 /// Repeatedly removes the DNS records of a random node. In half of the seeds, this also hits each node that the nemesis has killed or
 /// crashed, until its restart. Affects only real programs.
@@ -46,22 +43,13 @@ pub(super) fn with_companions<'a>(actions: &'a [Action], random: &Random) -> Cow
     }
 
     let action = one_of(&kinds, stream);
-    let companion = Companion { action: Box::new(action.clone()), fault: draw(action.kind, stream) };
+    let companion = Companion { action: Box::new(action.clone()), fault: action.kind.draw_dns(stream) };
     let accompanied = |other: &Action| {
         let is_outage = matches!(other.kind.fault(), FaultKind::Kill | FaultKind::Crash);
         let companion = (is_outage && other.target == action.target).then(|| companion.clone());
         Action { companion, ..other.clone() }
     };
     actions.iter().map(accompanied).collect()
-}
-
-/// Draws a fault of one of the three kinds.
-pub(super) fn draw(kind: AnyKind, stream: &mut Stream<'_>) -> DnsFault {
-    match kind {
-        AnyKind::SlowLookups => DnsFault::Slow(Duration::from_nanos(magnitude(stream, DELAYS.0, DELAYS.1))),
-        AnyKind::UnansweredLookups => DnsFault::Unanswered,
-        _ => DnsFault::Missing,
-    }
 }
 
 impl Companion {

@@ -102,14 +102,15 @@ fn only_a_fault_that_meets_a_lookup_or_a_packet_has_an_effect() {
 #[test]
 fn each_kind_finds_a_failure_that_shrinks_and_replays() {
     let Some(place) = Place::new("kinds-of-names") else { return };
-    let looks = "while sleep 1; do timeout 0.1 getent hosts db || echo bad; done";
+    let looks = "while sleep 1; getent hosts db; do :; done; echo bad";
+    let hurries = "while sleep 1; timeout 0.1 getent hosts db; do :; done; echo bad";
     let caches = "old=$(getent hosts db); sleep 6; [ \"$(getent hosts db)\" = \"$old\" ] || echo bad";
     let talks = "sleep 0.1; exec 3<>/dev/tcp/db/80; sleep 6; echo >&3; read -t 1 <&3 || echo bad";
 
     for (kind, client, row) in [
         ("default", looks, "DNS: its name does not resolve"),
-        ("slow_lookups@db", looks, "DNS: lookups of its name take"),
-        ("unanswered_lookups@db", looks, "DNS: lookups of its name are unanswered"),
+        ("slow_lookups@db", hurries, "DNS: lookups of its name take"),
+        ("unanswered_lookups@db", hurries, "DNS: lookups of its name are unanswered"),
         ("new_addresses@db", caches, "NEW IP ADDRESS"),
         ("silences", talks, "SILENCE"),
     ] {
