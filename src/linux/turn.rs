@@ -26,7 +26,7 @@ pub struct Input {
     /// leave `/etc/hosts`. The node's own address may change only in the first turn of a boot.
     pub dns: Vec<DnsEntry>,
     /// The faults of threads, if they have changed.
-    pub thread_faults: Option<ThreadFaults>,
+    pub thread_faults: Option<Box<ThreadFaults>>,
     /// Whether to fill [`Turn::calls`].
     pub lists_calls: bool,
 }

@@ -8,6 +8,9 @@ use crate::judging::blame::record_blame;
 
 /// The runs that may fail to remove earlier stalls. Where these have set the stage for the last one, there is no end to trying.
 const MAX_IN_VAIN: u32 = 24;
+/// The changes of an address that are tried: fewer syscalls, and more arrivals at its breakpoint.
+const NEARBY: [(u64, u32); 10] =
+    [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
 
 struct Search<'s> {
     subject: Subject<'s>,
@@ -34,6 +37,7 @@ pub(super) fn shrink(
     let listed = listed(&search.threads, &heard);
     if !search.threads.is_empty() && !search.try_threads(Vec::new()) && search.try_threads(listed.clone()) {
         search.remove_later();
+        search.try_last_alone();
     }
     let mut is_minimal = search.remove_earlier();
 
@@ -109,6 +113,26 @@ impl Search<'_> {
             if !self.try_threads(self.threads[..middle].to_vec()) {
                 passing = middle;
             }
+        }
+    }
+
+    /// Tries the last stall without the others, at a few nearby addresses. Those others have added syscalls on contended locks, after
+    /// which arrivals count anew.
+    fn try_last_alone(&mut self) {
+        let settings = listed(&self.threads, &Heard::default());
+        let Some((node, ThreadFault::Stall(last))) = self.threads.last().and_then(of_threads) else { return };
+
+        for (fewer_syscalls, more_arrivals) in NEARBY {
+            let syscall = last
+                .syscall
+                .checked_sub(fewer_syscalls)
+                .filter(|_| more_arrivals == 0 || last.breakpoint.is_some());
+            let Some(syscall) = syscall.filter(|_| self.threads.len() > settings.len() + 1) else { continue };
+
+            let breakpoint =
+                last.breakpoint.map(|(place, arrivals)| (place, arrivals.saturating_add(more_arrivals)));
+            let alone = from_start((node, ThreadFault::Stall(Stall { syscall, breakpoint, ..last })));
+            self.try_threads([&settings[..], &[alone]].concat());
         }
     }
 

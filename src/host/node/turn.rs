@@ -51,7 +51,7 @@ impl Host {
             event,
             disk: disk_state(ctx.disk()),
             dns: self.dns_entries(ctx),
-            thread_faults: self.threads.new_faults(ctx),
+            thread_faults: self.threads.new_faults(ctx).map(Box::new),
             lists_calls: ctx.is_compared(),
         };
         let (machine, running) =
@@ -61,6 +61,11 @@ impl Host {
         self.write_back_after_turn(&turn).unwrap_or_else(|error| self.fail(error, ctx));
         self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
         self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
+        self.pass_on(turn, now, ctx);
+    }
+
+    /// Records the result of a turn, sends its packets, and sets the timer for the next one.
+    fn pass_on(&mut self, mut turn: Turn, now: Time, ctx: &mut Context<Self>) {
         if turn.has_renamed {
             ctx.report_fact(Moment::Rename);
         }

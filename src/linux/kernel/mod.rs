@@ -283,7 +283,7 @@ impl Kernel {
         self.set_wall_offset(input.wall_offset);
         self.disk_state = input.disk;
         if let Some(faults) = input.thread_faults {
-            self.thread_faults = faults;
+            self.thread_faults = *faults;
         }
         if !input.dns.is_empty() {
             self.set_dns(input.dns);

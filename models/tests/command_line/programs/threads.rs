@@ -20,35 +20,25 @@ fn program(test: &str, name: &str, rest: &str) -> Option<Place> {
 
 #[test]
 #[cfg(target_arch = "x86_64")]
-fn a_sweep_without_a_nemesis_shrinks_a_race_between_syscalls_to_one_stall() {
+fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls() {
     let Some(place) = program("split", "split", "") else { return };
     expect(place.netsplit(&format!("{SWEEP} --seeds 16 --search-states 0")), 0, "0 failing");
 
     let result = place.netsplit(SWEEP);
-    for part in [
-        "found by stalling threads",
-        "shrunk to 1 fault",
-        "deposit < deposit_in_two_sections",
-        "meanwhile, thread",
-    ] {
+    for part in ["found by stalling threads", "deposit < deposit_in_two_sections", "meanwhile, thread"] {
         expect(result.clone(), 1, part);
     }
 
     let file = result.1.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
     expect(place.netsplit(&format!("replay {file}")), 0, "same     digest");
 
-    // The line of the report can be typed.
-    let line = |start| result.1.lines().map(str::trim).find(|line| line.starts_with(start)).expect(start);
+    // The lines of the report can be typed.
     let mut typed = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    typed.args([
-        "run",
-        "s.toml",
-        "--no-shrink",
-        "--seed",
-        &line("seed ")[5..],
-        "--fault",
-        line("threads of"),
-    ]);
+    typed.args(["run", "s.toml", "--no-shrink"]);
+    for line in result.1.lines().map(str::trim) {
+        typed.args(line.strip_prefix("seed ").map(|seed| format!("--seed={seed}")));
+        typed.args(line.starts_with("threads of").then(|| format!("--fault={line}")));
+    }
     assert_eq!(typed.current_dir(&place.0).output().expect("the command starts").status.code(), Some(1));
 }
 
@@ -57,7 +47,7 @@ fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
     let Some(place) = program("default", "log", "call_time = '0s'\n[nemesis]") else { return };
     let sweep = "sweep s.toml --seeds 9 --search-states 0 --verbose";
     let result = place.netsplit(sweep);
-    for part in ["stalls in 3 seeds", "calls openat("] {
+    for part in ["stalls in 3 seeds", "shrunk to 1 fault", "openat(-100, \"log\""] {
         expect(result.clone(), 1, part);
     }
     expect(place.netsplit(&format!("{sweep} --set nemesis.without=['stalls']")), 0, "0 failing");
@@ -77,7 +67,11 @@ fn correct_programs_hold_with_mutexes_spinlocks_and_their_own_traps() {
 #[test]
 fn a_program_that_needs_all_of_its_duration_gets_the_time_of_its_stalls_back() {
     let Some(place) = program("tight", "mutex", "prints = 'done'") else { return };
-    expect(place.netsplit(&format!("{SWEEP} --seeds 8 --set duration=30ms --no-shrink")), 1, "under seed 0");
+    expect(
+        place.netsplit(&format!("{SWEEP} --seeds 8 --set duration=30ms --no-shrink")),
+        1,
+        "the lowest is 0",
+    );
     expect(place.netsplit(&format!("{SWEEP} --seeds 8 --set duration=40ms")), 0, "0 failing");
 }
 
