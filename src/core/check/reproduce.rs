@@ -82,7 +82,7 @@ impl Experiment<'_> {
         shrinking: &Shrinking<'_>,
         memo: &Memo,
     ) -> Option<Shrunk> {
-        let &Shrinking { options, progress, is_stopped, is_cancelled } = shrinking;
+        let is_cancelled = shrinking.is_cancelled;
 
         // A fault that moves into the start-up may cause another failure. The first run, of the whole case, shows when that ends.
         let (first, earliest) = (first_fault(case), OnceLock::new());
@@ -120,13 +120,16 @@ impl Experiment<'_> {
         let expect = sim.world().has_programs().then_some(&expect as _);
         let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits, expect };
 
-        let shrink_rest = |subject: Subject<'_>, case: &Case| match sim.world().has_async_nodes() {
+        let shrink_rest = |subject: Subject<'_>, case: &Case, shrinking: &Shrinking<'_>| match sim
+            .world()
+            .has_async_nodes()
+        {
             true => self.shrink_service(subject, case, violated, &sim, shrinking),
-            false => shrink(&subject, case, options, progress, is_stopped),
+            false => shrink(&subject, case, shrinking.options, shrinking.progress, shrinking.is_stopped),
         };
         let minimize = |case: &Case| match sim.world().has_programs() {
             true => threads::shrink(subject, case, shrinking, &shrink_rest),
-            false => shrink_rest(subject, case),
+            false => shrink_rest(subject, case, shrinking),
         };
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {
             true => self.shrink_with_triggers(case, violated, &minimize)?,

@@ -1,6 +1,6 @@
 //! Shrinks the faults of threads. A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
 
-use super::shrink::{Case, Failure, Heard, Progress, Shrinking, Shrunk, Spell, Subject};
+use super::shrink::{Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Spell, Subject};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
@@ -11,6 +11,8 @@ const MAX_IN_VAIN: u32 = 24;
 /// The changes of an address that are tried: fewer syscalls, and more arrivals at its breakpoint.
 const NEARBY: [(u64, u32); 10] =
     [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
+
+type ShrinkRest<'s> = &'s dyn Fn(Subject<'_>, &Case, &Shrinking<'_>) -> Option<Shrunk>;
 
 struct Search<'s> {
     subject: Subject<'s>,
@@ -27,7 +29,7 @@ pub(super) fn shrink(
     subject: Subject<'_>,
     case: &Case,
     shrinking: &Shrinking<'_>,
-    shrink_rest: &dyn Fn(Subject<'_>, &Case) -> Option<Shrunk>,
+    shrink_rest: ShrinkRest<'_>,
 ) -> Option<Shrunk> {
     let mut rest = case.clone();
     let threads: Vec<Spell> = rest.faults.extract_if(.., |spell| of_threads(spell).is_some()).collect();
@@ -42,7 +44,13 @@ pub(super) fn shrink(
     let mut is_minimal = search.remove_earlier();
 
     let run = |case: &Case, listens| (subject.run)(&joined(case, &search.threads), listens);
-    let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest)?;
+    let options = Options { runs: shrinking.options.runs - search.runs, ..shrinking.options };
+    let progress = |Progress { runs, items }| {
+        (shrinking.progress)(Progress { runs: runs + search.runs, items: items + search.threads.len() })
+    };
+    let left = Shrinking { options, progress: &progress, ..*shrinking };
+    let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest, &left)?;
+
     let has_fewer = shrunk.case.items() < search.rest.items() || !shrunk.case.absent.is_empty();
     (search.rest, search.failure) = (shrunk.case, shrunk.failure);
     search.runs += shrunk.runs;

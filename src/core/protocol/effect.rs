@@ -9,7 +9,7 @@ use super::value::AnyValue;
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::faults::fault::Fault;
+use crate::faults::fault::{Fault, ThreadFault};
 use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
@@ -162,8 +162,12 @@ pub(crate) trait Environment {
     fn disk(&self) -> Disk {
         Disk::default()
     }
-    /// See [`Context::host_faults`](super::process::Context::host_faults).
-    fn host_faults(&self) -> &[Fault] {
+    /// See [`Context::ip_faults`](super::process::Context::ip_faults).
+    fn ip_faults(&self) -> &[Fault] {
+        &[]
+    }
+    /// See [`Context::thread_faults`](super::process::Context::thread_faults).
+    fn thread_faults(&self) -> &[(NodeId, ThreadFault)] {
         &[]
     }
     /// Returns a number below `bound`, which is at least 1.

@@ -508,11 +508,16 @@ impl<P: Process> Context<'_, P> {
         }
     }
 
-    /// Returns the DNS faults in force, and all new addresses, silences and faults of threads so far: those of all nodes, oldest
-    /// first. The duration of random stalls counts from the start of the run.
+    /// Returns the DNS faults in force, and all new addresses and silences so far: those of all nodes, oldest first.
     #[doc(hidden)]
-    pub fn host_faults(&self) -> &[crate::faults::fault::Fault] {
-        self.core.environment.host_faults()
+    pub fn ip_faults(&self) -> &[crate::faults::fault::Fault] {
+        self.core.environment.ip_faults()
+    }
+
+    /// Returns the faults of all nodes' threads so far, oldest first. The duration of random stalls counts from the start of the run.
+    #[doc(hidden)]
+    pub fn thread_faults(&self) -> &[(NodeId, crate::faults::fault::ThreadFault)] {
+        self.core.environment.thread_faults()
     }
 
     /// Returns the record `name` as last written, durable or not, or `None` if it was never written.

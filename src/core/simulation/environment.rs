@@ -7,7 +7,7 @@ use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
 use crate::base::random::{Domain, Random, scale};
 use crate::base::time::Time;
-use crate::faults::fault::Fault;
+use crate::faults::fault::{Fault, ThreadFault};
 use crate::protocol::disk::Disk;
 use crate::protocol::effect::Environment;
 use crate::protocol::forecast::{Forecast, Numbers};
@@ -143,8 +143,11 @@ impl Environment for NodeEnvironment<'_> {
         let [_, number] = self.random.at(Domain::Sync, self.key.place(), self.now.as_nanoseconds());
         self.disks.of(self.node, number)
     }
-    fn host_faults(&self) -> &[Fault] {
-        self.host_faults.map_or(&[], |faults| &faults.0)
+    fn ip_faults(&self) -> &[Fault] {
+        self.host_faults.map_or(&[], |faults| &faults.ip)
+    }
+    fn thread_faults(&self) -> &[(NodeId, ThreadFault)] {
+        self.host_faults.map_or(&[], |faults| &faults.threads)
     }
     fn monotonic(&self) -> Option<Time> {
         self.misled.set(self.misled.get() || self.monotonic_clock != self.now);

@@ -353,7 +353,7 @@ impl Engine {
         for (node, fault) in self.disks.faults.clone() {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
         }
-        for repair in Vec::from_iter(self.host_faults.0.iter().filter_map(Fault::repair)) {
+        for repair in Vec::from_iter(self.host_faults.ip.iter().filter_map(Fault::repair)) {
             self.schedule(Duration::ZERO, repair);
         }
         for node in self.world.ids() {

@@ -1,14 +1,19 @@
 //! The faults of names, addresses, connections and threads. The engine only lists them: the hosts of real programs carry them out.
 
 use super::Engine;
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, ThreadFault};
 use crate::observe::record::What;
 use crate::world::Event;
 
-/// See [`Context::host_faults`](crate::process::Context::host_faults).
 #[derive(Clone, Default)]
-pub(super) struct HostFaults(pub(super) Vec<Fault>);
+pub(super) struct HostFaults {
+    /// See [`Context::ip_faults`](crate::process::Context::ip_faults).
+    pub(super) ip: Vec<Fault>,
+    /// See [`Context::thread_faults`](crate::process::Context::thread_faults). A case can have thousands.
+    pub(super) threads: Vec<(NodeId, ThreadFault)>,
+}
 
 impl Engine {
     pub(super) fn apply_host_fault(&mut self, fault: &Fault) {
@@ -21,9 +26,9 @@ impl Engine {
             }
             Fault::RepairDns { node, .. } => {
                 let is_repaired = |other: &Fault| other.repair().as_ref() == Some(fault);
-                let Some(place) = self.host_faults.0.iter().position(is_repaired) else { return };
+                let Some(place) = self.host_faults.ip.iter().position(is_repaired) else { return };
                 self.record_fault(fault, 0, false);
-                self.host_faults.0.remove(place);
+                self.host_faults.ip.remove(place);
                 self.transition(Event::Repair(node, FaultKind::Dns));
             }
             // Nothing needs to recover from these, so the quiet phase does not begin anew.
@@ -32,11 +37,11 @@ impl Engine {
                     *lasting = (self.now + *lasting).since(Time::ZERO);
                 }
                 self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
-                self.host_faults.0.push(Fault::Threads { node, fault: listed });
+                self.host_faults.threads.push((node, listed));
             }
             _ => {
                 self.record_fault(fault, 0, false);
-                self.host_faults.0.push(fault.clone());
+                self.host_faults.ip.push(fault.clone());
                 if let Fault::Dns { node, .. } = *fault {
                     self.transition(Event::Impair(node, FaultKind::Dns));
                 }

@@ -2,7 +2,7 @@
 
 use super::Host;
 use super::checks::hosts;
-use netsplit::fault::{Fault, Stall, ThreadFault};
+use netsplit::fault::{Stall, ThreadFault};
 use netsplit::node::NodeId;
 use netsplit::process::Context;
 use netsplit::time::{Duration, Time, nanoseconds_of};
@@ -17,6 +17,8 @@ pub(super) struct Threads {
     stalled: Duration,
     /// The faults that the kernel knows.
     faults: ThreadFaults,
+    /// The number of faults of all nodes from which they were taken.
+    seen: usize,
     /// The threads that spin, and since when.
     spinners: Vec<(Position, Time)>,
     /// The threads that have left a spin by some other cause than the end of a stall. They poll on purpose.
@@ -32,9 +34,13 @@ impl Threads {
 
     /// Returns the faults for the next turn, if they have changed.
     pub(super) fn new_faults(&mut self, ctx: &Context<Host>) -> Option<ThreadFaults> {
+        let all = ctx.thread_faults();
+        if std::mem::replace(&mut self.seen, all.len()) == all.len() && self.faults.random_stalls.is_none() {
+            return None;
+        }
+
         let mut faults = ThreadFaults::default();
-        for fault in ctx.host_faults() {
-            let &Fault::Threads { node, fault } = fault else { continue };
+        for &(node, fault) in all {
             match fault {
                 _ if node != ctx.id() => {}
                 ThreadFault::RandomStalls { lasting, seed } if ctx.true_time() < Time::ZERO + lasting => {

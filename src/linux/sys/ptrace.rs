@@ -87,9 +87,9 @@ impl RealThread {
         let _ = self.request(libc::PTRACE_CONT, 0, signal as u64);
     }
 
-    /// Resumes the thread for one instruction.
-    pub(crate) fn single_step(self) {
-        let _ = self.request(libc::PTRACE_SINGLESTEP, 0, 0);
+    /// Resumes the thread for one instruction, or up to the handler of `signal` unless that is 0.
+    pub(crate) fn single_step(self, signal: i32) {
+        let _ = self.request(libc::PTRACE_SINGLESTEP, 0, signal as u64);
     }
 
     /// Resumes the thread until it enters or leaves a syscall.

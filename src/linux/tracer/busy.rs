@@ -44,6 +44,10 @@ impl Busy {
         }
     }
 
+    pub(super) fn is_spinning(&self, tid: Tid) -> bool {
+        self.spinners.contains(&tid)
+    }
+
     pub(super) fn has_spun(&self) -> bool {
         self.spins > 0
     }
@@ -104,7 +108,7 @@ impl Tracer {
         }
 
         self.busy.seconds += turns;
-        if self.busy.seconds >= ENDLESS {
+        if self.busy.seconds >= ENDLESS || self.busy.is_spinning(tid) {
             self.report_spin(kernel, tid, real);
             kernel.spend(watch::TURN);
         }

@@ -4,13 +4,13 @@ use super::Tracer;
 use super::stalls::Chance;
 use super::stepper::{Halt, Stepper};
 use crate::arch::clock::READ_TIME;
-use crate::arch::{Registers, cpu};
+use crate::arch::{Registers, cpu, debug};
 use crate::cancel::is_cancelled;
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
 use crate::internal::Stall;
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
-use crate::sys::ptrace::{RealThread, Status, is_kick};
+use crate::sys::ptrace::{RealThread, Status, is_kick, signal_bit};
 use crate::syscall::{self, Call, Progress, Reply};
 use crate::tracees::Site;
 use std::io::Write;
@@ -165,6 +165,13 @@ impl Tracer {
         signal: i32,
     ) -> Result<Stall, Halt> {
         let mut stepper = Stepper::new(real, &mut self.tracees, &self.watch);
+        if debug::CAN_STEP
+            && signal != 0
+            && self.busy.is_spinning(tid)
+            && real.dispositions().1 & signal_bit(signal) != 0
+        {
+            return Err(stepper.interrupt_spin(signal));
+        }
         self.stalls.walk(kernel, tid, &mut stepper)?.ok_or_else(|| stepper.run(signal))
     }
 

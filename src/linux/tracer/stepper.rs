@@ -57,6 +57,21 @@ impl<'t> Stepper<'t> {
         }
     }
 
+    /// Delivers a signal that has a handler to a spinning thread, and waits for it in its loop. Go signals such a thread 50 times a
+    /// second, and the watch would need 0.2 s to notice each return.
+    pub(super) fn interrupt_spin(&mut self, signal: i32) -> Halt {
+        let (address, _) = self.instruction();
+        self.real.single_step(signal);
+        let returned = match self.tracees.wait_for(self.real) {
+            Status::Signal(libc::SIGTRAP) => self.run_to(address, 1).and_then(|()| self.look_for_spin()),
+            status => Err(Halt::Stopped(status)),
+        };
+        match returned {
+            Ok(()) | Err(Halt::CannotStep | Halt::CannotBreak) => self.run(0),
+            Err(halt) => halt,
+        }
+    }
+
     /// Lets the thread enter a syscall, or leave the one that it is in.
     pub(super) fn cross_syscall(&mut self) -> Result<(), Halt> {
         self.restore_mask();
@@ -114,7 +129,7 @@ impl<'t> Stepper<'t> {
 
         self.unblock_traps();
         loop {
-            self.real.single_step();
+            self.real.single_step(0);
             if let Some(status) = self.wait() {
                 return self.expect_trap(status, libc::TRAP_TRACE);
             }

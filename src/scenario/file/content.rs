@@ -2,7 +2,7 @@
 
 use super::entries::{
     ClockEntry, DiskEntry, DnsEntry, FaultEntry, MomentEntry, NemesisEntry, PointEntry, SlowEntry,
-    ThrottleEntry, UnreliableEntry,
+    ThreadsEntry, ThrottleEntry, UnreliableEntry,
 };
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 25] = [
+pub const SECTIONS: [(&str, &[Key]); 26] = [
     ("", Content::KEYS),
     ("[network]", NetworkEntry::KEYS),
     ("[[links]]", LinksEntry::KEYS),
@@ -36,6 +36,7 @@ pub const SECTIONS: [(&str, &[Key]); 25] = [
     ("[faults.clock]", ClockEntry::KEYS),
     ("[faults.disk]", DiskEntry::KEYS),
     ("[faults.dns]", DnsEntry::KEYS),
+    ("[faults.threads]", ThreadsEntry::KEYS),
     ("[[failures]]", FailuresEntry::KEYS),
     ("[nemesis]", NemesisEntry::KEYS),
     ("[nodes.NAME]", NodeEntry::KEYS),

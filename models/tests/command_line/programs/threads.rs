@@ -47,7 +47,7 @@ fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
     let Some(place) = program("default", "log", "call_time = '0s'\n[nemesis]") else { return };
     let sweep = "sweep s.toml --seeds 9 --search-states 0 --verbose";
     let result = place.netsplit(sweep);
-    for part in ["stalls in 3 seeds", "shrunk to 1 fault", "openat(-100, \"log\""] {
+    for part in ["stalls in 3 seeds", "to 1 fault", "openat(-100, \"log\""] {
         expect(result.clone(), 1, part);
     }
     expect(place.netsplit(&format!("{sweep} --set nemesis.without=['stalls']")), 0, "0 failing");

@@ -137,6 +137,7 @@ impl Row {
                     file: None,
                 });
             }
+            Event::LeftOut(remark @ Remark::StallsAtSyscalls) => say_aside(&format!("netsplit: {remark}")),
             Event::LeftOut(_) => {}
             // Exhaustive search never applies to programs, so that needs no remark.
             Event::Remark(_) if self.runner.model.runs_programs() => {}

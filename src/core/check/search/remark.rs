@@ -16,6 +16,8 @@ pub enum Remark {
     RunsPrograms,
     /// There are no walks and no delay perturbation of programs whose first start must not be disturbed.
     SparesStartUp,
+    /// On ARM64, threads stall only at syscalls.
+    StallsAtSyscalls,
     /// There is no exhaustive search if a process reads its clock.
     ReadsClock,
     /// There is no exhaustive search for another reason, such as faults that the scenario schedules itself.
@@ -70,6 +72,9 @@ impl fmt::Display for Remark {
             Remark::SparesStartUp => f.write_str(
                 "no random walks and no delay perturbation, because the nemesis spares the start-up",
             ),
+            Remark::StallsAtSyscalls => {
+                f.write_str("no stalls of threads between syscalls, because this is ARM64")
+            }
             Remark::ReadsClock => f.write_str("no exhaustive search, because a process reads its clock"),
             Remark::Unsearchable { why } => write!(f, "no exhaustive search: {why}"),
             #[cfg(feature = "explorer")]

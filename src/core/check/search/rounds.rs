@@ -130,6 +130,7 @@ impl<'e> Rounds<'e> {
         match (&self.walks, &self.spread) {
             (Some(_), Some(_)) => None,
             (Some(_), None) => Some(Remark::NoSlowLinks),
+            _ if self.stalls.is_some() && cfg!(target_arch = "aarch64") => Some(Remark::StallsAtSyscalls),
             _ if self.spares_start_up => Some(Remark::SparesStartUp),
             _ if self.events > 0 && self.stalls.is_none() => Some(Remark::RunsPrograms),
             _ => Some(Remark::NoNemesis),
