@@ -209,7 +209,12 @@ impl FailureFile {
     /// Returns whether `text` is the file of the same run, shrunk or not. Other files are not replaced.
     fn is_same_run(&self, text: &str) -> bool {
         let run = |file: &FailureFile| json!(FailureFile { shrunk: None, ..file.clone() });
-        FailureFile::parse("", text).is_ok_and(|saved| run(&saved) == run(self))
+        // A finding of a search has its violation only in `shrunk`.
+        let is_of_same_check = |saved: &FailureFile| match (&saved.shrunk, &self.shrunk) {
+            (Some(theirs), Some(own)) => theirs.violation.check == own.violation.check,
+            _ => true,
+        };
+        FailureFile::parse("", text).is_ok_and(|saved| run(&saved) == run(self) && is_of_same_check(&saved))
     }
 
     /// Reads a file, and nothing that it names. Its secrets remain placeholders.

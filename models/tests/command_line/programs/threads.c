@@ -82,6 +82,7 @@ int main(int count, char **arguments) {
   pthread_spin_init(&spinlock, 0);
   void *work = is("split")      ? deposit_in_two_sections
                : is("log")      ? deposit_with_log
+               : is("exit")     ? deposit_with_log
                : is("spinlock") ? deposit_with_spinlock
                : is("trap")     ? deposit_with_trap
                : is("forever")  ? wait_for_nothing
@@ -97,4 +98,5 @@ int main(int count, char **arguments) {
   expect(balance == 2 * ROUNDS, "a deposit is lost");
   expect(!is("trap") || traps == 2 * ROUNDS, "a signal is lost or added");
   puts("done");
+  return is("exit") && balance != 2 * ROUNDS;
 }

@@ -43,6 +43,14 @@ fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls(
 }
 
 #[test]
+fn no_check_holds_that_the_run_of_a_race_violates() {
+    let Some(place) = program("exit", "exit", "") else { return };
+    let (status, said) = place.netsplit(&format!("{SWEEP} --no-shrink"));
+    assert!(status == 1 && said.contains("by stalling threads") && !said.contains("holds"), "{said}");
+    assert!(said.contains("-2.json"), "each violation has its own file: {said}");
+}
+
+#[test]
 fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
     let Some(place) = program("default", "log", "call_time = '0s'\n[nemesis]") else { return };
     let sweep = "sweep s.toml --seeds 9 --search-states 0 --verbose";

@@ -153,8 +153,9 @@ impl<'d> Driver<'d> {
                 let (found, remarks) = self.search(rounds, &turns, index);
                 remarks.into_iter().for_each(|remark| report(index, Event::Remark(remark)));
                 if let Some(found) = found {
+                    let others = rounds.beside(&found, &|| self.searches_on(&turns));
                     turns.add_finding(index);
-                    report(index, Event::Found(found));
+                    [found].into_iter().chain(others).for_each(|found| report(index, Event::Found(found)));
                     *search = None;
                 }
             }

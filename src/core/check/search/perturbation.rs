@@ -28,6 +28,8 @@ use std::time::Duration;
 const RUNS_PER_SLOW_LINKS: u64 = 12;
 /// One of so many runs has the faults of the nemesis, too. Coprime to the number above, so that both kinds of runs get them.
 const RUNS_PER_NEMESIS: u64 = 5;
+/// Programs get one run for so many seeds. Each run starts them anew, and most of their seeds have slow links already.
+const SEEDS_PER_RUN_OF_PROGRAMS: u64 = 4;
 /// The most runs that look for an earlier violation.
 const MOST_RUNS: u64 = 10_000;
 /// A finding with so many late messages is small enough.
@@ -53,6 +55,7 @@ pub struct Spread<'e> {
     /// How many of the first messages of a link can be late.
     messages: u64,
     reads_clock: bool,
+    has_programs: bool,
     allowed: AllowedFaults,
     /// The names of the checks that no delay may violate.
     safe: Vec<String>,
@@ -76,7 +79,7 @@ impl Experiment<'_> {
 impl<'e> Spread<'e> {
     /// Returns `None` unless the nemesis makes links slow.
     pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
-        let Habits { nodes, timeout, messages, reads_clock, .. } = habits;
+        let Habits { nodes, timeout, messages, reads_clock, has_programs, .. } = habits;
         let nemesis = experiment.faults.nemesis.as_ref();
         let allowed = AllowedFaults::new(nemesis, nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
@@ -99,6 +102,7 @@ impl<'e> Spread<'e> {
             timeout,
             messages,
             reads_clock,
+            has_programs,
             allowed,
             safe,
         })
@@ -133,6 +137,12 @@ impl<'e> Spread<'e> {
             }
         }
         found
+    }
+
+    /// Returns the seeds of a round that get a run.
+    pub(super) fn part_of(&self, seeds: Range<u64>) -> Range<u64> {
+        let per_run = if self.has_programs { SEEDS_PER_RUN_OF_PROGRAMS } else { 1 };
+        seeds.start..seeds.start + (seeds.end - seeds.start).div_ceil(per_run)
     }
 
     /// Returns its runs, cut at `limit`.

@@ -12,7 +12,7 @@ use super::walks::Walks;
 use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::check::Way;
-use crate::check::experiment::{Experiment, Trial};
+use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
@@ -170,11 +170,27 @@ impl<'e> Rounds<'e> {
             return Some(found(Way::Spread)(run));
         }
         if let Some(spread) = &self.spread
-            && let Some(run) = spread.until(Time::MAX).first_violation(seeds, threads, goes_on, say)
+            && let Some(run) =
+                spread.until(Time::MAX).first_violation(spread.part_of(seeds), threads, goes_on, say)
         {
             return Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)));
         }
         self.found_in_planning(goes_on)
+    }
+
+    /// Returns the other violations in the run of a finding of stalls. A race often makes a program both complain and exit, and no
+    /// seed shows either.
+    pub(crate) fn beside(&self, found: &Found, goes_on: GoesOn<'_>) -> Vec<Found> {
+        let trial = Trial { stop: Stop::At(&found.violated.name), ..Trial::case(&found.case) };
+        let run = self
+            .stalls
+            .as_ref()
+            .and_then(|_| Watchdog::new(goes_on).run(self.experiment, &trial, &mut Engine::detach_all));
+        let others = run
+            .into_iter()
+            .flat_map(|run| run.checks)
+            .filter(|it| it.name != found.violated.name && self.experiment.is_unsafe(it));
+        others.map(|violated| Found { case: found.case.clone(), violated, way: found.way }).collect()
     }
 
     /// Returns a violation in the runs of [`new`](Self::new), unless the caller sees it in its seeds.
