@@ -58,6 +58,7 @@ pages! {
     syscalls "syscalls",
     traffic "traffic",
     test "test",
+    threads "threads",
     watch "watch",
     writing_scenarios "writing-scenarios",
 }
