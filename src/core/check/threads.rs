@@ -161,8 +161,10 @@ impl Search<'_> {
             length = if length > 1 || self.threads.len() < before { length.div_ceil(2) } else { 0 };
         }
 
-        while self.threads.split_last().map(|(_, rest)| rest.to_vec()).is_some_and(|it| self.try_threads(it))
-        {
+        while let Some((_, earlier)) = self.threads.split_last() {
+            if !self.try_threads(earlier.to_vec()) {
+                break;
+            }
         }
         true
     }

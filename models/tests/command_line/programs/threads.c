@@ -46,7 +46,7 @@ static void deposit_with_spinlock(void) {
   pthread_spin_unlock(&spinlock);
 }
 
-static void count_trap(int signal) { __sync_fetch_and_add(&traps, 1); }
+static void count_trap(int signal) { __sync_fetch_and_add(&traps, signal == SIGTRAP); }
 
 // The traps of steps and breakpoints must not change the program's own mask and handler.
 static void deposit_with_trap(void) {
@@ -76,7 +76,7 @@ static void *teller(void *work) {
 }
 
 int main(int count, char **arguments) {
-  name = arguments[1];
+  name = arguments[count - 1];
   setlinebuf(stdout);
   signal(SIGTRAP, count_trap);
   pthread_spin_init(&spinlock, 0);
