@@ -63,7 +63,7 @@ pub mod internal {
     pub use crate::elsewhere::{Machine, Running, SharedDisks, native_command, real_files};
     pub use crate::program::{Hosts, Program, RealFiles};
     pub use crate::threads::{Position, Route, Stall, ThreadEvent, ThreadFaults};
-    pub use crate::turn::{DnsEntry, Event, Input, Line, MAX_AHEAD, Overrun, Turn};
+    pub use crate::turn::{DnsEntry, Event, Input, Line, Lookup, LookupEvent, MAX_AHEAD, Overrun, Turn};
     pub use crate::volumes::{SharedMount, SharedVolume, Volumes};
     #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
     pub use crate::{

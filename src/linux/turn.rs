@@ -85,6 +85,28 @@ impl DnsEntry {
     }
 }
 
+/// The queries of one socket for the address of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Lookup {
+    /// The port of the socket.
+    pub port: u16,
+    /// An index in [`Input::dns`].
+    pub host: usize,
+}
+
+/// The beginning or the end of a [`Lookup`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum LookupEvent {
+    /// Its first query.
+    Begins,
+    /// An answer with an address.
+    Resolves,
+    /// An answer without one.
+    Fails,
+    /// Its socket is closed before an answer.
+    IsAbandoned,
+}
+
 /// The settings and faults of a disk.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 pub struct DiskState {
@@ -192,6 +214,8 @@ pub struct Turn {
     pub disk: Vec<DiskUse>,
     /// The indices in [`Input::dns`] of the hosts that were looked up.
     pub lookups: BTreeSet<usize>,
+    /// The events of the lookups that a fault delays or fails.
+    pub faulty_lookups: Vec<(Lookup, LookupEvent)>,
     /// Whether a file or directory was renamed.
     pub has_renamed: bool,
     /// The syscalls that stopped a thread, if [`Input::lists_calls`] is set.

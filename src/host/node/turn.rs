@@ -70,6 +70,9 @@ impl Host {
             ctx.report_fact(Moment::Rename);
         }
         self.report_lookups(&turn.lookups, ctx);
+        for (lookup, event) in turn.faulty_lookups.drain(..) {
+            self.wire.look_up(lookup, event, &ctx.name(NodeId::new(lookup.host)));
+        }
         turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
         let Turn {
             lines,

@@ -131,9 +131,18 @@ impl Dialogue {
         self.label.take()
     }
 
+    /// Begins the first operation, unless a lookup has done that.
     pub(super) fn connect(&mut self, server: String, text: String) {
         self.derived.push(Derived::Connect(self.last.0, server));
-        self.connecting = self.invoke(text);
+        self.connecting = self.connecting.or_else(|| self.invoke(text));
+    }
+
+    /// Takes back the operation of [`connect`](Self::connect).
+    pub(super) fn withdraw(&mut self, reason: &str) {
+        if let Some(id) = self.connecting.take() {
+            self.derived.push(Derived::Mark(id, Mark::Withdrawn));
+            self.finish(id, true, reason);
+        }
     }
 
     fn invoke(&mut self, text: String) -> Option<Id> {

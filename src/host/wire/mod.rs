@@ -8,6 +8,7 @@ mod decoder;
 mod dialogue;
 mod http;
 mod label;
+mod lookups;
 mod postgres;
 mod resp;
 mod stream;
@@ -23,6 +24,7 @@ pub(crate) use text::describe;
 use attempt::Attempt;
 use decoder::Decoder;
 use dialogue::{Dialogue, Side};
+use lookups::Lookups;
 use netsplit::simulation::programs::{Contact, Reach};
 use netsplit_linux::{Closed, Packet, Payload, Segment};
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,6 +45,7 @@ pub(crate) struct Wire {
     active: BTreeSet<Key>,
     /// The number of connections so far.
     opened: u64,
+    lookups: Lookups,
     derived: Vec<Derived>,
     contact: Contact,
 }
@@ -84,8 +87,11 @@ impl Wire {
         let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else { return None };
         if segment.syn && self.connections.get(&key).is_none_or(|old| !old.outgoing.began_with(segment)) {
             self.close(Closed { local: key.0, remote: key.1, by_program: false });
-            self.opened += 1;
-            let mut connection = Connection::new(self.opened, segment, key);
+            let dialogue = match segment.ack {
+                Some(_) => self.new_dialogue(Side::Server),
+                None => self.lookups.resolved.pop_front().unwrap_or_else(|| self.new_dialogue(Side::Client)),
+            };
+            let mut connection = Connection::new(dialogue, segment, key);
             if connection.side == Side::Client {
                 let server = name();
                 let peer = format!("{server}:{}", key.1.port());
@@ -101,6 +107,11 @@ impl Wire {
         connection.drain_into(&mut self.derived, &mut self.contact);
         self.active.insert(key);
         label
+    }
+
+    fn new_dialogue(&mut self, side: Side) -> Dialogue {
+        self.opened += 1;
+        Dialogue::new(self.opened, side)
     }
 
     fn follow_datagram(&mut self, payload: &Payload, reach: Reach, why: &str) {
@@ -144,6 +155,7 @@ impl Wire {
 
     /// Notes that the node has done all that it does at once. A connection without a request by then was opened for later.
     pub(crate) fn rest(&mut self) {
+        self.withdraw_lookups();
         for key in std::mem::take(&mut self.active) {
             let Some(connection) = self.connections.get_mut(&key) else { continue };
             if connection.incoming.is_some() && connection.decoder.is_between_requests() {
@@ -170,14 +182,14 @@ impl Wire {
 
 impl Connection {
     /// Returns the connection that a SYN or a SYN-ACK of this node opens.
-    fn new(number: u64, syn: &Segment, (local, remote): Key) -> Connection {
+    fn new(dialogue: Dialogue, syn: &Segment, (local, remote): Key) -> Connection {
         let side = if syn.ack.is_some() { Side::Server } else { Side::Client };
         Connection {
             side,
             outgoing: Stream::new(syn.end()),
             incoming: syn.ack.map(Stream::new),
             decoder: Decoder::new(if side == Side::Client { remote.port() } else { local.port() }),
-            dialogue: Dialogue::new(number, side),
+            dialogue,
             attempt: None,
             labels: BTreeMap::new(),
             was_reset: false,

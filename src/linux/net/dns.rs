@@ -1,7 +1,7 @@
 //! The name server of a node (RFC 1035). It has A and PTR records for all nodes, and answers over UDP.
 
 use super::Network;
-use crate::internal::DnsEntry;
+use crate::internal::{DnsEntry, Lookup, LookupEvent};
 use crate::{Packet, Payload, Random};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -21,9 +21,19 @@ pub(crate) struct NameServer {
     /// See [`Input::dns`](crate::internal::Input::dns).
     entries: Vec<DnsEntry>,
     /// Slow responses, by the time at which they are due.
-    pending: BTreeMap<u64, Vec<Packet>>,
+    pending: BTreeMap<u64, Vec<Response>>,
     /// For [`Turn::lookups`](crate::internal::Turn::lookups).
     pub(crate) lookups: BTreeSet<usize>,
+    /// The lookups that have met a fault, and have no answer yet.
+    waiting: BTreeSet<Lookup>,
+    /// For [`Turn::faulty_lookups`](crate::internal::Turn::faulty_lookups).
+    pub(crate) events: Vec<(Lookup, LookupEvent)>,
+}
+
+#[derive(Clone, Debug)]
+struct Response {
+    packet: Packet,
+    ends: Option<(Lookup, LookupEvent)>,
 }
 
 impl NameServer {
@@ -32,7 +42,20 @@ impl NameServer {
     }
 
     pub(super) fn take_due(&mut self, now: u64) -> Option<Vec<Packet>> {
-        Some(self.pending.first_entry().filter(|first| *first.key() <= now)?.remove())
+        let due = self.pending.first_entry().filter(|first| *first.key() <= now)?.remove();
+        Some(due.into_iter().map(|response| self.send(response)).collect())
+    }
+
+    fn send(&mut self, Response { packet, ends }: Response) -> Packet {
+        self.events.extend(ends.filter(|(lookup, _)| self.waiting.remove(lookup)));
+        packet
+    }
+
+    /// Ends the lookups of a socket that is closed.
+    pub(super) fn abandon(&mut self, port: u16) {
+        let of_socket = self.waiting.iter().filter(|lookup| lookup.port == port);
+        self.events.extend(of_socket.map(|lookup| (*lookup, LookupEvent::IsAbandoned)));
+        self.waiting.retain(|lookup| lookup.port != port);
     }
 }
 
@@ -53,11 +76,13 @@ impl Network {
         let Some(query) = Query::parse(data) else { return };
 
         let (mut records, mut delay, mut is_unanswered) = (Vec::new(), 0, false);
+        let mut lookup = None;
         let localhost = (Ipv4Addr::LOCALHOST, vec!["localhost".to_string()]);
         for (index, (address, names)) in self.hosts.all.iter().chain([&localhost]).enumerate() {
             let Some(record) = query.record(*address, names) else { continue };
             if let Some(entry) = self.dns.entries.get(index) {
                 self.dns.lookups.insert(index);
+                lookup = lookup.or((query.kind == A).then(|| Lookup { port: client.port(), host: index }));
                 delay = delay.max(entry.delay);
                 is_unanswered |= entry.is_unanswered;
                 if entry.is_missing {
@@ -66,14 +91,23 @@ impl Network {
             }
             records.push(record);
         }
+
+        let is_faulty = is_unanswered || delay > 0 || records.is_empty();
+        if let Some(lookup) = lookup.filter(|_| is_faulty)
+            && self.dns.waiting.insert(lookup)
+        {
+            self.dns.events.push((lookup, LookupEvent::Begins));
+        }
         if is_unanswered {
             return;
         }
 
+        let end = if records.is_empty() { LookupEvent::Fails } else { LookupEvent::Resolves };
         let payload = Payload::Udp(query.response(records, &mut self.random));
-        let response = Packet { from: SERVER.into(), to: client, payload };
+        let packet = Packet { from: SERVER.into(), to: client, payload };
+        let response = Response { packet, ends: lookup.map(|lookup| (lookup, end)) };
         match delay {
-            0 => self.loopback.push_back(response),
+            0 => self.loopback.push_back(self.dns.send(response)),
             _ => self.dns.pending.entry(self.now.saturating_add(delay)).or_default().push(response),
         }
     }

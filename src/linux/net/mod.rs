@@ -407,7 +407,11 @@ impl Network {
     }
 
     pub(crate) fn close(&mut self, id: SocketId) {
-        if self.get(id).is_tcp() { self.close_tcp(id) } else { self.remove(id) }
+        if self.get(id).is_tcp() {
+            return self.close_tcp(id);
+        }
+        self.dns.abandon(self.get(id).local.port());
+        self.remove(id);
     }
 
     fn remove(&mut self, id: SocketId) {

@@ -96,7 +96,8 @@ impl Scenario {
         if let (Some(_), Some(kind @ (FaultKind::Reset | FaultKind::Silence | FaultKind::Readdress))) =
             (until, kind)
         {
-            return Err(self.error(entry.span(), format!("a {kind} takes no time, so it has no `for`")));
+            let lasting = if kind == FaultKind::Silence { "lasts for good" } else { "takes no time" };
+            return Err(self.error(entry.span(), format!("a {kind} {lasting}, so it has no `for`")));
         }
         if until.is_some() && kind == Some(FaultKind::Threads) {
             return Err(self.error(entry.span(), "a fault of threads has no repair, so it has no `for`"));

@@ -17,7 +17,7 @@ macro_rules! section {
         }
     ) => {
         #[derive(serde::Deserialize)]
-        #[serde(deny_unknown_fields)]
+        #[serde(deny_unknown_fields, expecting = "a table of keys and values")]
         $(#[$attribute])*
         $visibility struct $name {
             $($(#[doc = $help])+ $(#[serde $serde])? $access $key: $type,)+

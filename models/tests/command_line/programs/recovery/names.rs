@@ -50,6 +50,32 @@ print('result', *map(look, [2, 5, 9, 22]))";
 }
 
 #[test]
+fn lookups_count_in_the_operations_of_a_client() {
+    let Some(place) = Place::new("measured-lookups") else { return };
+    let run = |fault: &str, work: &str| {
+        let client = format!("for second in 1, 3, 20: at(second); attempt(lambda: {work})");
+        place.run(&scenario(
+            &format!("{{ at = '2s', for = '12s', dns = {{ node = 'db', {fault} }} }}"),
+            &client,
+            "",
+        ))
+    };
+
+    expect(run("missing = true", "ask(connect())"), 0, "2 ok, 1 failed");
+    expect(run("unanswered = true", "ask(connect())"), 0, "2 ok, 1 failed");
+    let slow = run("slow = '2s'", "ask(connect())");
+    expect(slow.clone(), 0, "3 ok, 0 failed");
+    expect(slow, 0, "max 2.0");
+
+    // Neither a lookup alone nor a datagram is an operation.
+    let looks = "(socket.gethostbyname('db'), time.sleep(1), ask(connect('10.0.0.2')))";
+    let (_, said) = run("slow = '2s'", looks);
+    assert!(said.contains("3 ok, 0 failed") && !said.contains("max 3.0"), "{said}");
+    let (_, said) = run("missing = true", "socket.socket(type=socket.SOCK_DGRAM).sendto(b'', ('db', 9))");
+    assert!(!said.contains("1 failed"), "{said}");
+}
+
+#[test]
 fn a_shared_name_leads_to_the_other_nodes() {
     let Some(place) = Place::new("shared-name") else { return };
     let client = "print('result', socket.gethostbyname_ex('db')[2], 'db' in open('/etc/hosts').read())";
@@ -136,7 +162,8 @@ fn faults_that_make_no_sense_are_refused() {
         ("dns = { node = 'db' }", "expected `slow`, or `missing` or `unanswered`"),
         ("dns = { node = 'db', slow = '0s' }", "above 0s"),
         ("dns = { node = 'db', missing = true, unanswered = true }", "`unanswered` leaves none"),
-        ("silence = 'db', for = '1s'", "a silence takes no time"),
+        ("silence = 'db', for = '1s'", "a silence lasts for good"),
+        ("dns = 'db'", "expected a table"),
         ("readdress = 'db', for = '1s'", "a readdress takes no time"),
     ] {
         expect(place.run(&scenario(&format!("{{ at = '1s', {fault} }}"), "", "")), 2, error);
