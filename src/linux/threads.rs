@@ -68,7 +68,7 @@ pub enum ThreadEvent {
         number: i64,
         /// The syscall, with its arguments.
         call: String,
-        /// Whether it only sleeps or synchronizes.
+        /// Whether it only sleeps, synchronizes, or ends its thread.
         is_minor: bool,
     },
     /// A thread is in a loop that changes nothing, or has computed for very long without a syscall.

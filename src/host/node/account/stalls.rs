@@ -119,7 +119,8 @@ fn summary(calls: &[Call<'_>]) -> Vec<String> {
     major.sort_by_key(|(index, _)| *index);
 
     let Some((_, first)) = major.first() else {
-        return vec![format!("meanwhile, {} runs and then waits", place(calls[calls.len() - 1].position))];
+        let times = if calls.len() == 1 { "once" } else { "repeatedly" };
+        return vec![format!("meanwhile, {} runs {times}", place(calls[0].position))];
     };
     let mut texts = Vec::from_iter(major.iter().map(|(_, call)| shortened(call.text, LONGEST_CALL)));
     texts.extend((count > major.len()).then(|| format!("and {} more", count - major.len())));

@@ -193,7 +193,9 @@ impl Stalls {
         }
 
         self.watched.retain(|(stalled, _, left)| *stalled != call.tid && *left > 0);
-        let (now, is_minor) = (call.kernel.now, is_minor(call));
+        // The end of a thread says nothing about its work.
+        let is_minor = is_minor(call) || call.site.registers.number() == libc::SYS_exit;
+        let now = call.kernel.now;
         for (stalled, _, left) in self.watched.iter_mut().filter(|(_, end, _)| now <= *end) {
             *left -= 1;
             let (position, text) = (self.functions.position(call.tid, call.real), syscall::describe(call));
