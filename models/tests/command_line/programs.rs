@@ -117,6 +117,10 @@ fn prints_needs_a_line_after_the_last_fault_has_begun() {
     expect(run("echo done; sleep 7; echo done", kill), 0, "holds");
     let once = "[ -e started ] || echo done; : > started; sleep 100";
     expect(run(once, "kill = \"node\""), 1, "node has not printed it since its restart at 5s");
+
+    let alone = |script| place.run(&shell(script, &format!("prints = 'done'\n{}", fault("pause = 'node'"))));
+    expect(alone("echo done"), 0, "holds");
+    expect(alone("echo done; sleep 3"), 1, "before the last fault began at 2s");
 }
 
 #[test]

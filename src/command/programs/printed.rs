@@ -41,11 +41,15 @@ pub(super) fn prints(role: String, text: String) -> Property<'static> {
         if *last_fault != world.last_fault() {
             (*searches, *last_fault) = (BTreeMap::new(), world.last_fault());
         }
+        // A fault cannot disturb a system that has finished, such as a test of threads.
+        let is_over_before = |fault: Time| {
+            world.ids().all(|node| world.get::<Host>(node).is_some_and(|it| it.has_finished_before(fault)))
+        };
         let mut has_printed = |node: NodeId| {
             let name = world.name(node);
             let host = world.get::<Host>(node).ok_or_else(|| format!("{name} is down"))?;
             match (searches.entry(node).or_default().latest(host, &text), *last_fault, host.restarted()) {
-                (Some(at), Some(fault), _) if at < fault => {
+                (Some(at), Some(fault), _) if at < fault && !is_over_before(fault) => {
                     Err(format!("{name} last printed it at {at}, before the last fault began at {fault}"))
                 }
                 (Some(_), ..) => Ok(()),

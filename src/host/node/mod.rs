@@ -189,6 +189,7 @@ impl Host {
     /// Applies the restart policy to an exit that no fault has asked for.
     fn exit(&mut self, status: i32, ctx: &mut Context<Self>) {
         self.seen.ended = Some(status);
+        self.seen.ended_at = Some(ctx.true_time());
         self.supervisor.exited(status, ctx.monotonic());
 
         if self.supervisor.due.is_none() {

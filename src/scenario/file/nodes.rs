@@ -117,7 +117,7 @@ section! {
         pub final_check: Option<CommandLine>,
         /// A check: the run waits for the program to end, and is inconclusive if it does not. `false` marks an endless client.
         pub ends: Option<bool>,
-        /// A check: each node prints a line with this text after the last fault has begun.
+        /// A check: each node prints a line with this text after the last fault has begun, unless all programs had ended by then.
         pub prints: Option<String>,
         /// A check: no node prints a line with this text.
         pub never_prints: Option<String>,
