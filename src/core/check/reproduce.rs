@@ -3,7 +3,7 @@
 use super::experiment::{End, Experiment, Stop, Trial};
 use super::finding::Memo;
 use super::shrink::{Case, Failure, Heard, Listener, Options, Progress, Shrinking, Shrunk, Subject, shrink};
-use super::threads;
+use super::threads::{self, Happened};
 use crate::base::caught::caught;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::FaultKind;
@@ -35,17 +35,17 @@ impl Experiment<'_> {
         violated: &Checked,
         listens: bool,
     ) -> (Option<Failure>, Heard) {
-        self.repeat_and_inspect(trial, violated, listens, &|_| {})
+        self.repeat_and_inspect(trial, violated, listens, &|_| {}).0
     }
 
-    /// Like [`repeat_trial`](Self::repeat_trial), and shows the end of the run to `inspect`.
+    /// Like [`repeat_trial`](Self::repeat_trial), but also returns the faults of threads, and shows the end of the run to `inspect`.
     fn repeat_and_inspect(
         &self,
         trial: &Trial<'_>,
         violated: &Checked,
         listens: bool,
         inspect: &dyn Fn(&Engine),
-    ) -> (Option<Failure>, Heard) {
+    ) -> ((Option<Failure>, Heard), Happened) {
         let mut listener = None;
         let run = self.run_with_ids(trial, &mut |sim| {
             sim.detach_all();
@@ -54,8 +54,9 @@ impl Experiment<'_> {
         let Ok((sim, checks)) = run else { return Default::default() };
         inspect(&sim);
         let same = checks.iter().find(|check| check.name == violated.name && !check.holds());
-        let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
-        (same.map(Failure::of), heard)
+        let listener = listener.map(|listener| sim.observer(listener));
+        let (heard, happened) = listener.map(|it| (it.heard(&sim), it.threads.clone())).unwrap_or_default();
+        ((same.map(Failure::of), heard), happened)
     }
 
     /// Shrinks a case that violates `violated`. Returns `None` if the violation does not occur again.
@@ -97,15 +98,20 @@ impl Experiment<'_> {
                 limit.store(limit_after(at).as_nanoseconds(), Relaxed);
             }
         };
-        let run = |case: &Case, listens: bool| {
+        let repeat = |case: &Case, listens: bool| -> ((Option<Failure>, Heard), Happened) {
             if earliest.get().is_some_and(|earliest| first_fault(case) < *earliest) {
                 return Default::default();
             }
             let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial_of(case, violated) };
             trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
-            let (failure, heard) =
+            let ((failure, heard), happened) =
                 memo.reuse(|| self.repeat_and_inspect(&trial, violated, listens, &inspect));
-            (failure.filter(|_| !is_cancelled()), heard)
+            ((failure.filter(|_| !is_cancelled()), heard), happened)
+        };
+        let run = |case: &Case, listens: bool| repeat(case, listens).0;
+        let watch = |case: &Case| {
+            let ((failure, _), happened) = repeat(case, true);
+            (failure, happened)
         };
 
         let is_eventual = !violated.must_hold(When::Always);
@@ -128,7 +134,7 @@ impl Experiment<'_> {
             false => shrink(&subject, case, shrinking.options, shrinking.progress, shrinking.is_stopped),
         };
         let minimize = |case: &Case| match sim.world().has_programs() {
-            true => threads::shrink(subject, case, shrinking, &shrink_rest),
+            true => threads::shrink(subject, &watch, case, shrinking, &shrink_rest),
             false => shrink_rest(subject, case, shrinking),
         };
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {

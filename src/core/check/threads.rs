@@ -1,6 +1,6 @@
 //! Shrinks the faults of threads. A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
 
-use super::shrink::{Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Spell, Subject};
+use super::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk, Spell, Subject};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
@@ -12,6 +12,11 @@ const MAX_IN_VAIN: u32 = 24;
 const NEARBY: [(u64, u32); 10] =
     [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
 
+/// The stalls of a run, and the schedules of its restarts.
+pub(super) type Happened = Vec<(NodeId, ThreadFault)>;
+
+/// Runs a case like its subject.
+type Watch<'s> = &'s dyn Fn(&Case) -> (Option<Failure>, Happened);
 type ShrinkRest<'s> = &'s dyn Fn(Subject<'_>, &Case, &Shrinking<'_>) -> Option<Shrunk>;
 
 struct Search<'s> {
@@ -27,16 +32,17 @@ struct Search<'s> {
 /// Shrinks the faults of threads, and calls `shrink_rest` for a case without them, whose subject adds them to each run.
 pub(super) fn shrink(
     subject: Subject<'_>,
+    watch: Watch<'_>,
     case: &Case,
     shrinking: &Shrinking<'_>,
     shrink_rest: ShrinkRest<'_>,
 ) -> Option<Shrunk> {
     let mut rest = case.clone();
     let threads: Vec<Spell> = rest.faults.extract_if(.., |spell| of_threads(spell).is_some()).collect();
-    let (failure, heard) = (subject.run)(case, true);
+    let (failure, happened) = watch(case);
     let mut search = Search { subject, shrinking, rest, threads, failure: failure?, runs: 0 };
 
-    let listed = listed(&search.threads, &heard);
+    let listed = listed(&search.threads, &happened);
     if !search.threads.is_empty() && !search.try_threads(Vec::new()) && search.try_threads(listed.clone()) {
         search.remove_later();
         search.try_last_alone();
@@ -56,7 +62,7 @@ pub(super) fn shrink(
     search.runs += shrunk.runs;
 
     shrunk.after.faults -= search.rest.faults.len();
-    if search.remove_restart() == Some(true) || has_fewer {
+    if search.remove_restart(watch) == Some(true) || has_fewer {
         is_minimal = search.remove_earlier();
     }
 
@@ -80,10 +86,10 @@ fn joined(rest: &Case, threads: &[Spell]) -> Case {
 }
 
 /// Returns the faults with the stalls that have happened, in their order, in place of random ones.
-fn listed(threads: &[Spell], heard: &Heard) -> Vec<Spell> {
+fn listed(threads: &[Spell], happened: &[(NodeId, ThreadFault)]) -> Vec<Spell> {
     let is_setting =
         |it: &&Spell| matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))));
-    let stalls = heard.threads.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
+    let stalls = happened.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
     threads.iter().filter(is_setting).cloned().chain(stalls.map(from_start)).collect()
 }
 
@@ -127,7 +133,7 @@ impl Search<'_> {
     /// Tries the last stall without the others, at a few nearby addresses. Those others have added syscalls on contended locks, after
     /// which arrivals count anew.
     fn try_last_alone(&mut self) {
-        let settings = listed(&self.threads, &Heard::default());
+        let settings = listed(&self.threads, &[]);
         let Some((node, ThreadFault::Stall(last))) = self.threads.last().and_then(of_threads) else { return };
 
         for (fewer_syscalls, more_arrivals) in NEARBY {
@@ -170,23 +176,23 @@ impl Search<'_> {
     }
 
     /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
-    fn remove_restart(&mut self) -> Option<bool> {
+    fn remove_restart(&mut self, watch: Watch<'_>) -> Option<bool> {
         let restarted = |spell: &Spell| {
             spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
         };
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
         let whole = joined(&self.rest, &self.threads);
-        let ((_, heard), blamed) = record_blame(&self.failure.property, || (self.subject.run)(&whole, true));
+        let ((_, happened), blamed) = record_blame(&self.failure.property, || watch(&whole));
         let node = blamed?;
-        let own = Vec::from_iter(heard.threads.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
+        let own = Vec::from_iter(happened.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
         let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
 
         let in_first_start = own[last_start..].iter().map(|fault| match *fault {
             ThreadFault::Stall(stall) => ThreadFault::Stall(Stall { restarts: 0, ..stall }),
             other => other,
         });
-        let mut threads = listed(&self.threads, &Heard::default());
+        let mut threads = listed(&self.threads, &[]);
         threads.extend(in_first_start.map(|fault| from_start((node, fault))));
         Some(self.try_case(Case { faults: Vec::new(), ..self.rest.clone() }, threads))
     }

@@ -27,7 +27,8 @@ pub struct Listener {
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,
     nodes: Vec<NodeId>,
-    threads: Vec<(NodeId, ThreadFault)>,
+    /// [`Heard`] is released, and can get no field for these.
+    pub(crate) threads: Vec<(NodeId, ThreadFault)>,
 }
 
 /// A message of a run.
@@ -61,8 +62,6 @@ pub struct Heard {
     pub clients: Vec<NodeId>,
     /// All other nodes.
     pub nodes: Vec<NodeId>,
-    /// The stalls of programs, and the schedules of their restarts.
-    pub threads: Vec<(NodeId, ThreadFault)>,
 }
 
 impl Observer for Listener {
@@ -111,7 +110,6 @@ impl Listener {
             numbers: self.numbers.clone(),
             clients: self.clients.clone(),
             nodes: self.nodes.clone(),
-            threads: self.threads.clone(),
             ..Heard::default()
         };
         for message @ Message { address, kind, .. } in &self.messages {
