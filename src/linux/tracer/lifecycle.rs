@@ -48,8 +48,9 @@ impl Tracer {
             return Next::Leave;
         }
 
-        self.stalls.count(tid, &real.registers(), Chance::Return { is_inside: true, has_waited: true });
-        self.stalls.offer(new_tid, Chance::Return { is_inside: false, has_waited: true });
+        let chance = |is_inside| Chance::Return { is_inside, has_waited: true, error: None };
+        self.stalls.count(tid, &real.registers(), chance(true));
+        self.stalls.offer(new_tid, chance(false));
         Next::Continue
     }
 

@@ -240,7 +240,7 @@ impl Tracer {
         self.charge(kernel, progress, &reply);
         let (result, next) = match reply {
             Ok(Reply::Native) if !site.is_at_exit => {
-                self.offer_stall(tid, site, progress);
+                self.offer_stall(tid, site, progress, None);
                 return self.resume(kernel, tid, real, 0);
             }
             Ok(Reply::Native) => {
@@ -254,7 +254,7 @@ impl Tracer {
             Err(error) => (Err(error), Next::Continue),
         };
         self.finish(real, site, progress, result);
-        self.offer_stall(tid, site, progress);
+        self.offer_stall(tid, site, progress, result.err());
         if progress.has_signalled {
             self.reap_killed(kernel);
         }
@@ -262,10 +262,10 @@ impl Tracer {
     }
 
     /// Lets a thread stall after its syscall, unless a signal comes first.
-    fn offer_stall(&mut self, tid: Tid, site: &Site, progress: &Progress) {
+    fn offer_stall(&mut self, tid: Tid, site: &Site, progress: &Progress, error: Option<Errno>) {
         if !progress.is_interrupted && !progress.has_signalled {
-            self.stalls
-                .offer(tid, Chance::Return { is_inside: !site.is_at_exit, has_waited: progress.is_retry });
+            let (is_inside, has_waited) = (!site.is_at_exit, progress.is_retry);
+            self.stalls.offer(tid, Chance::Return { is_inside, has_waited, error });
         }
     }
 

@@ -40,6 +40,20 @@ static void deposit_with_log(void) {
   balance = before + 1;
 }
 
+// Only one of a thousand equal writes fails, and only its handling has a race.
+static void deposit_with_error(void) {
+  static int writes;
+  int ends[2][2];
+  signal(SIGPIPE, SIG_IGN);
+  expect(!pipe(ends[0]) && !pipe(ends[1]) && !close(ends[1][0]), "no pipes");
+
+  for (int index = 0; index < 20; index++) {
+    int before = balance;
+    if (write(ends[__sync_add_and_fetch(&writes, 1) == 400][1], "x", 1) < 0) balance = before;
+  }
+  deposit(0);
+}
+
 static void deposit_with_spinlock(void) {
   pthread_spin_lock(&spinlock);
   deposit(1);
@@ -83,6 +97,7 @@ int main(int count, char **arguments) {
   void *work = is("split")      ? deposit_in_two_sections
                : is("log")      ? deposit_with_log
                : is("exit")     ? deposit_with_log
+               : is("error")    ? deposit_with_error
                : is("spinlock") ? deposit_with_spinlock
                : is("trap")     ? deposit_with_trap
                : is("forever")  ? wait_for_nothing

@@ -43,6 +43,15 @@ fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls(
 }
 
 #[test]
+fn a_rare_error_of_a_frequent_syscall_attracts_stalls() {
+    let Some(place) = program("error", "error", &format!("call_time = '0s'\n{STALLS}")) else { return };
+    let fails =
+        |seed: &u32| place.netsplit(&format!("run s.toml --seed {seed} --no-shrink")).1.contains("is lost");
+    // About 17 seeds fail, and one without this preference.
+    assert_eq!((0..40).filter(fails).take(6).count(), 6);
+}
+
+#[test]
 fn no_check_holds_that_the_run_of_a_race_violates() {
     let Some(place) = program("exit", "exit", "") else { return };
     let (status, said) = place.netsplit(&format!("{SWEEP} --no-shrink"));

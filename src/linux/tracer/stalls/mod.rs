@@ -10,6 +10,7 @@ use super::code::{Functions, Mappings};
 use super::stepper::{Halt, Stepper};
 use crate::Note;
 use crate::arch::{Registers, debug};
+use crate::errno::Errno;
 use crate::internal::{Route, Stall, ThreadEvent};
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
@@ -85,6 +86,7 @@ pub(super) enum Chance {
         /// Whether the real kernel has yet to return from the syscall.
         is_inside: bool,
         has_waited: bool,
+        error: Option<Errno>,
     },
 }
 
@@ -148,7 +150,9 @@ impl Stalls {
         stepper: &mut Stepper<'_>,
     ) -> Result<Option<Stall>, Halt> {
         let cursor = self.cursors.entry(tid).or_default();
-        let Some(Chance::Return { is_inside, has_waited }) = cursor.chance.take() else { return Ok(None) };
+        let Some(Chance::Return { is_inside, has_waited, error }) = cursor.chance.take() else {
+            return Ok(None);
+        };
         let (syscall, site) = (cursor.syscalls, cursor.site);
         let mut leave = || if is_inside { stepper.cross_syscall() } else { Ok(()) };
 
@@ -160,6 +164,12 @@ impl Stalls {
         }
 
         let Some(picker) = self.random.picker(kernel) else { return Ok(None) };
+        if error.is_some_and(|error| picker.picks_error(tid, error, kernel.now)) {
+            // It takes no steps, since `SIGPIPE` would end them.
+            leave()?;
+            let (after, duration) = (Some(Route::default()), picker.spend(tid, true));
+            return Ok(Some(Stall { thread: tid, syscall, after, duration }));
+        }
         if !picker.picks_return(tid, site, has_waited, kernel.now) {
             return Ok(None);
         }

@@ -5,6 +5,7 @@
 
 use super::trail::{self, Trail};
 use crate::arch::debug;
+use crate::errno::{ECONNRESET, EIO, ENOSPC, EPIPE, Errno};
 use crate::internal::Route;
 use crate::kernel::Tid;
 use crate::random::Random;
@@ -96,7 +97,7 @@ impl Picker {
         let (visits, _) = self.sites.entry(site).or_default();
         *visits = (*visits + 1).min(MAX_VISITS);
         let bound = (*visits / 4 + 24) * if is_minor { 8 } else { 1 };
-        self.random.below(bound) < self.style.at_entry && self.has_time(tid, site, now)
+        self.random.below(bound) < self.style.at_entry && self.has_time(tid, self.is_hot(site), now)
     }
 
     /// Returns whether a thread looks for a place to stall after a syscall. Work mostly begins after a wait.
@@ -104,7 +105,15 @@ impl Picker {
         self.earn(tid);
         let (weight, (visits, _)) = (self.style.after_return, self.sites.entry(site).or_default());
         let bound = (*visits + weight) * if has_waited { 1 } else { 2 };
-        self.random.below(bound) < weight && self.has_time(tid, site, now)
+        self.random.below(bound) < weight && self.has_time(tid, self.is_hot(site), now)
+    }
+
+    /// Returns whether a thread stalls on the return of an error. It is about to tear down what others still use, and that code is
+    /// rare even if the site is hot.
+    pub(super) fn picks_error(&mut self, tid: Tid, error: Errno, now: u64) -> bool {
+        matches!(error, EPIPE | ECONNRESET | EIO | ENOSPC)
+            && self.random.below(4) > 0
+            && self.has_time(tid, false, now)
     }
 
     fn earn(&mut self, tid: Tid) {
@@ -121,9 +130,13 @@ impl Picker {
         }
     }
 
+    fn is_hot(&self, site: Site) -> bool {
+        self.sites[&site].0 > MAX_VISITS / 8
+    }
+
     /// Hot sites leave half of the allowances to the others.
-    fn has_time(&mut self, tid: Tid, site: Site, now: u64) -> bool {
-        let (elapsed, is_hot) = (now - self.since, self.sites[&site].0 > MAX_VISITS / 8);
+    fn has_time(&mut self, tid: Tid, is_hot: bool, now: u64) -> bool {
+        let elapsed = now - self.since;
         self.threads.entry(tid).or_default().stalled < (THREAD_ALLOWANCE >> u32::from(is_hot)) + elapsed / 4
             && self.stalled < (NODE_ALLOWANCE >> u32::from(is_hot)) + elapsed / 2
     }
@@ -131,6 +144,11 @@ impl Picker {
     /// Samples the duration of a stall, from 128 us to 33 ms. Python hands over its lock after 5 ms, and Go preempts after 10 to 20 ms.
     pub(super) fn duration(&mut self, tid: Tid) -> u64 {
         let is_long = self.random.below(8) < self.style.long;
+        self.spend(tid, is_long)
+    }
+
+    /// Samples a duration above or below 8 ms, and takes it from the allowances.
+    pub(super) fn spend(&mut self, tid: Tid, is_long: bool) -> u64 {
         let bits = if is_long { 13 + self.random.below(2) } else { 7 + self.random.below(6) };
         let duration = 1_000 * ((1 << bits) + self.random.below(1 << bits) as u64);
         self.threads.entry(tid).or_default().stalled += duration;
