@@ -132,8 +132,8 @@ fn prints_does_not_trust_the_clock_of_the_node() {
         let disk = fault("disk = { node = \"node\", slow = \"1s\" }");
         place.run(&shell(script, &format!("prints = \"done\"\n{clock}\n{disk}")))
     };
-    expect(run("sleep 3; echo done", 1_000_000), 1, "node last printed it at 1.5");
-    expect(run("sleep 1.5; echo done", -500_000), 0, "holds");
+    expect(run("sleep 3; echo done; sleep 99", 1_000_000), 1, "node last printed it at 1.5");
+    expect(run("sleep 1.5; echo done; sleep 99", -500_000), 0, "holds");
 }
 
 #[test]
