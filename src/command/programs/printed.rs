@@ -33,7 +33,8 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
 
 /// Returns the property that each node of `role` prints a line that contains `text` after the last fault has begun.
 ///
-/// The line need not come after the repair: a client may well notice a fault while it lasts.
+/// The line need not come after the repair: a client may well notice a fault while it lasts. An earlier line counts if all
+/// programs had ended before the fault.
 pub(super) fn prints(role: String, text: String) -> Property<'static> {
     let name = format!("{role} prints \"{text}\"");
     let start = (BTreeMap::<NodeId, Search>::new(), None);
