@@ -29,6 +29,8 @@ pub(crate) struct Operations {
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
     printed: BTreeMap<u64, u64>,
     derived: BTreeMap<Id, u64>,
+    /// The numbers of the derived operations that have failed. That of a lookup may be withdrawn later.
+    failed: BTreeMap<Id, u64>,
     /// The numbers of the open operations that measures leave out.
     withdrawn: BTreeSet<u64>,
     pub(crate) last_success: Option<Time>,
@@ -147,6 +149,7 @@ impl Operations {
                 let outcome = if is_ok { Outcome::Ok } else { Outcome::Failed };
                 ctx.respond(operation, outcome, Label::minor(response.to_string()));
                 if !self.withdrawn.remove(&operation) && !is_ok {
+                    self.failed.insert(id, operation);
                     ctx.report_fact(FailedRequest { reason: response.text });
                 }
             }
@@ -162,7 +165,7 @@ impl Operations {
     }
 
     fn mark(&mut self, id: Id, mark: Mark, ctx: &mut Context<impl Process>) {
-        let Some(&operation) = self.derived.get(&id) else { return };
+        let Some(&operation) = self.derived.get(&id).or(self.failed.get(&id)) else { return };
         ctx.mark(RequestId { client: ctx.id(), operation }, mark);
         if mark == Mark::Withdrawn {
             self.withdrawn.insert(operation);

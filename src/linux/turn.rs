@@ -85,13 +85,13 @@ impl DnsEntry {
     }
 }
 
-/// The queries of one socket for the address of a host.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The queries of one socket for the addresses of a name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Lookup {
     /// The port of the socket.
     pub port: u16,
-    /// An index in [`Input::dns`].
-    pub host: usize,
+    /// The indices in [`Input::dns`] of the hosts that have the name. There is at least one.
+    pub hosts: Vec<usize>,
 }
 
 /// The beginning or the end of a [`Lookup`].

@@ -8,8 +8,7 @@ use netsplit::fault::{DnsFault, Fault};
 use netsplit::impact::Hit;
 use netsplit::prelude::*;
 use netsplit::time::nanoseconds_of;
-use netsplit_linux::internal::DnsEntry;
-use std::collections::BTreeSet;
+use netsplit_linux::internal::{DnsEntry, Turn};
 use std::net::Ipv4Addr;
 
 /// The fact that a fault has dropped a packet before it has left its host, so that no record shows it.
@@ -94,9 +93,9 @@ impl Host {
         false
     }
 
-    /// Reports the faults that the lookups of these nodes have met.
-    pub(super) fn report_lookups(&self, lookups: &BTreeSet<usize>, ctx: &mut Context<Self>) {
-        for node in lookups.iter().copied().map(NodeId::new) {
+    /// Reports the faults that the lookups of a turn have met, and follows their operations.
+    pub(super) fn report_lookups(&mut self, turn: &mut Turn, ctx: &mut Context<Self>) {
+        for node in turn.lookups.iter().copied().map(NodeId::new) {
             if self.new_address(node, ctx).is_some() {
                 ctx.report_fact(Hit(Fault::Readdress(node)));
             }
@@ -110,6 +109,11 @@ impl Host {
                 let text = format!("looks up {}: {fault}", ctx.name(node));
                 Note::Suffers(Fault::Dns { node, fault }, text).record(ctx);
             }
+        }
+
+        for (lookup, event) in turn.faulty_lookups.drain(..) {
+            let servers = lookup.hosts.iter().map(|host| ctx.name(NodeId::new(*host))).collect();
+            self.wire.look_up(lookup, event, servers);
         }
     }
 

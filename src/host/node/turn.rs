@@ -69,10 +69,7 @@ impl Host {
         if turn.has_renamed {
             ctx.report_fact(Moment::Rename);
         }
-        self.report_lookups(&turn.lookups, ctx);
-        for (lookup, event) in turn.faulty_lookups.drain(..) {
-            self.wire.look_up(lookup, event, &ctx.name(NodeId::new(lookup.host)));
-        }
+        self.report_lookups(&mut turn, ctx);
         turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
         let Turn {
             lines,

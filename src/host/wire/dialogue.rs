@@ -77,9 +77,9 @@ impl fmt::Display for Response {
 
 #[derive(Clone, Debug)]
 pub(super) struct Dialogue {
-    side: Side,
+    pub(super) side: Side,
     /// The last operation.
-    last: Id,
+    pub(super) last: Id,
     /// The operation that began with the SYN, until a request takes it over.
     connecting: Option<Id>,
     /// The operation that began with the SYN, and the text of its request.

@@ -1,28 +1,39 @@
 //! Makes a lookup that a fault delays or fails the beginning of a connection. A client without an address sends no SYN, so its outage
 //! would have no operations otherwise.
 
-use super::Wire;
-use super::dialogue::{Dialogue, Side};
+use super::dialogue::{Derived, Dialogue, Side};
+use super::{Id, Wire};
+use netsplit::process::Mark;
 use netsplit::simulation::programs::Reach;
 use netsplit_linux::internal::{Lookup, LookupEvent};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
+
+/// The names of the nodes that a lookup can lead to.
+type Servers = Vec<String>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lookups {
     waiting: BTreeMap<Lookup, Dialogue>,
-    /// Those with an address, which the next SYNs take over.
-    pub(super) resolved: VecDeque<Dialogue>,
+    /// Those with an address, which the next SYN to one of their servers takes over.
+    resolved: Vec<(Servers, Dialogue)>,
+    /// The operations of those that have failed, until a packet shows whether they were meant for TCP.
+    failed: Vec<(Servers, Id)>,
+    /// For each server that the node has sent to, whether it has opened a connection to it.
+    uses_tcp: BTreeMap<String, bool>,
 }
 
 impl Wire {
-    /// Follows a lookup of the node `server`.
-    pub(crate) fn look_up(&mut self, lookup: Lookup, event: LookupEvent, server: &str) {
+    /// Follows a lookup of a name of these nodes.
+    pub(crate) fn look_up(&mut self, lookup: Lookup, event: LookupEvent, servers: Servers) {
         match event {
-            LookupEvent::Begins => self.begin_lookup(lookup, server),
-            LookupEvent::Resolves => self.lookups.resolved.extend(self.lookups.waiting.remove(&lookup)),
-            LookupEvent::Fails => self.fail_lookup(lookup, server, "the name does not resolve"),
+            LookupEvent::Begins => self.begin_lookup(lookup, &servers[0]),
+            LookupEvent::Resolves => {
+                let dialogue = self.lookups.waiting.remove(&lookup);
+                self.lookups.resolved.extend(dialogue.map(|dialogue| (servers, dialogue)));
+            }
+            LookupEvent::Fails => self.fail_lookup(&lookup, servers, "the name does not resolve"),
             LookupEvent::IsAbandoned => {
-                self.fail_lookup(lookup, server, "no answer from DNS before the client gave up");
+                self.fail_lookup(&lookup, servers, "no answer from DNS before the client gave up");
             }
         }
     }
@@ -40,16 +51,46 @@ impl Wire {
         self.lookups.waiting.insert(lookup, dialogue);
     }
 
-    fn fail_lookup(&mut self, lookup: Lookup, server: &str, reason: &str) {
-        let Some(mut dialogue) = self.lookups.waiting.remove(&lookup) else { return };
+    fn fail_lookup(&mut self, lookup: &Lookup, servers: Servers, reason: &str) {
+        let Some(mut dialogue) = self.lookups.waiting.remove(lookup) else { return };
         dialogue.end(reason, false);
         self.derived.append(&mut dialogue.derived);
-        self.reach(Reach::NotConnected, &format!("{server}: {reason}"));
+        self.reach(Reach::NotConnected, &format!("{}: {reason}", servers[0]));
+
+        self.lookups.failed.push((servers, dialogue.last));
+        self.withdraw_lookups_for_udp();
+    }
+
+    /// Notes a datagram to `server`.
+    pub(super) fn send_datagram(&mut self, server: String) {
+        self.lookups.uses_tcp.entry(server).or_insert(false);
+        self.withdraw_lookups_for_udp();
+    }
+
+    /// Returns the dialogue for a SYN to `server`. It continues the oldest lookup of that server, if there is one.
+    pub(super) fn dialogue_with(&mut self, server: &String) -> Dialogue {
+        self.lookups.uses_tcp.insert(server.clone(), true);
+        match self.lookups.resolved.iter().position(|(servers, _)| servers.contains(server)) {
+            Some(index) => self.lookups.resolved.remove(index).1,
+            None => self.new_dialogue(Side::Client),
+        }
+    }
+
+    /// Takes back the operations of the failed lookups whose servers get only datagrams.
+    fn withdraw_lookups_for_udp(&mut self) {
+        let Lookups { failed, uses_tcp, .. } = &mut self.lookups;
+        failed.retain(|(servers, id)| {
+            let is_for_tcp = servers.iter().filter_map(|server| uses_tcp.get(server).copied()).max();
+            if is_for_tcp == Some(false) {
+                self.derived.push(Derived::Mark(*id, Mark::Withdrawn));
+            }
+            is_for_tcp.is_none()
+        });
     }
 
     /// Takes back the operations of the lookups that no SYN has followed.
     pub(super) fn withdraw_lookups(&mut self) {
-        for mut dialogue in self.lookups.resolved.drain(..) {
+        for (_, mut dialogue) in self.lookups.resolved.drain(..) {
             dialogue.withdraw("only a lookup");
             self.derived.append(&mut dialogue.derived);
         }

@@ -84,22 +84,24 @@ impl Wire {
     /// Follows a packet that leaves. Returns its label, unless the packet speaks for itself. `name` returns the name of the receiver.
     pub(crate) fn send(&mut self, packet: &Packet, name: impl FnOnce() -> String) -> Option<Label> {
         self.follow_datagram(&packet.payload, Reach::Waiting, "it sends UDP datagrams, but gets none");
-        let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else { return None };
+        let (key, Payload::Tcp(segment)) = ((packet.from, packet.to), &packet.payload) else {
+            if matches!(packet.payload, Payload::Udp(_)) {
+                self.send_datagram(name());
+            }
+            return None;
+        };
         if segment.syn && self.connections.get(&key).is_none_or(|old| !old.outgoing.began_with(segment)) {
             self.close(Closed { local: key.0, remote: key.1, by_program: false });
-            let dialogue = match segment.ack {
-                Some(_) => self.new_dialogue(Side::Server),
-                None => self.lookups.resolved.pop_front().unwrap_or_else(|| self.new_dialogue(Side::Client)),
-            };
-            let mut connection = Connection::new(dialogue, segment, key);
-            if connection.side == Side::Client {
+            let connection = if segment.ack.is_some() {
+                self.reach(Reach::Connected, "");
+                Connection::new(self.new_dialogue(Side::Server), segment, key)
+            } else {
                 let server = name();
                 let peer = format!("{server}:{}", key.1.port());
-                connection.dialogue.connect(server, format!("connect {peer}"));
-                connection.attempt = Some(Attempt::new(peer));
-            } else {
-                self.reach(Reach::Connected, "");
-            }
+                let mut dialogue = self.dialogue_with(&server);
+                dialogue.connect(server, format!("connect {peer}"));
+                Connection { attempt: Some(Attempt::new(peer)), ..Connection::new(dialogue, segment, key) }
+            };
             self.connections.insert(key, connection);
         }
         let connection = self.connections.get_mut(&key)?;
@@ -183,7 +185,7 @@ impl Wire {
 impl Connection {
     /// Returns the connection that a SYN or a SYN-ACK of this node opens.
     fn new(dialogue: Dialogue, syn: &Segment, (local, remote): Key) -> Connection {
-        let side = if syn.ack.is_some() { Side::Server } else { Side::Client };
+        let side = dialogue.side;
         Connection {
             side,
             outgoing: Stream::new(syn.end()),

@@ -54,7 +54,7 @@ impl NameServer {
     /// Ends the lookups of a socket that is closed.
     pub(super) fn abandon(&mut self, port: u16) {
         let of_socket = self.waiting.iter().filter(|lookup| lookup.port == port);
-        self.events.extend(of_socket.map(|lookup| (*lookup, LookupEvent::IsAbandoned)));
+        self.events.extend(of_socket.map(|lookup| (lookup.clone(), LookupEvent::IsAbandoned)));
         self.waiting.retain(|lookup| lookup.port != port);
     }
 }
@@ -76,13 +76,13 @@ impl Network {
         let Some(query) = Query::parse(data) else { return };
 
         let (mut records, mut delay, mut is_unanswered) = (Vec::new(), 0, false);
-        let mut lookup = None;
+        let mut hosts = Vec::new();
         let localhost = (Ipv4Addr::LOCALHOST, vec!["localhost".to_string()]);
         for (index, (address, names)) in self.hosts.all.iter().chain([&localhost]).enumerate() {
             let Some(record) = query.record(*address, names) else { continue };
             if let Some(entry) = self.dns.entries.get(index) {
                 self.dns.lookups.insert(index);
-                lookup = lookup.or((query.kind == A).then(|| Lookup { port: client.port(), host: index }));
+                hosts.push(index);
                 delay = delay.max(entry.delay);
                 is_unanswered |= entry.is_unanswered;
                 if entry.is_missing {
@@ -92,11 +92,12 @@ impl Network {
             records.push(record);
         }
 
+        let lookup = (query.kind == A && !hosts.is_empty()).then(|| Lookup { port: client.port(), hosts });
         let is_faulty = is_unanswered || delay > 0 || records.is_empty();
-        if let Some(lookup) = lookup.filter(|_| is_faulty)
-            && self.dns.waiting.insert(lookup)
+        if let Some(lookup) = lookup.as_ref().filter(|_| is_faulty)
+            && self.dns.waiting.insert(lookup.clone())
         {
-            self.dns.events.push((lookup, LookupEvent::Begins));
+            self.dns.events.push((lookup.clone(), LookupEvent::Begins));
         }
         if is_unanswered {
             return;

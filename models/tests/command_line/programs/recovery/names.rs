@@ -71,8 +71,38 @@ fn lookups_count_in_the_operations_of_a_client() {
     let looks = "(socket.gethostbyname('db'), time.sleep(1), ask(connect('10.0.0.2')))";
     let (_, said) = run("slow = '2s'", looks);
     assert!(said.contains("3 ok, 0 failed") && !said.contains("max 3.0"), "{said}");
-    let (_, said) = run("missing = true", "socket.socket(type=socket.SOCK_DGRAM).sendto(b'', ('db', 9))");
-    assert!(!said.contains("1 failed"), "{said}");
+    let (status, said) = run("missing = true", DATAGRAM);
+    assert!(status == 0 && !said.contains(" failed"), "{said}");
+}
+
+const DATAGRAM: &str = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'', ('db', 9))";
+
+#[test]
+fn failed_lookups_for_datagrams_are_no_operations() {
+    let Some(place) = Place::new("udp-lookups") else { return };
+    let run = |work: &str| {
+        let client = format!("for second in 1, 3, 5: at(second); attempt(lambda: {work})");
+        let missing = |at| format!("{{ at = '{at}s', for = '2s', dns = {{ node = 'db', missing = true }} }}");
+        place.run(&scenario(&[0, 4].map(missing).join(", "), &client, ""))
+    };
+
+    expect(run("ask(connect())"), 0, "1 ok, 2 failed");
+    let (status, said) = run(DATAGRAM);
+    assert!(status == 0 && !said.contains(" failed"), "{said}");
+}
+
+#[test]
+fn a_slow_lookup_counts_only_in_a_connection_to_its_name() {
+    let Some(place) = Place::new("slow-lookups") else { return };
+    let run = |client: &str| {
+        let slow = "{ at = '0s', for = '9s', dns = { node = 'db-0', slow = '2s' } }";
+        let other = format!("count = 2\n[nodes.other]\ncommand = {}", json!(["python3", "-Sc", SERVER]));
+        place.run(&scenario(slow, &format!("at(1); {client}"), &other))
+    };
+
+    expect(run("ask(connect(max(socket.gethostbyname_ex('db')[2])))"), 0, "max 2.0");
+    let (status, said) = run("socket.gethostbyname('db'); ask(connect('other'))");
+    assert!(status == 0 && said.contains("1 ok, 0 failed") && !said.contains("max 2.0"), "{said}");
 }
 
 #[test]
