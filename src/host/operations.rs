@@ -127,30 +127,34 @@ impl Operations {
     /// Records an event of the traffic. Its value is no [`ClientEvent`], which keeps it out of histories, and it is minor, because the
     /// shrinker cannot remove it.
     pub(crate) fn record_derived(&mut self, event: Derived, ctx: &mut Context<impl Process>) {
-        ctx.report_fact(event.clone());
-        match event {
+        self.follow(&event, ctx);
+        ctx.report_fact(event);
+    }
+
+    fn follow(&mut self, event: &Derived, ctx: &mut Context<impl Process>) {
+        match *event {
             Derived::Served if !self.prints => self.succeed(ctx.true_time()),
             Derived::Rejected if !self.prints => self.is_rejected = true,
             Derived::Alive if !self.prints && !self.probes.has_requests => {
                 self.succeed(ctx.true_time());
                 self.advance(&Contact::new(Reach::Answered, ""), ctx);
             }
-            Derived::Invoke(id, text) if self.derives && !self.prints => {
+            Derived::Invoke(id, ref text) if self.derives && !self.prints => {
                 self.count += 1;
                 self.derived.insert(id, self.count);
-                ctx.invoke(self.count, Label::minor(text));
+                ctx.invoke(self.count, Label::minor(text.clone()));
             }
             Derived::Request(..) if !self.prints && !self.probes.has_requests => self.forget_probes(ctx),
             Derived::Probe(id) if self.probes.has_requests => self.mark(id, Mark::Withdrawn, ctx),
             Derived::Probe(id) => self.probes.counted.extend(self.derived.get(&id)),
             Derived::Mark(id, mark) => self.mark(id, mark, ctx),
-            Derived::Respond(id, is_ok, response) => {
+            Derived::Respond(id, is_ok, ref response) => {
                 let Some(operation) = self.derived.remove(&id) else { return };
                 let outcome = if is_ok { Outcome::Ok } else { Outcome::Failed };
                 ctx.respond(operation, outcome, Label::minor(response.to_string()));
                 if !self.withdrawn.remove(&operation) && !is_ok {
                     self.failed.insert(id, operation);
-                    ctx.report_fact(FailedRequest { reason: response.text });
+                    ctx.report_fact(FailedRequest { reason: response.text.clone() });
                 }
             }
             _ => {}

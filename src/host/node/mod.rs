@@ -188,8 +188,7 @@ impl Host {
 
     /// Applies the restart policy to an exit that no fault has asked for.
     fn exit(&mut self, status: i32, ctx: &mut Context<Self>) {
-        self.seen.ended = Some(status);
-        self.seen.ended_at = Some(ctx.true_time());
+        self.seen.ended = Some((status, ctx.true_time()));
         self.supervisor.exited(status, ctx.monotonic());
 
         if self.supervisor.due.is_none() {
@@ -208,12 +207,12 @@ impl Host {
     /// Returns whether the program has ended with an unexpected status.
     fn has_failed(&self) -> bool {
         let is_unexpected = |status| status != 0 && self.expected_status != Some(status);
-        !self.may_fail && self.seen.ended.is_some_and(is_unexpected)
+        !self.may_fail && self.exit_status().is_some_and(is_unexpected)
     }
 
     /// Returns whether it is a container that has ended well and for good.
     fn is_finished_job(&self) -> bool {
-        self.program.image.is_some() && self.supervisor.is_finished && self.seen.ended == Some(0)
+        self.program.image.is_some() && self.supervisor.is_finished && self.exit_status() == Some(0)
     }
 
     /// Starts a program again that has exited. The disk and the kernel stay as they are, as after a kill.
@@ -357,7 +356,7 @@ impl Process for Host {
     }
 
     fn status(&self) -> Option<Status> {
-        self.seen.ended.map(|status| Status::new(format_args!("has ended with status {status}"), 0))
+        self.exit_status().map(|status| Status::new(format_args!("has ended with status {status}"), 0))
     }
 }
 
@@ -398,7 +397,7 @@ impl Debug for Host {
         if let Some(line) = self.seen.lines.last() {
             shown.field("printed", &readable(line.text.as_bytes()));
         }
-        if let Some(status) = self.seen.ended {
+        if let Some(status) = self.exit_status() {
             shown.field("exit_status", &status);
         }
         shown.finish()
@@ -413,7 +412,7 @@ impl Hash for Host {
             self.seen.heard,
             self.seen.lines.len(),
             self.seen.lines.last(),
-            self.seen.ended,
+            self.exit_status(),
         )
             .hash(state);
     }

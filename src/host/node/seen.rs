@@ -21,9 +21,8 @@ pub(super) struct Seen {
     /// The text after the last newline of stdout and of stderr.
     pub(super) unfinished: [String; 2],
     pub(super) heard: u64,
-    pub(super) ended: Option<i32>,
-    /// The true time of that end.
-    pub(super) ended_at: Option<Time>,
+    /// Its exit status, and the true time of its end.
+    pub(super) ended: Option<(i32, Time)>,
     /// The limit on computing that it has exceeded, and the true time of that turn.
     pub(super) overrun: Option<(Overrun, Time)>,
     pub(super) guesses: u64,
@@ -69,18 +68,18 @@ impl Host {
 
     /// Returns the exit status of the program if it has ended, or 128 and the number of the signal that ended it.
     pub fn exit_status(&self) -> Option<i32> {
-        self.seen.ended
+        self.seen.ended.map(|(status, _)| status)
     }
 
     /// Returns whether the program has ended for good before this true time.
     #[doc(hidden)]
     pub fn has_finished_before(&self, time: Time) -> bool {
-        self.supervisor.due.is_none() && self.seen.ended_at.is_some_and(|at| at < time)
+        self.supervisor.due.is_none() && self.seen.ended.is_some_and(|(_, at)| at < time)
     }
 
     /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
     pub fn ending(&self) -> Option<String> {
-        let status = self.seen.ended?;
+        let status = self.exit_status()?;
         let since = |start: Time| -> Vec<&str> {
             self.seen.lines.iter().filter(|line| line.true_time >= start).map(|line| &*line.text).collect()
         };
