@@ -115,3 +115,9 @@ pub(crate) fn mention(index: usize) -> Option<String> {
 pub(crate) fn note(text: &dyn fmt::Display) -> String {
     SCOPE.with_borrow(|scope| scope.of_notes.clone()).show(text)
 }
+
+/// Lists distinct names in backticks.
+pub(crate) fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
+    let names: BTreeSet<&str> = names.into_iter().collect();
+    names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+}

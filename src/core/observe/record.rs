@@ -227,6 +227,11 @@ pub fn kind_of(message: &(impl Debug + ?Sized)) -> String {
     kind
 }
 
+/// Returns whether a kind is the name of a type or variant. Other kinds, such as `7` and `true`, are data.
+pub(crate) fn is_name(kind: &str) -> bool {
+    kind.starts_with(char::is_uppercase)
+}
+
 /// Returns whether a message, timer or operation is minor, like an ACK of TCP.
 ///
 /// Drawings fold minor messages and timers away, except for messages that are lost. A minor operation is measured, but neither

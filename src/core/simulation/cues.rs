@@ -2,6 +2,7 @@
 
 use super::Engine;
 use super::ambushes::Ambushes;
+use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
@@ -98,7 +99,7 @@ impl Cue {
             0 if self.other_names.is_empty() => "the event never occurs".to_string(),
             0 => format!(
                 "the event never occurs, only with {}",
-                quoted(self.other_names.iter().map(String::as_str))
+                quoted(self.other_names.iter().take(MAX_NAMES).map(String::as_str))
             ),
             1 => "the event occurs only once".to_string(),
             count => format!("the event occurs only {count} times"),
@@ -134,14 +135,10 @@ fn find(world: &World, name: &str) -> Result<Set<NodeId>, String> {
         let roles: Set<&str> = world.ids().map(|node| world.role_of(node)).collect();
         return Err(format!(
             "no node or role is named `{name}`; the roles are {}",
-            quoted(roles.into_iter())
+            quoted(roles.into_iter().take(MAX_NAMES))
         ));
     }
     Ok(nodes)
-}
-
-fn quoted<'n>(names: impl Iterator<Item = &'n str>) -> String {
-    Vec::from_iter(names.take(MAX_NAMES).map(|name| format!("`{name}`"))).join(", ")
 }
 
 /// The cues of a simulation.

@@ -2,7 +2,7 @@
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::observe::record::kind_of;
+use crate::observe::record::{is_name, kind_of};
 use crate::protocol::process::{AnyValue, Outcome};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub(crate) struct Operation {
 impl Operation {
     /// Returns the name of its type or variant. Numbers and texts are data, and all have the empty kind.
     pub(crate) fn kind(&self) -> String {
-        Some(kind_of(&*self.value)).filter(|kind| kind.starts_with(char::is_uppercase)).unwrap_or_default()
+        Some(kind_of(&*self.value)).filter(|kind| is_name(kind)).unwrap_or_default()
     }
 }
 

@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::check::shrink::Spell;
 use crate::faults::fault::{Edit, Fault};
 use crate::network::Address;
-use crate::observe::record::{DropReason, Observer, Record, What, kind_of, write_kind};
+use crate::observe::record::{DropReason, Observer, Record, What, is_name, kind_of, write_kind};
 use crate::protocol::exchange::Answer;
 use crate::protocol::process::AnyValue;
 use std::cmp::Reverse;
@@ -87,11 +87,6 @@ pub(super) struct Timeline {
     now: Time,
     /// A buffer for the next name.
     name: String,
-}
-
-/// Returns whether a kind is the name of a type or variant. Other kinds, such as `7` and `true`, are data.
-fn is_name(kind: &str) -> bool {
-    kind.starts_with(char::is_uppercase)
 }
 
 impl Observer for Timeline {

@@ -1,5 +1,6 @@
 //! The report of a sweep without a violation: what it has covered, or what it has failed to test.
 
+use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::check::Sweep;
@@ -150,10 +151,4 @@ pub(super) fn describe_unfinished(tally: &Tally) -> Document {
 
 pub(crate) fn describe_stuck(seed: u64) -> String {
     format!("seed {seed} did not end within the limit of time()")
-}
-
-/// Lists distinct names in backticks.
-fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
-    let names: Set<&str> = names.into_iter().collect();
-    names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
