@@ -262,13 +262,21 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     if options.partitions > 0 && servers > MOST_SPLIT {
         bail!("--partitions: at most {MOST_SPLIT} nodes are supported, but {} has {servers}", scenario.file);
     }
-    let checks = Runner::of_model(model, scenario)?.experiment;
+    let mut checks = Runner::of_model(model, scenario)?.experiment;
     let (promises, at_end): (Vec<_>, Vec<_>) = checks.promises.into_iter().partition(Promise::holds_before);
     let mut left_out: Vec<String> = at_end.iter().map(|promise| promise.name().to_string()).collect();
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();
-    if options.network.is_none() && !scenario.is_ordered() && (checks.scenario)(0).has_ordered_links() {
+    if options.network.is_none() && !scenario.is_ordered() && sim.has_ordered_links() {
         warn("the search ignores `ordered` in [[links]]; --network ordered makes all links keep order");
     }
+
+    // The search asks whether a condition ever holds, which proves nothing if it does so at the start.
+    let is_vacuous = |property: &Property<'_>| property.phase().is_some() && property.holds(world);
+    let is_left_out = |property: &mut Property<'_>| {
+        property.when == When::EventuallyAfterHeal && (!options.eventually || is_vacuous(property))
+    };
+    left_out.extend(checks.properties.extract_if(.., is_left_out).map(|property| property.name));
+
     let mut search = netsplit::explore(|_| sim)
         .messages(match options.network {
             None if scenario.is_ordered() => Messages::Ordered,
@@ -289,16 +297,12 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     search = options.timers.into_iter().fold(search, |search, timers| search.timers(timers));
     search = options.max_depth.into_iter().fold(search, |search, depth| search.max_depth(depth as usize));
 
-    // The search asks whether a condition ever holds, which proves nothing if it does so at the start.
-    let initial = (checks.scenario)(0);
-    let is_vacuous = |property: &Property<'_>| property.phase().is_some() && property.holds(initial.world());
     for property in checks.properties {
         match property.when {
-            When::EventuallyAfterHeal if options.eventually && !is_vacuous(&property) => {
+            When::EventuallyAfterHeal => {
                 let name = property.name.clone();
                 search = search.eventually(&name, move |world| world.is_whole() && property.holds(world));
             }
-            When::EventuallyAfterHeal => left_out.push(property.name),
             When::Always | When::Reachable => search = search.properties([property]),
         }
     }
