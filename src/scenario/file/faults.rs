@@ -131,6 +131,7 @@ impl Scenario {
             until,
             faults: Vec::new(),
             repairs: Vec::new(),
+            nodes: Default::default(),
             aimed: None,
             cue: None,
             missed: None,
@@ -143,6 +144,7 @@ impl Scenario {
             return Ok(faults);
         }
         faults.faults = make(world);
+        faults.nodes = faults.faults.iter().flat_map(Fault::nodes).collect();
         if let ([Action::Partition(_)], [Fault::Partition(links)]) =
             (&fault.actions()[..], &faults.faults[..])
             && !fault.partial

@@ -4,9 +4,12 @@ use netsplit::check::faults::{Aimed, FaultSchedule};
 use netsplit::fault::{Fault, FaultKind, FaultPlan, PlannedFault};
 use netsplit::impact::Impact;
 use netsplit::metrics::{Band, Metrics};
+use netsplit::node::NodeId;
 use netsplit::simulation::cues::Cue;
 use netsplit::time::Time;
 use netsplit::world::World;
+use std::collections::BTreeSet;
+use std::mem::discriminant;
 use std::sync::Arc;
 
 /// Makes the faults of an entry, given the state of the world at that time.
@@ -26,6 +29,8 @@ pub struct FileFault {
     pub(super) until: Option<Time>,
     /// Empty if the entry is aimed at a target.
     pub(super) faults: Vec<Fault>,
+    /// Their nodes. Searching `faults` for each of them would take quadratic time.
+    pub(super) nodes: BTreeSet<NodeId>,
     /// Their repairs at `until`.
     pub(super) repairs: Vec<Fault>,
     /// Makes the faults when they happen, if the entry is aimed at a target.
@@ -85,8 +90,9 @@ impl FileFault {
     /// Returns the time of the first entry that has this repair while this entry needs it.
     fn early_end(&self, repair: &Fault, entries: &[FileFault]) -> Option<Time> {
         let is_during = |at: &Time| self.at < *at && self.until.is_none_or(|until| *at < until);
-        let repairing =
-            entries.iter().filter(|it| it.kind.is_none() && it.cue.is_none() && it.faults.contains(repair));
+        let is_alike = |fault: &Fault| discriminant(fault) == discriminant(repair);
+        let has_repair = |it: &&FileFault| it.faults.first().is_some_and(is_alike) && it.has_node_of(repair);
+        let repairing = entries.iter().filter(|it| it.cue.is_none()).filter(has_repair);
         repairing.map(|it| it.at).filter(is_during).min().filter(|_| self.may_need(repair))
     }
 
@@ -96,8 +102,11 @@ impl FileFault {
             (Fault::Restart(_), Some(FaultKind::Crash | FaultKind::Kill | FaultKind::Terminate))
                 | (Fault::Resume(_), Some(FaultKind::Pause))
         );
-        has_kind
-            && (self.aimed.is_some() || self.faults.iter().any(|it| it.repair().as_ref() == Some(repair)))
+        has_kind && (self.aimed.is_some() || self.has_node_of(repair))
+    }
+
+    fn has_node_of(&self, repair: &Fault) -> bool {
+        matches!(repair, Fault::Restart(node) | Fault::Resume(node) if self.nodes.contains(node))
     }
 
     /// Returns whether a fault or a repair of a run can be one of this entry.
