@@ -32,6 +32,8 @@ pub struct Claim {
     pub values: BTreeMap<String, Vec<Value>>,
     /// The kinds of messages that it can do without.
     pub dispensable: Reasons,
+    /// The liveness checks whose precondition its scenario does not meet.
+    pub unexercised: Reasons,
     #[serde(skip)]
     model: String,
 }

@@ -46,14 +46,13 @@ fn models_hold_under_all_faults_that_they_tolerate() {
         }
 
         let mut liveness = tally.checks.iter().filter(|check| check.when == When::EventuallyAfterHeal.word());
-        // Parameters may turn a check off.
-        let is_fine = |verdict: Verdict<'_>| {
-            matches!(
-                verdict,
-                Verdict::Holds | Verdict::Inconclusive(Unjudged { lack: Lack::Precondition, .. })
-            )
+        let is_fine = |name: &str, verdict: Verdict<'_>| match verdict {
+            Verdict::Inconclusive(Unjudged { lack: Lack::Precondition, .. }) => {
+                claim.unexercised.contains_key(name)
+            }
+            _ => matches!(verdict, Verdict::Holds),
         };
-        match liveness.find(|check| !is_fine(check.verdict())) {
+        match liveness.find(|check| !is_fine(&check.name, check.verdict())) {
             Some(check) => Err(format!("`{}` is {:?}\n{scenario}", check.name, check.verdict())),
             None => Ok(()),
         }
