@@ -1,7 +1,11 @@
 //! The manual is plain Markdown that works on a code host and in a terminal.
 
+#[path = "../src/host/tests/skip/mod.rs"]
+mod skip;
+
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -137,4 +141,24 @@ fn pages_contain_the_files_that_other_tests_run() {
         let is_current = read(format!("docs/{page}.md")).contains(&read(&file));
         assert!(is_current, "docs/{page}.md does not contain the current {}", file.display());
     }
+}
+
+/// Clippy warns about a rule whose path does not exist, unless the rule is about another crate.
+#[test]
+fn the_clippy_rules_for_services_are_valid() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let source = directory.join("escapes.rs");
+    fs::write(&source, "pub fn escape() { _ = std::fs::read(\"a\"); }").expect("it can be written");
+
+    let mut clippy = Command::new("clippy-driver");
+    clippy.env("CLIPPY_CONF_DIR", root().join("docs/services")).current_dir(directory);
+    let output = clippy.args(["--crate-type=lib", "--emit=metadata"]).arg(source).output();
+    let Some(output) =
+        output.ok().filter(|it| !String::from_utf8_lossy(&it.stderr).contains("not installed"))
+    else {
+        return skip::announce("Clippy is not installed");
+    };
+
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(said.contains("use node.read()") && said.contains("warning: 1 warning emitted"), "{said}");
 }

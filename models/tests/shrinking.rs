@@ -1,9 +1,12 @@
 //! Tests of shrinking: how small failures become, that the result is always the same, and that saved failures
 //! are run again or reported as stale.
 
+use netsplit::check::experiment::{End, Experiment, Trial};
 use netsplit::prelude::*;
+use netsplit::property::Property;
 use netsplit::record::{Observer, Record, What};
 use netsplit::shrink::{Base, Case};
+use netsplit::time::Time;
 use netsplit::{check::Sweep, nemesis};
 use netsplit_models::queue;
 use netsplit_models::store::{Abd, AbdParameters, Message, Replica};
@@ -50,6 +53,28 @@ fn a_failure_is_left_with_one_fault_and_the_same_for_any_number_of_threads() {
 }
 
 #[test]
+fn a_client_that_a_case_has_silenced_stays_silent_when_it_shrinks_again() {
+    let experiment = Experiment {
+        scenario: Box::new(|seed| cluster(seed).into()),
+        faults: Default::default(),
+        properties: vec![Property::always("a node that crashes has stored little", no_writer_crashes)],
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(1)),
+    };
+    let case: Case =
+        "seed 1\ncrash n0 at 0.5s\noperations of n4:\noperations of n5:".parse().expect("a case");
+    let run = experiment.run(&Trial::case(&case), &mut |_| {}).expect("the case fits");
+
+    let violated = run.violated().expect("it fails");
+    let shrunk = experiment.shrink(&case, violated, Default::default(), &|_| {}, &|| false);
+    let small = shrunk.expect("it fails again").case;
+    for client in [4, 5].map(NodeId::new) {
+        let is_silent = small.operations.get(&client).is_some_and(Vec::is_empty);
+        assert!(is_silent || small.absent.contains(&client), "{small}");
+    }
+}
+
+#[test]
 fn what_does_not_fail_is_not_shrunk() {
     let sweep = netsplit::check(cluster).always("two and two are four", |_| true);
     assert_eq!(sweep.shrink(0), None);
@@ -66,7 +91,7 @@ fn a_case_for_other_nodes_is_refused_and_changes_nothing() {
 }
 
 /// Records the client, number, time and value of each operation.
-struct Invoked(Vec<(NodeId, u64, netsplit::time::Time, String)>);
+struct Invoked(Vec<(NodeId, u64, Time, String)>);
 
 impl Observer for Invoked {
     fn observe(&mut self, record: Record<'_>) {

@@ -169,6 +169,31 @@ fn keys_without_an_effect_are_reported() {
 }
 
 #[test]
+fn a_heal_needs_a_fault_of_links_in_force() {
+    let place = Place(folder("idle-heal"));
+    let heal = "[[faults]]\nat = '2s'\nheal = true\n";
+    let isolate = "[[faults]]\nat = '1s'\nisolate = 'coordinator'\n";
+    for (fault, is_idle) in [("", true), (&format!("{isolate}for = '0.5s'"), true), (isolate, false)] {
+        let said = place.expect("run s.toml", &format!("{COMMIT}{heal}{fault}"), 0, &[]);
+        assert_eq!(said.contains("at 2s has no effect"), is_idle, "{said}");
+    }
+}
+
+#[test]
+fn within_needs_a_liveness_check_and_a_duration() {
+    let place = Place(folder("within"));
+    let scenario = format!("{COMMIT}within = '9s'\n");
+    assert!(!place.expect("run s.toml", &scenario, 0, &[]).contains("has no effect"));
+    place.expect(
+        "run s.toml",
+        &format!("{scenario}checks = ['no transaction commits at one node and aborts at another']"),
+        0,
+        &["within has no effect"],
+    );
+    place.expect("run s.toml --set within=0s", &scenario, 2, &["within: expected a duration above 0s"]);
+}
+
+#[test]
 fn correct_models_are_not_accused() {
     let place = Place(folder("alarms"));
     for scenario in [
