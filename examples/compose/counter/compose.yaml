@@ -3,7 +3,7 @@ name: counter
 
 services:
   store:
-    image: localhost/netsplit-counter
+    image: localhost/counter-redis
     command: redis-server --protected-mode no --appendonly yes --appendfsync ${SYNC:-everysec}
     working_dir: /data
     volumes: [data:/data]
@@ -13,7 +13,7 @@ services:
       interval: 1s
 
   load:
-    image: localhost/netsplit-counter
+    image: localhost/counter-redis
     command: sh /load.sh
     volumes: [./load.sh:/load.sh:ro]
     depends_on:
