@@ -2,6 +2,8 @@
 //!
 //! This test is a program of its own: called with the arguments of `netsplit`, it is the command line for the model.
 
+mod support;
+
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
 use netsplit::prelude::*;
@@ -13,13 +15,18 @@ use netsplit_scenario::file::Scenario;
 use netsplit_scenario::runner::{Observe, Runner};
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Output, Stdio};
+use std::process::{Command, ExitCode};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use support::{Capture, Output, empty_directory};
 
 /// With a scenario of this name, the model is not deterministic.
 const FICKLE: &str = "fickle.toml";
 /// With a scenario of this name, a node violates a check before it gets stuck.
 const DOOMED: &str = "doomed.toml";
+
+/// The working directory of all commands. The tests run in turn, and the later ones use `blink.toml` of the earlier.
+static DIRECTORY: LazyLock<PathBuf> = LazyLock::new(|| empty_directory("blink"));
 
 /// Changes between on and off.
 #[derive(Clone, Debug, Hash, Default)]
@@ -129,51 +136,43 @@ fn the_library_calls_it_a_violation() {
 }
 
 fn the_commands_call_it_a_violation() {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).expect("a folder");
+    let folder = &*DIRECTORY;
     let scenario = folder.join("blink.toml");
     std::fs::write(&scenario, "model = \"blink\"\nduration = \"1s\"\n").expect("a file");
     let (scenario, out) = (scenario.display().to_string(), folder.display().to_string());
     expect_violation(&netsplit(&["run", &scenario, "--out", &out]));
     expect_violation(&netsplit(&["sweep", &scenario, "--seeds", "0..3", "--out", &out]));
-    let saved = failure_file(&folder).display().to_string();
+    let saved = failure_file(folder).display().to_string();
     for (command, status) in [("replay", 0), ("shrink", 0)] {
-        let output = netsplit(&[command, &saved]);
-        assert_eq!(output.status.code(), Some(status), "{output:?}");
+        netsplit(&[command, &saved]).assert_code(status);
     }
 }
 
 fn a_violation_that_does_not_repeat_loses_no_results() {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
-    std::fs::copy(folder.join("blink.toml"), folder.join(FICKLE)).expect("a file");
-    let (scenario, out) = (format!("one_judge/{FICKLE}"), "one_judge/fickle");
-    let output = netsplit(&["sweep", &scenario, "--seeds", "0..3", "--search-states", "0", "--out", out]);
+    std::fs::copy(DIRECTORY.join("blink.toml"), DIRECTORY.join(FICKLE)).expect("a file");
+    let output = netsplit(&["sweep", FICKLE, "--seeds", "0..3", "--search-states", "0", "--out", "fickle"]);
     expect_violation(&output);
-    let summary = std::fs::read_to_string(folder.join("fickle/summary.json")).expect("a summary");
+    let summary = std::fs::read_to_string(DIRECTORY.join("fickle/summary.json")).expect("a summary");
     assert!(summary.contains("not deterministic") && summary.contains("\"failure_file\": null"), "{summary}");
 }
 
 fn a_handler_that_never_returns_loses_no_results() {
-    let sweep = ["sweep", "one_judge/blink.toml", "--seeds", "0..9", "--set", "stuck_seed=2"];
+    let sweep = ["sweep", "blink.toml", "--seeds", "0..9", "--set", "stuck_seed=2"];
     let output = netsplit(&[&sweep[..], &["--time", "2s", "--set", "checks=[]"]].concat());
-    assert_eq!(output.status.code(), Some(3), "{output:?}");
-    assert!(String::from_utf8_lossy(&output.stdout).contains("seed 2 did not end"), "{output:?}");
+    output.assert_code(3);
+    assert!(output.stdout.contains("seed 2 did not end"), "{output:?}");
 
     if cfg!(unix) {
         let output = interrupt_after("first failure", &sweep);
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert_eq!(output.status.code(), Some(130), "{said}");
+        let said = &output.assert_code(130).stdout;
         assert!(said.contains("in 2 of 2 seeds") && said.contains("--seed 0"), "{said}");
     }
 }
 
 fn a_time_limit_keeps_the_violation_of_a_stuck_seed_and_names_its_row() {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
-    std::fs::copy(directory.join("blink.toml"), directory.join(DOOMED)).expect("a file");
+    std::fs::copy(DIRECTORY.join("blink.toml"), DIRECTORY.join(DOOMED)).expect("a file");
 
-    let output =
-        netsplit(&words("sweep one_judge/doomed.toml --vary stuck_seed=1000000,0 --time 1ms --jobs 1"));
+    let output = netsplit(&words("sweep doomed.toml --vary stuck_seed=1000000,0 --time 1ms --jobs 1"));
     expect(
         &output,
         1,
@@ -185,20 +184,20 @@ fn a_time_limit_keeps_the_violation_of_a_stuck_seed_and_names_its_row() {
 }
 
 fn a_time_limit_includes_the_run_that_fits_the_nemesis() {
-    let sweep = "sweep one_judge/blink.toml --set stuck_seed=0 --set nemesis.kinds=['all'] --time 1ms";
+    let sweep = "sweep blink.toml --set stuck_seed=0 --set nemesis.kinds=['all'] --time 1ms";
     expect(&netsplit(&words(sweep)), 3, &["--time ran out before the first seed"]);
 }
 
 fn a_signal_in_a_stuck_run_leaves_the_best_result() {
-    let violated = ["`it will go on` is violated", "run one_judge/doomed.toml --seed 0"];
-    let found = ["it will go on (found under seed 0)", "run one_judge/doomed.toml --seed 0"];
+    let violated = ["`it will go on` is violated", "run doomed.toml --seed 0"];
+    let found = ["it will go on (found under seed 0)", "run doomed.toml --seed 0"];
     let cases = [
-        ("run one_judge/blink.toml --seed 0", ["interrupted: seed 0 has not ended", "blink.toml --seed 0"]),
-        ("run one_judge/doomed.toml --seed 0", violated),
-        ("explain one_judge/doomed.toml --seed 0", violated),
-        ("soak one_judge/doomed.toml", violated),
-        ("sweep one_judge/doomed.toml --fail-fast --set nemesis.kinds=['pauses']", found),
-        ("sweep one_judge/blink.toml --time 1h", ["seeds from 0,", "interrupted: finished 0 seeds"]),
+        ("run blink.toml --seed 0", ["interrupted: seed 0 has not ended", "blink.toml --seed 0"]),
+        ("run doomed.toml --seed 0", violated),
+        ("explain doomed.toml --seed 0", violated),
+        ("soak doomed.toml", violated),
+        ("sweep doomed.toml --fail-fast --set nemesis.kinds=['pauses']", found),
+        ("sweep blink.toml --time 1h", ["seeds from 0,", "interrupted: finished 0 seeds"]),
     ];
     for (line, parts) in cases.into_iter().filter(|_| cfg!(unix)) {
         let line = format!("{line} --set stuck_seed=0 --jobs 1");
@@ -207,8 +206,7 @@ fn a_signal_in_a_stuck_run_leaves_the_best_result() {
 }
 
 fn a_finding_of_the_search_replays_without_having_run_again() {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one_judge");
-    let scenario = Scenario::read(&directory.join("blink.toml"), &[]).expect("a scenario");
+    let scenario = Scenario::read(&DIRECTORY.join("blink.toml"), &[]).expect("a scenario");
     let runner = Runner::new(&Models::default().with(Blink), scenario).expect("it fits");
     let run = runner.run(&Trial::of(0), &Observe::METRICS).expect("a run");
     let found =
@@ -219,20 +217,19 @@ fn a_finding_of_the_search_replays_without_having_run_again() {
     assert!(!found(Way::Seed).rescue(&runner));
 
     let file = serde_json::to_string(&walk.file(&runner).expect("no secrets")).expect("JSON");
-    std::fs::write(directory.join("rescued.json"), file).expect("a file");
-    expect(&netsplit(&["replay", "one_judge/rescued.json"]), 0, &["reproduced, with another digest"]);
+    std::fs::write(DIRECTORY.join("rescued.json"), file).expect("a file");
+    expect(&netsplit(&["replay", "rescued.json"]), 0, &["reproduced, with another digest"]);
 }
 
 /// Sends SIGTERM after a line of stderr that contains `part`. The output has the rest of stderr.
 fn interrupt_after(part: &str, arguments: &[&str]) -> Output {
-    let mut child =
-        command(arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut child = command(arguments).spawn_piped();
     let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.contains(part)), "{arguments:?}");
 
     Command::new("sh").args(["-c", &format!("kill {}", child.id())]).status().expect("a shell");
-    let output = child.wait_with_output().expect("it ends");
-    Output { stderr: Vec::from_iter(lines).join("\n").into(), ..output }
+    let output = Output::wait(child);
+    Output { stderr: Vec::from_iter(lines).join("\n"), ..output }
 }
 
 fn words(line: &str) -> Vec<&str> {
@@ -241,24 +238,23 @@ fn words(line: &str) -> Vec<&str> {
 
 #[track_caller]
 fn expect(output: &Output, status: i32, parts: &[&str]) {
-    let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(status), "{said}");
+    let said = output.assert_code(status).text();
     assert!(parts.iter().all(|part| said.contains(part)), "expected {parts:?} in\n{said}");
 }
 
+/// Returns the command that starts this program, which has the model, in place of the binary.
 fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("the path of this program"));
-    command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR"));
+    command.args(arguments).current_dir(&*DIRECTORY);
     command
 }
 
 fn netsplit(arguments: &[&str]) -> Output {
-    command(arguments).output().expect("it runs")
+    command(arguments).capture()
 }
 
 fn expect_violation(output: &Output) {
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert_eq!(output.status.code(), Some(1), "{said}");
+    let said = &output.assert_code(1).stdout;
     assert!(said.contains("violated"), "{said}");
 }
 

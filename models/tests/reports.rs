@@ -5,20 +5,18 @@
 //!
 //! Git has only the files that a page links. `reports/hashes.txt` pins the others, and with `summary.json` the digest of a run.
 
+mod support;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use support::{Capture, command, empty_directory, root};
 
 const HASHES: &str = "reports/hashes.txt";
 const REGENERATE: &str = "NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports";
 
 /// File contents or hashes, by path from the root of the repository.
 type Files<T> = BTreeMap<String, T>;
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_path_buf()
-}
 
 /// A command on a page, and the directory that it writes.
 struct Written {
@@ -76,13 +74,10 @@ fn files(base: &Path, directory: &str) -> Files<Vec<u8>> {
 
 /// Runs a command, and returns the files that it writes.
 fn run(Written { arguments, directory }: &Written) -> Files<Vec<u8>> {
-    let base = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let _ = fs::remove_dir_all(base.join(directory));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.args(arguments).arg("--out").arg(base.join(directory)).current_dir(root());
-    let output = command.output().expect("the command runs");
-    assert!(output.status.success(), "{directory}: {}", String::from_utf8_lossy(&output.stderr));
-    files(base, directory)
+    let base = empty_directory("written");
+    let output = command(root(), &[]).args(arguments).arg("--out").arg(base.join(directory)).capture();
+    assert!(output.status.success(), "{directory}: {}", output.stderr);
+    files(&base, directory)
 }
 
 /// FNV-1a with 64 bits.
@@ -148,7 +143,7 @@ fn the_reports_are_what_their_commands_write() {
             }
             let mut pinned = read_hashes();
             pinned.retain(|file, _| parent(file) == directory);
-            stale.extend(differing(&files(&root(), directory), &kept));
+            stale.extend(differing(&files(root(), directory), &kept));
             stale.extend(differing(&pinned, &hashes).iter().map(|file| format!("{file} in {HASHES}")));
         }
     }
@@ -204,12 +199,13 @@ fn each_command_for_a_known_bug_finds_it() {
     let pages = pages().into_iter().filter(|(path, _)| !path.ends_with("zoo.md"));
     let quoted = |page: &str| page.split('`').skip(1).step_by(2).map(words).collect::<Vec<_>>();
     let commands: BTreeSet<Vec<String>> = pages.flat_map(|(_, page)| quoted(&page)).collect();
+    let directory = empty_directory("known-bugs");
     let mut found = 0;
     for words in commands.iter().filter(|words| words.len() > 2 && words[0] == "netsplit") {
         if words[2].starts_with("zoo/") && words[2] != "zoo/NAME" {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-            command.args(&words[1..]).arg("--no-shrink").args((words[1] == "sweep").then_some("--fail-fast"));
-            let output = command.current_dir(env!("CARGO_TARGET_TMPDIR")).output().expect("the command runs");
+            let fail_fast = (words[1] == "sweep").then_some("--fail-fast");
+            let output =
+                command(&directory, &[]).args(&words[1..]).arg("--no-shrink").args(fail_fast).capture();
             assert_eq!(output.status.code(), Some(1), "{}: expected a violation", words.join(" "));
             found += 1;
         }

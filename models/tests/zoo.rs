@@ -1,34 +1,21 @@
 //! The zoo: known bugs are found and shrunk, correct models hold under the same faults, and shrunk failures are
 //! replayed and printed as tests. `NETSPLIT_REGENERATE=1` regenerates the printed tests.
 
+mod support;
+
 use netsplit::shrink::Case;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::zoo::KNOWN_BUGS;
 use serde_json::Value as Json;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
+use support::{Capture, Output, command, empty_directory, netsplit, root};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_path_buf()
-}
-
-fn netsplit(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(root()).args(arguments).output().expect("the command can be started")
-}
-
-fn said(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
-}
-
-/// Creates an empty folder for a test.
+/// Creates an empty directory, and returns it as an argument.
 fn folder(name: &str) -> String {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("zoo-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
-    path.display().to_string()
+    empty_directory(name).display().to_string()
 }
 
 /// Bugs that are found within a few seeds and always shrink to their cause. `reports/zoo.md` has all of them.
@@ -46,25 +33,25 @@ const QUICK: [&str; 9] = [
 
 #[test]
 fn known_bugs_are_found_and_shrunk_to_their_cause() {
-    let output = netsplit(&[&["zoo", "--repetitions", "1"], &QUICK[..]].concat());
-    assert!(output.status.success(), "{}", said(&output));
-    let rows = said(&output).lines().filter(|line| line.starts_with("| ")).count();
+    let output = netsplit(root(), &[&["zoo", "--repetitions", "1"], &QUICK[..]].concat());
+    output.assert_code(0);
+    let rows = output.text().lines().filter(|line| line.starts_with("| ")).count();
     assert_eq!(rows, 1 + QUICK.len());
 }
 
 #[test]
 fn the_correct_models_hold_under_the_same_faults() {
     let seeds = if cfg!(debug_assertions) { "4" } else { "400" };
-    let output = netsplit(&["zoo", "--correct", seeds]);
-    assert!(output.status.success(), "{}", said(&output));
-    assert_eq!(said(&output).matches("  holds     ").count(), KNOWN_BUGS.len(), "{}", said(&output));
+    let output = netsplit(root(), &["zoo", "--correct", seeds]);
+    output.assert_code(0);
+    assert_eq!(output.text().matches("  holds     ").count(), KNOWN_BUGS.len(), "{}", output.text());
 }
 
 #[test]
 fn the_exit_status_says_whether_each_bug_is_found_and_small() {
     let status = |more: &[&str]| {
-        let output = netsplit(&[&["zoo", "--repetitions", "1"], more].concat());
-        (output.status.code(), said(&output))
+        let output = netsplit(root(), &[&["zoo", "--repetitions", "1"], more].concat());
+        (output.status.code(), output.text())
     };
     let (code, found) = status(&["lock_no_fencing"]);
     assert!(code == Some(0) && found.contains("shrinking took "), "{found}");
@@ -72,15 +59,15 @@ fn the_exit_status_says_whether_each_bug_is_found_and_small() {
     assert!(code == Some(1) && missed.contains("| lock_no_fencing | not found |"), "{missed}");
     let (code, large) = status(&["lock_no_fencing", "--shrink-runs", "1"]);
     assert!(code == Some(1) && !large.contains("not found"), "{large}");
-    let one_holds = netsplit(&["zoo", "lock_no_fencing", "--correct", "3"]);
-    assert_eq!(one_holds.status.code(), Some(0), "{}", said(&one_holds));
-    assert!(said(&one_holds).contains("holds     lock_no_fencing with mistake=none: 3 seeds"));
+    let one_holds = netsplit(root(), &["zoo", "lock_no_fencing", "--correct", "3"]);
+    one_holds.assert_code(0).assert_contains("holds     lock_no_fencing with mistake=none: 3 seeds");
 }
 
 #[test]
 fn correct_models_also_hold_in_walks() {
-    let output = netsplit(&["zoo", "hotstuff_commits_across_views", "--correct", "3", "--walks", "50"]);
-    assert!(output.status.success() && said(&output).ends_with(": 3 seeds, 50 walks\n"), "{}", said(&output));
+    let output =
+        netsplit(root(), &["zoo", "hotstuff_commits_across_views", "--correct", "3", "--walks", "50"]);
+    assert!(output.status.success() && output.text().ends_with(": 3 seeds, 50 walks\n"), "{}", output.text());
 }
 
 /// Hard bugs with a failing seed, and the events that explain them.
@@ -124,7 +111,8 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
 #[test]
 fn a_sweep_begins_with_the_cause() {
     let output =
-        said(&netsplit(&["sweep", "zoo/lock_no_fencing", "--seeds", "7..8", "--out", &folder("cause")]));
+        netsplit(root(), &["sweep", "zoo/lock_no_fencing", "--seeds", "7..8", "--out", &folder("cause")])
+            .text();
     let (cause, summary) = output.split_once("in 1 of 1 seeds").expect(&output);
     assert!(cause.contains("store gets Write") && !summary.contains("store gets Write"), "{output}");
 }
@@ -133,7 +121,7 @@ fn a_sweep_begins_with_the_cause() {
 fn the_first_25_lines_of_a_report_have_the_decisive_events() {
     for (name, seed, events) in DECISIVE {
         let output =
-            said(&netsplit(&["run", &format!("zoo/{name}"), "--seed", seed, "--out", &folder(name)]));
+            netsplit(root(), &["run", &format!("zoo/{name}"), "--seed", seed, "--out", &folder(name)]).text();
         let report: Vec<&str> = output.lines().take(25).collect();
         for event in events {
             assert!(report.iter().any(|line| line.contains(event)), "{event}\n{}", report.join("\n"));
@@ -181,14 +169,13 @@ fn ballots_are_counted_together_if_two_accepts_reach_one_acceptor_each_and_the_f
 #[cfg(unix)]
 #[test]
 fn an_interrupt_says_under_how_many_seeds_the_correct_models_hold() {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(root()).args(["zoo", "lock_no_fencing", "lock_trusts_clock", "--correct", "1000000"]);
-    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the command");
+    let arguments = ["zoo", "lock_no_fencing", "lock_trusts_clock", "--correct", "1000000"];
+    let child = command(root(), &arguments).spawn_piped();
     let interrupt = format!("sleep 2; kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
-    let output = child.wait_with_output().expect("the command ends");
-    assert_eq!(output.status.code(), Some(130), "{}", said(&output));
-    let said = said(&output);
+    let output = Output::wait(child);
+    output.assert_code(130);
+    let said = output.text();
     let seeds: Vec<u64> = said
         .lines()
         .map(|line| {
@@ -202,9 +189,8 @@ fn an_interrupt_says_under_how_many_seeds_the_correct_models_hold() {
 
 #[test]
 fn a_bug_that_nobody_knows_is_refused() {
-    let output = netsplit(&["zoo", "unknown"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(said(&output).contains("unknown bug \"unknown\"; expected one of \"paxos_"), "{}", said(&output));
+    let output = netsplit(root(), &["zoo", "unknown"]);
+    output.assert_code(2).assert_contains("unknown bug \"unknown\"; expected one of \"paxos_");
 }
 
 /// Runs a scenario of the zoo that fails. Returns the path of its failure file.
@@ -212,8 +198,7 @@ fn failure(name: &str, seed: u64, folder: &str, more: &[&str]) -> PathBuf {
     let scenario = format!("models/scenarios/zoo/{name}.toml");
     let seed = seed.to_string();
     let run = [&["run", &scenario, "--seed", &seed, "--out", folder], more].concat();
-    let output = netsplit(&run);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
+    netsplit(root(), &run).assert_code(1);
     let mut files = fs::read_dir(folder).expect("the folder").map(|entry| entry.expect("a file").path());
     files.find(|path| path.to_string_lossy().contains("-seed-")).expect("a failure file")
 }
@@ -223,18 +208,13 @@ fn a_shrunk_failure_is_replayed_and_shrinks_no_further() {
     let folder = folder("replay");
     let file = failure("log_applies_retries", 7, &folder, &[]);
     let file = file.to_string_lossy();
-    let small = netsplit(&["replay", &file]);
-    assert!(small.status.success() && said(&small).contains("the saved case"), "{}", said(&small));
-    let whole = netsplit(&["replay", &file, "--whole"]);
-    assert!(whole.status.success() && !said(&whole).contains("the saved case"), "{}", said(&whole));
-    let again = netsplit(&["shrink", &file, "--jobs", "1", "--out", &folder]);
-    assert!(
-        again.status.success() && said(&again).contains("shrunk to 1 altered message"),
-        "{}",
-        said(&again)
-    );
-    let more = netsplit(&["shrink", &file, "--jobs", "3", "--out", &folder]);
-    let case = |output: &Output| said(output).split("\n  replay").next().map(str::to_string);
+    netsplit(root(), &["replay", &file]).assert_code(0).assert_contains("the saved case");
+    let whole = netsplit(root(), &["replay", &file, "--whole"]);
+    assert!(whole.status.success() && !whole.text().contains("the saved case"), "{}", whole.text());
+    let again = netsplit(root(), &["shrink", &file, "--jobs", "1", "--out", &folder]);
+    again.assert_code(0).assert_contains("shrunk to 1 altered message");
+    let more = netsplit(root(), &["shrink", &file, "--jobs", "3", "--out", &folder]);
+    let case = |output: &Output| output.text().split("\n  replay").next().map(str::to_string);
     assert_eq!(case(&again), case(&more));
 }
 
@@ -250,7 +230,7 @@ fn a_replay_says_what_has_become_of_a_failure() {
         let mut json: Json = serde_json::from_str(&saved).expect("JSON");
         change(&mut json);
         fs::write(&file, json.to_string()).expect("it can be written");
-        netsplit(&["replay", &file.to_string_lossy()])
+        netsplit(root(), &["replay", &file.to_string_lossy()])
     };
     let lines = |json: &mut Json, change: &dyn Fn(&str) -> String| {
         for line in json["shrunk"]["case"].as_array_mut().expect("lines") {
@@ -263,16 +243,13 @@ fn a_replay_says_what_has_become_of_a_failure() {
         json["text"] = text.replace(from, to).into();
     };
     let correct = replay(&|json| text(json, "mistake = \"applies_retries\"", "mistake = \"none\""));
-    assert_eq!(correct.status.code(), Some(1));
-    assert!(said(&correct).contains("fixed    always"), "{}", said(&correct));
-    assert!(said(&correct).contains("not reproduced"), "{}", said(&correct));
+    correct.assert_code(1).assert_contains("fixed    always");
+    correct.assert_contains("not reproduced");
     let stale = replay(&|json| lines(json, &|line| line.replace("(Done)", "(Finished)")));
-    assert_eq!(stale.status.code(), Some(1));
-    assert!(said(&stale).contains("stale    drop n"), "{}", said(&stale));
+    stale.assert_code(1).assert_contains("stale    drop n");
     // With another interval the run differs, but the failure stays.
     let other = replay(&|json| text(json, "mistake =", "heartbeat_interval = \"49ms\"\nmistake ="));
-    assert_eq!(other.status.code(), Some(0), "{}", said(&other));
-    assert!(said(&other).contains("reproduced, with another digest"), "{}", said(&other));
+    other.assert_code(0).assert_contains("reproduced, with another digest");
     let bad: [(Change<'_>, &str); 4] = [
         (&|json| lines(json, &|line| line.replace("drop n0", "drop n99")), "there is no n99 among"),
         (&|json| lines(json, &|line| line.replace("drop ", "drip ")), "expected a fault such as"),
@@ -281,8 +258,8 @@ fn a_replay_says_what_has_become_of_a_failure() {
     ];
     for (change, expected) in bad {
         let output = replay(change);
-        assert_eq!(output.status.code(), Some(2), "{}", said(&output));
-        assert!(said(&output).contains(expected), "{expected}: {}", said(&output));
+        output.assert_code(2);
+        assert!(output.text().contains(expected), "{expected}: {}", output.text());
     }
 }
 
@@ -304,8 +281,8 @@ fn printed_tests_are_those_that_are_compiled_and_run() {
     for (name, seed) in PRINTED {
         let folder = folder(name);
         let saved = failure(name, seed, &folder, &["--no-shrink"]);
-        let output = netsplit(&["shrink", &saved.to_string_lossy(), "--out", &folder]);
-        let all = said(&output);
+        let output = netsplit(root(), &["shrink", &saved.to_string_lossy(), "--out", &folder]);
+        let all = output.text();
         let (_, test) = all.split_once("As a test:\n\n").expect("a test");
         let (test, _) = test.split_once("\n}\n").expect("the end of a test");
         file += &format!("\n{test}\n}}\n")

@@ -1,6 +1,7 @@
 //! The clients of models: their options, their servers, and the marks on their operations.
 
-use super::inputs::{folder, netsplit, said, write};
+use super::inputs::write;
+use crate::support::{empty_directory, netsplit};
 use netsplit::client::RequestId;
 use netsplit::process::{Mark, Outcome};
 use netsplit::record::{Observer, Record, What};
@@ -11,13 +12,13 @@ use std::collections::BTreeSet;
 
 /// Runs a scenario for two seconds. Returns the summary, or the error.
 fn run(test: &str, scenario: &str, flags: &[&str]) -> Result<Value, String> {
-    let folder = folder(test);
+    let folder = empty_directory(test);
     write(&folder, "clients.toml", format!("duration = '2s'\n{scenario}"));
     let output = netsplit(&folder, &[&["run", "clients.toml", "--json"], flags].concat());
-    serde_json::from_slice(&output.stdout)
+    serde_json::from_str(&output.stdout)
         .ok()
         .filter(|_| output.status.code() != Some(2))
-        .ok_or_else(|| said(&output))
+        .ok_or_else(|| output.text())
 }
 
 #[test]

@@ -1,44 +1,22 @@
 //! The command line: its output, its files, and its errors on bad input.
 
 use crate::scenario_files;
+use crate::support::{Output, empty_directory, netsplit, root};
 use std::ffi::OsString;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-
-/// The root of the workspace, in which the command runs.
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("models/ lies in the root").to_path_buf()
-}
-
-fn netsplit(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(root()).args(arguments).output().expect("the command can be started")
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
-}
-
-/// Creates an empty folder for a test.
-fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
-    path
-}
+use std::path::Path;
 
 const BLOCKING: &str = "models/scenarios/two_phase_commit_blocking.toml";
 
 fn digest_line(output: &Output) -> String {
-    text(&output.stdout).lines().last().unwrap_or_default().to_string()
+    output.stdout.lines().last().unwrap_or_default().to_string()
 }
 
 #[test]
 fn list_names_models_parameters_and_scenarios() {
-    let output = netsplit(&["list", "--all"]);
-    assert!(output.status.success());
-    let listed = text(&output.stdout);
+    let output = netsplit(root(), &["list", "--all"]);
+    output.assert_code(0);
+    let listed = output.stdout;
     for word in
         ["multi-paxos", "@leader", "two-phase-commit", "election_timeout", "\"50ms\"", "  paxos_aws  ("]
     {
@@ -59,64 +37,58 @@ fn every_scenario_of_a_family_is_in_the_command_and_holds() {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
     assert!(files.len() > 70, "{files:?}");
     // In another folder, the command has only what is inside it.
-    let folder = folder("inside");
+    let folder = empty_directory("inside");
     for file in files {
         let name = file.file_stem().expect("a name").to_string_lossy().into_owned();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        let output =
-            command.current_dir(&folder).args(["run", &name]).output().expect("the command can be started");
-        assert!(output.status.success(), "{name}\n{}", text_of_both(&output));
+        let output = netsplit(&folder, &["run", &name]);
+        assert!(output.status.success(), "{name}\n{}", output.text());
     }
 }
 
 #[test]
 fn a_scenario_can_have_a_hundred_thousand_nodes() {
     let crowd = ["--set", "producers=100000", "--set", "arrivals=1min", "--set", "duration=1s"];
-    let output = netsplit(&[&["run", "models/scenarios/queue_latency.toml"], &crowd[..]].concat());
-    assert!(output.status.success(), "{}", text_of_both(&output));
+    netsplit(root(), &[&["run", "models/scenarios/queue_latency.toml"], &crowd[..]].concat()).assert_code(0);
 }
 
 #[test]
 fn the_example_in_the_reference_of_scenarios_runs() {
-    let folder = folder("reference");
+    let folder = empty_directory("reference");
     let page = fs::read_to_string(root().join("docs/writing-scenarios.md")).expect("the page");
     for (fence, file) in [("```toml\n", "example.toml"), ("```csv\n", "regions.csv")] {
         let (_, example) = page.split_once(fence).expect("an example");
         let (example, _) = example.split_once("```").expect("the end of the example");
         fs::write(folder.join(file), example).expect("a file");
     }
-    let output = netsplit(&["run", &folder.join("example.toml").to_string_lossy()]);
-    assert!(output.status.success(), "{}", text_of_both(&output));
+    netsplit(root(), &["run", &folder.join("example.toml").to_string_lossy()]).assert_code(0);
 }
 
 #[test]
 fn the_last_line_is_the_digest_and_belongs_to_the_seed() {
-    let first = netsplit(&["run", BLOCKING]);
+    let first = netsplit(root(), &["run", BLOCKING]);
     let line = digest_line(&first);
     let hex = line.strip_prefix("digest ").expect("the last line is the digest");
     assert!(hex.len() == 32 && hex.chars().all(|c| c.is_ascii_hexdigit()), "{line}");
-    assert_eq!(line, digest_line(&netsplit(&["run", BLOCKING, "--seed", "3"])));
-    assert_ne!(line, digest_line(&netsplit(&["run", BLOCKING, "--seed", "2"])));
+    assert_eq!(line, digest_line(&netsplit(root(), &["run", BLOCKING, "--seed", "3"])));
+    assert_ne!(line, digest_line(&netsplit(root(), &["run", BLOCKING, "--seed", "2"])));
 }
 
 #[test]
 fn json_is_one_object_with_the_same_digest() {
-    let output = netsplit(&["run", BLOCKING, "--json"]);
-    let json: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
+    let json = netsplit(root(), &["run", BLOCKING, "--json"]).json();
     for key in ["model", "scenario", "seed", "engine", "digest", "checks", "metrics"] {
         assert!(json.get(key).is_some(), "{key} is missing");
     }
     let digest = format!("digest {}", json["digest"].as_str().expect("a string"));
-    assert_eq!(digest, digest_line(&netsplit(&["run", BLOCKING])));
+    assert_eq!(digest, digest_line(&netsplit(root(), &["run", BLOCKING])));
     assert!(json["metrics"]["operations"]["ok"].as_u64().expect("a number") > 100);
 }
 
 #[test]
 fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
-    let (one, two) = (folder("out-one"), folder("out-two"));
+    let (one, two) = (empty_directory("out-one"), empty_directory("out-two"));
     for out in [&one, &two] {
-        let output = netsplit(&["run", BLOCKING, "--out", &out.to_string_lossy()]);
-        assert!(output.status.success(), "{}", text(&output.stderr));
+        netsplit(root(), &["run", BLOCKING, "--out", &out.to_string_lossy()]).assert_code(0);
     }
     let mut names: Vec<_> =
         fs::read_dir(&one).expect("the folder").map(|e| e.expect("a file").file_name()).collect();
@@ -135,9 +107,8 @@ fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
 
 #[test]
 fn a_trace_has_a_line_of_json_for_each_event() {
-    let file = folder("trace").join("run.jsonl");
-    let output = netsplit(&["run", BLOCKING, "--trace", &file.to_string_lossy()]);
-    assert!(output.status.success(), "{}", text(&output.stderr));
+    let file = empty_directory("trace").join("run.jsonl");
+    netsplit(root(), &["run", BLOCKING, "--trace", &file.to_string_lossy()]).assert_code(0);
     let lines = fs::read_to_string(&file).expect("the trace");
     let mut events = std::collections::BTreeMap::new();
     for line in lines.lines() {
@@ -155,8 +126,7 @@ fn set_changes_parameters_and_settings() {
     let json = |settings: &[&str]| -> serde_json::Value {
         let mut arguments = vec!["run", BLOCKING, "--json"];
         settings.iter().for_each(|setting| arguments.extend(["--set", setting]));
-        let output = netsplit(&arguments);
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output.stderr)))
+        netsplit(root(), &arguments).json()
     };
     let plain = json(&[]);
     let changed =
@@ -169,8 +139,7 @@ fn set_changes_parameters_and_settings() {
 #[test]
 fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apart() {
     let json = |setting: &str| -> serde_json::Value {
-        let output = netsplit(&["run", "models/scenarios/paxos_aws.toml", "--json", "--set", setting]);
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text_of_both(&output)))
+        netsplit(root(), &["run", "models/scenarios/paxos_aws.toml", "--json", "--set", setting]).json()
     };
     let share = |json: &serde_json::Value, name: &str| {
         json["metrics"]["availability"][name].as_f64().unwrap_or_else(|| panic!("{name} in {json}"))
@@ -184,21 +153,20 @@ fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apar
     // Whether an operation that is still open counts depends on the deadline.
     assert!((share(&with, "unknown_share") - share(&without, "unknown_share")).abs() < 0.001);
     assert_eq!(without["digest"], with["digest"]);
-    let said = text(&netsplit(&["run", BLOCKING, "--set", "deadline=1s"]).stdout);
+    let said = netsplit(root(), &["run", BLOCKING, "--set", "deadline=1s"]).stdout;
     assert!(said.contains(" % of operations within 1s; "), "{said}");
 }
 
 #[test]
 fn gauges_are_summed_up() {
-    let output = netsplit(&["run", BLOCKING, "--json"]);
-    let json: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
+    let json = netsplit(root(), &["run", BLOCKING, "--json"]).json();
     let in_doubt = &json["metrics"]["gauges"]["in doubt"];
     let [mean, max, above_zero] =
         ["mean", "max", "above_zero_s"].map(|key| in_doubt[key].as_f64().expect(key));
     // Twelve clients with one transaction each, at three participants; the coordinator is down for six seconds.
     assert!(mean > 0.0 && mean <= max && max <= 36.0, "{in_doubt}");
     assert!(above_zero > 6.0 && above_zero <= 30.0, "{in_doubt}");
-    let said = text(&netsplit(&["run", BLOCKING]).stdout);
+    let said = netsplit(root(), &["run", BLOCKING]).stdout;
     assert!(said.contains("gauges       in doubt: mean "), "{said}");
 }
 
@@ -207,8 +175,7 @@ fn bursts_make_a_longer_line_than_a_steady_stream_of_the_same_rate() {
     let bursts = ["run", "models/scenarios/queue_bursts.toml", "--json"];
     let steady = ["--set", "off=0s", "--set", r#"arrivals={exponential="40ms"}"#];
     let metrics = |arguments: &[&str]| -> (f64, f64) {
-        let output = netsplit(arguments);
-        let json: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
+        let json = netsplit(root(), arguments).json();
         let number = |value: &serde_json::Value| value.as_f64().expect("a number");
         let metrics = &json["metrics"];
         (number(&metrics["operations"]["ok"]), number(&metrics["gauges"]["line"]["mean"]))
@@ -223,11 +190,11 @@ fn bursts_make_a_longer_line_than_a_steady_stream_of_the_same_rate() {
 fn a_violated_check_is_said_with_a_story_and_exit_status_one() {
     let duel = "models/scenarios/paxos_duel.toml";
     let setting = r#"checks=["a value is chosen, and every proposer that is up knows it"]"#;
-    let out = folder("violated");
-    let output = netsplit(&["run", duel, "--set", setting, "--out", &out.to_string_lossy()]);
+    let out = empty_directory("violated");
+    let output = netsplit(root(), &["run", duel, "--set", setting, "--out", &out.to_string_lossy()]);
     // `checks` is a key of the scenario, and not a parameter.
-    assert_eq!(output.status.code(), Some(1), "{}{}", text(&output.stdout), text(&output.stderr));
-    let said = text(&output.stdout);
+    output.assert_code(1);
+    let said = output.stdout;
     assert!(
         said.contains("violated  eventually: a value is chosen, and every proposer that is up knows it"),
         "{said}"
@@ -305,22 +272,25 @@ const BAD: [(&str, &str, &str); 19] = [
 
 #[test]
 fn bad_input_gets_one_error_with_file_and_line_and_leaves_no_output() {
-    let folder = folder("bad");
+    let folder = empty_directory("bad");
     fs::write(folder.join("bent.csv"), "region,A,B\nA,0,1,2\nB,1,0\n").expect("a file");
     fs::write(folder.join("two.csv"), "region,A,B\nA,0,1\nB,1,0\n").expect("a file");
     for (number, (scenario, place, expected)) in BAD.iter().enumerate() {
         let file = folder.join(format!("bad-{number}.toml"));
         fs::write(&file, scenario).expect("a file");
         let (out, trace) = (folder.join("out"), folder.join("trace.jsonl"));
-        let output = netsplit(&[
-            "run",
-            &file.to_string_lossy(),
-            "--out",
-            &out.to_string_lossy(),
-            "--trace",
-            &trace.to_string_lossy(),
-        ]);
-        let said = text(&output.stderr);
+        let output = netsplit(
+            root(),
+            &[
+                "run",
+                &file.to_string_lossy(),
+                "--out",
+                &out.to_string_lossy(),
+                "--trace",
+                &trace.to_string_lossy(),
+            ],
+        );
+        let said = output.stderr;
         assert_eq!(output.status.code(), Some(2), "{scenario}\n{said}");
         assert_eq!(said.matches("error:").count(), 1, "{said}");
         assert!(said.contains(place) && said.contains(expected), "expected {place} {expected} in\n{said}");
@@ -333,7 +303,7 @@ fn bad_input_gets_one_error_with_file_and_line_and_leaves_no_output() {
 
 #[test]
 fn a_file_that_is_missing_a_folder_or_not_text_is_said_to_be() {
-    let folder = folder("unreadable");
+    let folder = empty_directory("unreadable");
     let latin = folder.join("latin.toml");
     fs::write(&latin, b"model = \"paxos\"\ndescription = \"caf\xe9\"\n").expect("a file");
     for (path, expected) in [
@@ -341,21 +311,21 @@ fn a_file_that_is_missing_a_folder_or_not_text_is_said_to_be() {
         (folder.clone(), "cannot read the scenario"),
         (latin, "latin.toml:2: not valid UTF-8"),
     ] {
-        let output = netsplit(&["run", &path.to_string_lossy()]);
-        assert_eq!(output.status.code(), Some(2));
-        assert!(text(&output.stderr).contains(expected), "{}", text(&output.stderr));
+        let output = netsplit(root(), &["run", &path.to_string_lossy()]);
+        output.assert_code(2);
+        assert!(output.stderr.contains(expected), "{}", output.stderr);
     }
 }
 
 #[test]
 fn an_output_folder_that_cannot_be_written_is_said_to_be_before_the_run() {
-    let folder = folder("unwritable");
+    let folder = empty_directory("unwritable");
     let file = folder.join("file");
     fs::write(&file, "").expect("a file");
     let inside = file.join("out");
     for (flag, path) in [("--out", &file), ("--out", &inside), ("--trace", &inside), ("--trace", &folder)] {
-        let output = netsplit(&["run", BLOCKING, flag, &path.to_string_lossy()]);
-        let said = text(&output.stderr);
+        let output = netsplit(root(), &["run", BLOCKING, flag, &path.to_string_lossy()]);
+        let said = output.stderr;
         assert_eq!(output.status.code(), Some(2), "{flag} {}", path.display());
         assert!(said.contains("cannot write"), "{said}");
         assert!(output.stdout.is_empty());
@@ -364,7 +334,7 @@ fn an_output_folder_that_cannot_be_written_is_said_to_be_before_the_run() {
 
 #[test]
 fn what_a_run_reads_is_not_overwritten_and_a_device_stays_one() {
-    let folder = folder("inputs");
+    let folder = empty_directory("inputs");
     for name in ["paxos_duel.toml", "three_sites.csv"] {
         copy_scenario(name, &folder);
     }
@@ -372,15 +342,14 @@ fn what_a_run_reads_is_not_overwritten_and_a_device_stays_one() {
     for input in ["paxos_duel.toml", "three_sites.csv"] {
         let path = folder.join(input);
         let before = fs::read(&path).expect("the input");
-        let output = netsplit(&["run", &scenario, "--trace", &path.to_string_lossy()]);
-        assert_eq!(output.status.code(), Some(2));
-        assert!(text(&output.stderr).contains("cannot overwrite an input"), "{}", text(&output.stderr));
+        let output = netsplit(root(), &["run", &scenario, "--trace", &path.to_string_lossy()]);
+        output.assert_code(2);
+        assert!(output.stderr.contains("cannot overwrite an input"), "{}", output.stderr);
         assert_eq!(fs::read(&path).expect("the input"), before);
     }
     let null = Path::new("/dev/null");
     if null.exists() {
-        let output = netsplit(&["run", &scenario, "--set", "duration=1s", "--trace", "/dev/null"]);
-        assert!(output.status.success(), "{}", text(&output.stderr));
+        netsplit(root(), &["run", &scenario, "--set", "duration=1s", "--trace", "/dev/null"]).assert_code(0);
         assert!(!null.is_file(), "the device was replaced by a file");
     }
 }
@@ -404,8 +373,8 @@ fn a_bad_setting_names_the_flag() {
             "uniform: 3 bounds: expected the lowest and",
         ),
     ] {
-        let output = netsplit(&["run", BLOCKING, "--set", setting]);
-        let said = text(&output.stderr);
+        let output = netsplit(root(), &["run", BLOCKING, "--set", setting]);
+        let said = output.stderr;
         assert_eq!(output.status.code(), Some(2), "{setting}");
         assert!(said.contains(expected), "expected {expected} in\n{said}");
     }
@@ -417,7 +386,7 @@ fn a_parameter_in_a_table_is_set_by_its_name_and_faults_can_be_left_out() {
     let run = |settings: &[&str]| {
         let mut arguments = vec!["run", partition, "--set", "duration=41s"];
         settings.iter().for_each(|setting| arguments.extend(["--set", setting]));
-        text_of_both(&netsplit(&arguments))
+        netsplit(root(), &arguments).text()
     };
     assert!(run(&[]).contains("faults       partition"));
     let without = run(&["no_faults=true", "client.operations=1"]);
@@ -427,14 +396,14 @@ fn a_parameter_in_a_table_is_set_by_its_name_and_faults_can_be_left_out() {
 /// All replicas crash, and their disks have lost everything.
 #[test]
 fn a_stale_read_violates_a_store_that_promises_to_be_linearizable() {
-    let folder = folder("stale");
+    let folder = empty_directory("stale");
     let scenario = "model = \"abd\"\nduration = \"6s\"\n[storage]\nignore_syncs = true\n\
                     [[faults]]\nat = \"2s\"\nfor = \"1s\"\ncrash = \"replica\"\n";
     fs::write(folder.join("forgets.toml"), scenario).expect("a file");
     let run = |settings: &[&str]| {
         let file = folder.join("forgets.toml").to_string_lossy().into_owned();
         let out = folder.join("out").to_string_lossy().into_owned();
-        text_of_both(&netsplit(&[&["run", &file, "--out", &out], settings].concat()))
+        netsplit(root(), &[&["run", &file, "--out", &out], settings].concat()).text()
     };
     let forgets = run(&["--verbose"]);
     assert!(forgets.contains("violated  history: the history is linearizable (client-"), "{forgets}");
@@ -447,32 +416,34 @@ fn a_stale_read_violates_a_store_that_promises_to_be_linearizable() {
 
 #[test]
 fn an_operation_that_hangs_until_the_end_is_late() {
-    let folder = folder("hangs");
+    let folder = empty_directory("hangs");
     let scenario = "model = \"abd\"\nduration = \"30s\"\ndeadline = \"1s\"\n[parameters.client]\n\
                     timeout = \"60s\"\n[[faults]]\nat = \"5s\"\ncrash = \"replica\"\n";
     fs::write(folder.join("hangs.toml"), scenario).expect("a file");
-    let output = netsplit(&["run", &folder.join("hangs.toml").to_string_lossy(), "--json"]);
-    let json: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let json = netsplit(root(), &["run", &folder.join("hangs.toml").to_string_lossy(), "--json"]).json();
     assert_eq!(json["metrics"]["availability"]["late"], 3, "{}", json["metrics"]);
 }
 
 /// The second value is chosen after the end of the run.
 #[test]
 fn a_run_that_passes_only_because_it_ends_early_is_not_explained() {
-    let output = netsplit(&[
-        "explain",
-        "paxos_nemesis",
-        "--set",
-        "nemesis.until=1ms",
-        "--set",
-        "mistake=ignores_accepted_values",
-        "--set",
-        "duration=10ms",
-        "--set",
-        "checks=['at most one value is chosen', 'a proposer that reaches a majority decides']",
-    ]);
-    assert_eq!(output.status.code(), Some(2));
-    let error = text(&output.stderr);
+    let output = netsplit(
+        root(),
+        &[
+            "explain",
+            "paxos_nemesis",
+            "--set",
+            "nemesis.until=1ms",
+            "--set",
+            "mistake=ignores_accepted_values",
+            "--set",
+            "duration=10ms",
+            "--set",
+            "checks=['at most one value is chosen', 'a proposer that reaches a majority decides']",
+        ],
+    );
+    output.assert_code(2);
+    let error = output.stderr;
     assert!(
         error.contains("the run passes, but not if it goes on after 0.01s: `at most one value"),
         "{error}"
@@ -484,11 +455,7 @@ fn a_mistyped_command_or_flag_has_exit_status_two() {
     for arguments in
         [&["rnu"][..], &["run"], &["run", BLOCKING, "--sed", "1"], &["run", BLOCKING, "--seed", "x"]]
     {
-        assert_eq!(netsplit(arguments).status.code(), Some(2), "{arguments:?}");
+        assert_eq!(netsplit(root(), arguments).status.code(), Some(2), "{arguments:?}");
     }
-    assert!(netsplit(&["--help"]).status.success());
-}
-
-fn text_of_both(output: &Output) -> String {
-    text(&output.stdout) + &text(&output.stderr)
+    netsplit(root(), &["--help"]).assert_code(0);
 }

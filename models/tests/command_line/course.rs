@@ -4,11 +4,12 @@
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use crate::skip;
+use crate::support::{Capture, Output, command, empty_directory, netsplit};
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 /// For each task, a program that solves it, the name that it needs in its directory, and the argument that switches on its mistake.
 const SOLUTIONS: [(&str, &str, &str, &str); 7] = [
@@ -25,31 +26,13 @@ pub(crate) fn examples() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples")
 }
 
-/// Creates an empty folder for a test.
-pub(crate) fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("course-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
-    path
-}
-
-pub(crate) fn netsplit(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).output().expect("the command can be started")
-}
-
+/// Expects the exit status of an error, and returns stderr.
 pub(crate) fn errors(output: &Output) -> String {
-    assert_eq!(output.status.code(), Some(2), "{output:?}");
-    String::from_utf8_lossy(&output.stderr).into_owned()
-}
-
-pub(crate) fn printed(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned()
+    output.assert_code(2).stderr.clone()
 }
 
 fn graded(folder: &Path, arguments: &[&str]) -> Value {
-    let output = netsplit(folder, &[&["grade", ".", "--json"], arguments].concat());
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+    netsplit(folder, &[&["grade", ".", "--json"], arguments].concat()).json()
 }
 
 /// Returns whether a command is installed and nodes can run. CI must have all but the compilers.
@@ -70,13 +53,13 @@ fn each_test_of_the_basics_passes_a_solution_and_fails_its_mistake() {
         if !has(if program.ends_with("js") { "node" } else { "python3" }) {
             continue;
         }
-        let folder = folder(test);
-        assert!(netsplit(&folder, &["course", "new", ".", "--language", "python"]).status.success());
+        let folder = empty_directory(test);
+        netsplit(&folder, &["course", "new", ".", "--language", "python"]).assert_code(0);
         fs::remove_file(folder.join("node.py")).expect("the node of the hand-out");
         fs::copy(examples().join("maelstrom").join(program), folder.join(name)).expect("a copy");
         for (tests, files) in [(&[][..], &folder.join("tests")), (&hidden, &PathBuf::from(hidden[1]))] {
             let only = [tests, &["--only", test]].concat();
-            let short = with_one_seed(files, &self::folder("basics-short"));
+            let short = with_one_seed(files, &empty_directory("basics-short"));
             let passed = graded(&folder, &["--tests", &short, "--only", test]);
             assert!(passed["points"] == passed["of"] && passed["of"] != 0, "{test}: {passed}");
             let failed = graded(&folder, &[&only[..], &["--", mistake]].concat());
@@ -108,8 +91,8 @@ fn check_exercise(exercise: &str, planted: &[[&str; 3]]) {
     if !has("python3") {
         return;
     }
-    let (folder, course) = (folder(exercise), examples().join("course"));
-    assert!(netsplit(&folder, &["course", "new", exercise, "--language", "python"]).status.success());
+    let (folder, course) = (empty_directory(exercise), examples().join("course"));
+    netsplit(&folder, &["course", "new", exercise, "--language", "python"]).assert_code(0);
     let (solutions, solution) = (course.join("solutions").display().to_string(), &exercise.replace('-', "_"));
     let (public, hidden) = (folder.join(exercise).join("tests"), course.join("hidden").join(exercise));
     let count = |tests: &Path| fs::read_dir(tests).expect("the tests").count();
@@ -117,11 +100,10 @@ fn check_exercise(exercise: &str, planted: &[[&str; 3]]) {
     let grade = |tests: &str, more: &[&str]| {
         netsplit(&folder, &[&["grade", &solutions, "--tests", tests, "--hint", "1"], more].concat())
     };
-    let passed = grade(&with_one_seed(&hidden, &folder.join("short")), &["--", solution]);
-    assert!(passed.status.success(), "{passed:?}");
+    grade(&with_one_seed(&hidden, &folder.join("short")), &["--", solution]).assert_code(0);
     for [test, bug, rule] in planted {
         let failed = grade(&public.display().to_string(), &["--only", test, "--", solution, bug]);
-        assert!(printed(&failed).contains(&format!("`{rule}` is violated")), "{test} with {bug}: {failed:?}");
+        assert!(failed.stdout.contains(&format!("`{rule}` is violated")), "{test} with {bug}: {failed:?}");
     }
 }
 
@@ -166,7 +148,7 @@ fn the_tests_of_the_sharded_store_find_their_mistakes() {
 
 /// Creates a directory with files, and the directory `hidden` with the test of `echo`.
 pub(crate) fn with_files(name: &str, files: &[(&str, &str)]) -> PathBuf {
-    let folder = folder(name);
+    let folder = empty_directory(name);
     let test = fs::read_to_string(examples().join("course/hidden/basics/1-echo.toml")).expect("the test");
     for (path, text) in files.iter().chain(&[("hidden/echo.toml", test.as_str())]) {
         fs::create_dir_all(folder.join(path).parent().expect("a directory")).expect("a directory");
@@ -209,7 +191,7 @@ prints,0,0,1,"n0 printed ""hello"" to stdout, which is not a message
 raises,0,0,1,n0 ended with status 1: node.py:2: json.decoder.JSONDecodeError:
 twice,0,0,1,"twice: expected one program, but there are some in twice/new and twice/old"
 "#;
-    let csv = printed(&output);
+    let csv = &output.stdout;
     assert_eq!(csv.lines().count(), expected.lines().count(), "{output:?}");
     assert!(csv.lines().zip(expected.lines()).all(|(line, start)| line.starts_with(start)), "{csv}");
     let notes = "note: skipped zip/__MACOSX, which macOS adds to archives
@@ -219,7 +201,7 @@ note: the program of zip/class/=1+1 is in zip/class/=1+1/code/echo
 ";
     // This depends on the machine.
     let of_cpu = "netsplit: this CPU cannot hide rdrand, so programs that use it do not repeat\n";
-    assert_eq!(String::from_utf8_lossy(&output.stderr).replace(of_cpu, ""), notes);
+    assert_eq!(output.stderr.replace(of_cpu, ""), notes);
 }
 
 #[test]
@@ -232,8 +214,7 @@ fn autograders_get_points_and_nothing_that_a_program_prints() {
         [("ada/code/node.py", &*echo), ("bob/node.py", "raise SystemExit(input())"), ("cy/notes.txt", "")];
     let folder = with_files("autograders", &files);
     let result = |name: &str, more: &[&str]| -> Value {
-        let output = netsplit(&folder, &[&["grade", name, "--tests", "hidden", "--format"], more].concat());
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+        netsplit(&folder, &[&["grade", name, "--tests", "hidden", "--format"], more].concat()).json()
     };
     let gradescope = |score: u32, output: &str| json!({"score": score, "tests": [{"name": "Task 1: echo", "score": score, "max_score": 1, "output": output}]});
     assert_eq!(result("ada", &["gradescope"]), gradescope(1, ""));
@@ -251,12 +232,12 @@ fn a_store_whose_cas_stops_succeeding_gets_no_points() {
     if !has("python3") {
         return;
     }
-    let folder = folder("cas");
+    let folder = empty_directory("cas");
     let solution = fs::read_to_string(examples().join("maelstrom/registers.py")).expect("a solution");
     fs::write(folder.join("node.py"), solution.replace("[\"from\"]", "[\"from\"] + 5 * (key >= 5)"))
         .expect("a file");
     let tests = examples().join("course/hidden/basics").display().to_string();
-    let said = printed(&netsplit(&folder, &["grade", ".", "--tests", &tests, "--only", "6", "--hint", "1"]));
+    let said = netsplit(&folder, &["grade", ".", "--tests", &tests, "--only", "6", "--hint", "1"]).stdout;
     assert!(said.contains(ANSWERS) && said.contains("refuses `cas"), "{said}");
 }
 
@@ -265,11 +246,11 @@ fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
     if !has("python3") {
         return;
     }
-    let (folder, course) = (folder("picture"), examples().join("course"));
+    let (folder, course) = (empty_directory("picture"), examples().join("course"));
     let [solutions, tests] =
         ["solutions", "hidden/two-phase-commit"].map(|name| course.join(name).display().to_string());
     let grade = ["grade", &solutions, "--tests", &tests, "--only", "1", "--hint", "3"];
-    let said = printed(&netsplit(&folder, &[&grade[..], &["--", "two_phase_commit", "no-locks"]].concat()));
+    let said = netsplit(&folder, &[&grade[..], &["--", "two_phase_commit", "no-locks"]].concat()).stdout;
     // The test has the clients c4 to c11.
     let client = |line: &str| line.strip_prefix('c')?.split([' ', '.']).next()?.parse::<u32>().ok();
     let clients: Vec<u32> = said.lines().filter_map(client).collect();
@@ -288,13 +269,12 @@ fn a_node_that_does_not_answer_in_time_is_drawn_but_not_shrunk() {
     if !has("python3") {
         return;
     }
-    let (folder, course) = (folder("window"), examples().join("course"));
+    let (folder, course) = (empty_directory("window"), examples().join("course"));
     let [solutions, tests] =
         ["solutions", "hidden/fenced-lock"].map(|name| course.join(name).display().to_string());
     let grade = ["grade", &solutions, "--tests", &tests, "--only", "leases"];
-    let shown = |hint: &[&str]| {
-        printed(&netsplit(&folder, &[&grade, hint, &["--", "fenced_lock", "forever"]].concat()))
-    };
+    let shown =
+        |hint: &[&str]| netsplit(&folder, &[&grade, hint, &["--", "fenced_lock", "forever"]].concat()).stdout;
     assert_eq!(shown(&[]), "    0 of 3   Task 1: leases and fencing\n    0 of 3   points\n");
     let picture = shown(&["--hint", "3"]);
     assert!(picture.contains("is not shrunk") && picture.contains("gets acquire"), "{picture}");
@@ -302,15 +282,13 @@ fn a_node_that_does_not_answer_in_time_is_drawn_but_not_shrunk() {
 
 #[test]
 fn a_hand_out_has_the_exercise_that_is_named() {
-    let folder = folder("named");
+    let folder = empty_directory("named");
     for (arguments, title) in [
         (&["raft-kv"][..], "# Part 1: election"),
         (&["week-3", "--exercise", "sharded-kv"], "# Task 1: keys that move"),
         (&["homework"], "# Task 1: echo"),
     ] {
-        assert!(
-            netsplit(&folder, &[&["course", "new", "--language", "go"], arguments].concat()).status.success()
-        );
+        netsplit(&folder, &[&["course", "new", "--language", "go"], arguments].concat()).assert_code(0);
         let tasks = fs::read_to_string(folder.join(arguments[0]).join("README.md")).expect("the tasks");
         assert!(tasks.contains(title) && tasks.contains("cas_ok") && tasks.contains("`node.go`"), "{tasks}");
     }
@@ -318,14 +296,11 @@ fn a_hand_out_has_the_exercise_that_is_named() {
 
 #[test]
 fn starter_code_keeps_the_dev_container_of_a_repository() {
-    let folder = folder("settings");
+    let folder = empty_directory("settings");
     let own = folder.join(".devcontainer/devcontainer.json");
     fs::create_dir(folder.join(".devcontainer")).and_then(|()| fs::write(&own, "{}")).expect("a file");
     let output = netsplit(&folder, &["course", "new", ".", "--language", "go"]);
-    assert!(
-        output.status.success() && String::from_utf8_lossy(&output.stderr).contains("json exists"),
-        "{output:?}"
-    );
+    assert!(output.status.success() && output.stderr.contains("json exists"), "{output:?}");
     assert_eq!(fs::read_to_string(own).expect("the file"), "{}");
     assert!(folder.join(".github/workflows/netsplit.yml").is_file());
 }
@@ -335,7 +310,7 @@ fn a_class_gets_the_same_points_whole_and_in_parts() {
     if !has("python3") {
         return;
     }
-    let folder = folder("class");
+    let folder = empty_directory("class");
     for name in ["class/ada", "class/bob", "class/cy", "class/dee", "class/.git", "hidden"] {
         fs::create_dir_all(folder.join(name)).expect("a folder");
     }
@@ -346,7 +321,7 @@ fn a_class_gets_the_same_points_whole_and_in_parts() {
     symlink("../ada/node.py", folder.join("class/dee/node.py")).expect("a link");
     let grade = |more: &[&str]| netsplit(&folder, &[&["grade", "class", "--tests", "hidden"], more].concat());
     let table = grade(&[]);
-    assert_eq!(table.status.code(), Some(1), "{table:?}");
+    table.assert_code(1);
     let expected = "  #1  Task 1: echo
 
       #1  points
@@ -356,9 +331,9 @@ bob    0       0  n0 ended with status 3
 cy     0       0  cy: there is no program; expected node.go, node.py, node.rs, Node.java, or an executable file `run`
 dee    0       0  dee/node.py: a program may use only files in its directory, dee
 ";
-    assert_eq!(printed(&table), expected);
+    assert_eq!(table.stdout, expected);
     let rows = |more: &[&str]| {
-        let json: Value = serde_json::from_slice(&grade(&[&["--json"], more].concat()).stdout).expect("JSON");
+        let json = grade(&[&["--json"], more].concat()).json();
         json["hand_ins"].as_array().expect("a list").clone()
     };
     let whole = rows(&["--jobs", "1"]);
@@ -381,7 +356,7 @@ fn a_program_can_neither_read_nor_change_hidden_tests() {
     if !has("rustc") {
         return;
     }
-    let folder = folder("sealed");
+    let folder = empty_directory("sealed");
     for name in ["hidden", "reads", "includes", "links/netsplit-build"] {
         fs::create_dir_all(folder.join(name)).expect("a folder");
     }
@@ -393,7 +368,7 @@ fn a_program_can_neither_read_nor_change_hidden_tests() {
     let script = format!("#!/bin/sh\nread line\ntest -e '{}' && exit 3\nexit 4\n", test.display());
     fs::write(folder.join("reads/run"), script).expect("a file");
     fs::set_permissions(folder.join("reads/run"), fs::Permissions::from_mode(0o755)).expect("the file");
-    assert!(printed(&grade("reads")).contains("ended with status 4"));
+    assert!(grade("reads").stdout.contains("ended with status 4"));
 
     let program = "fn main() { print!(\"{}\", include_str!(\"../hidden/echo.toml\")) }";
     fs::write(folder.join("includes/node.rs"), program).expect("a file");
@@ -407,9 +382,7 @@ fn a_program_can_neither_read_nor_change_hidden_tests() {
 
 /// Returns the command that grades a class against the tests in `hidden`.
 pub(crate) fn grade_class(folder: &Path, class: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(["grade", class, "--tests", "hidden", "--format", "csv"]);
-    command
+    command(folder, &["grade", class, "--tests", "hidden", "--format", "csv"])
 }
 
 pub(crate) fn write_script(path: &Path, text: &str) {
@@ -439,12 +412,12 @@ fn no_first_line_and_no_link_mounts_files_of_the_teacher() {
     symlink("ada", folder.join("class/alias")).expect("a link");
     symlink("..", folder.join("class/up")).expect("a link");
 
-    let output = grade_class(&folder, "class").output().expect("the command");
+    let output = grade_class(&folder, "class").capture();
     for (name, _) in lines {
         let row = format!("{name},0,0,1,\"a program may use only its directory and the installed programs");
-        assert!(printed(&output).contains(&row), "{name}: {output:?}");
+        assert!(output.stdout.contains(&row), "{name}: {output:?}");
     }
-    assert_eq!(printed(&output).matches("not a link to another submission").count(), 2, "{output:?}");
+    assert_eq!(output.stdout.matches("not a link to another submission").count(), 2, "{output:?}");
 }
 
 #[test]
@@ -464,17 +437,16 @@ fn no_name_and_no_layout_shows_more_than_the_own_directory() {
         );
         write_script(&folder.join(format!("class/{name}/node.py")), &(check + &echo));
     }
-    let python = Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output();
+    let python = Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).capture();
     fs::create_dir(folder.join("bin")).expect("a directory");
-    symlink(printed(&python.expect("Python")).trim(), folder.join("bin/python3")).expect("a link");
+    symlink(python.stdout.trim(), folder.join("bin/python3")).expect("a link");
     symlink("../hidden", folder.join("class/hidden")).expect("a link");
 
-    let output = grade_class(&folder.join("class"), ".").env("PATH", folder.join("bin")).output();
-    assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+    grade_class(&folder.join("class"), ".").env("PATH", folder.join("bin")).capture().assert_code(0);
 
     // A toolchain cannot be mounted without a class that lies in it.
     fs::rename(folder.join("class"), folder.join("lib")).expect("the class");
-    let output = grade_class(&folder, "lib").env("PATH", folder.join("bin")).output().expect("the command");
+    let output = grade_class(&folder, "lib").env("PATH", folder.join("bin")).capture();
     assert!(errors(&output).contains("other submissions; move them out of"), "{output:?}");
 }
 
@@ -501,9 +473,8 @@ fn a_compiler_reads_neither_files_nor_variables_of_the_teacher() {
     let tools =
         [("file", "rustc"), ("variable", "rustc"), ("process", "rustc"), ("java", "javac"), ("go", "go")];
     for (name, _) in tools.into_iter().filter(|(_, tool)| has(tool)) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        command.current_dir(&folder).args(["grade", name, "--tests", "hidden"]).env("TEACHERS", "MARKER");
-        let error = errors(&command.output().expect("the command"));
+        let mut grade = command(&folder, &["grade", name, "--tests", "hidden"]);
+        let error = errors(&grade.env("TEACHERS", "MARKER").capture());
         assert!(error.contains("does not compile") && !error.contains("MARKER"), "{name}: {error}");
     }
     cat.wait().expect("cat");
@@ -524,8 +495,8 @@ fn the_public_tests_of_a_submission_stay_inside_its_boundary() {
 
 #[test]
 fn a_wrong_time_to_answer_is_explained() {
-    let folder = folder("must-answer");
-    assert!(netsplit(&folder, &["course", "new", "fenced-lock", "--language", "python"]).status.success());
+    let folder = empty_directory("must-answer");
+    netsplit(&folder, &["course", "new", "fenced-lock", "--language", "python"]).assert_code(0);
     let file = folder.join("fenced-lock/tests/1-leases.toml");
     let text = fs::read_to_string(&file).expect("the test");
     for (right, wrong, expected) in [
@@ -544,8 +515,8 @@ fn starter_code_starts_as_it_is_in_each_language() {
         if !has(tool) {
             continue;
         }
-        let folder = folder(language);
-        assert!(netsplit(&folder, &["course", "new", "work", "--language", language]).status.success());
+        let folder = empty_directory(language);
+        netsplit(&folder, &["course", "new", "work", "--language", language]).assert_code(0);
         let graded = graded(&folder.join("work"), &["--only", "1-echo"]);
         // It answers the first message, and no other.
         let rule = "`requests of each kind succeed` is violated: no request of the type \"echo\" succeeds; \
@@ -565,9 +536,9 @@ fn a_failure_is_not_replayed_with_a_program_that_is_out_of_date() {
     if !has("rustc") {
         return;
     }
-    let folder = folder("stale");
-    assert!(netsplit(&folder, &["course", "new", ".", "--language", "rust"]).status.success());
-    let said = printed(&netsplit(&folder, &["grade", ".", "--only", "1-echo", "--hint", "9", "--no-shrink"]));
+    let folder = empty_directory("stale");
+    netsplit(&folder, &["course", "new", ".", "--language", "rust"]).assert_code(0);
+    let said = netsplit(&folder, &["grade", ".", "--only", "1-echo", "--hint", "9", "--no-shrink"]).stdout;
     let failure = said.split_whitespace().last().expect("the last line replays the failure");
     assert!(netsplit(&folder, &["replay", failure]).status.success(), "{said}");
     let source = fs::read_to_string(folder.join("node.rs")).expect("the node of the hand-out");
@@ -583,7 +554,8 @@ fn a_flood_is_the_only_violation_and_is_not_shrunk() {
     }
     let program = examples().join("maelstrom/broadcast.py").display().to_string();
     let test = ["maelstrom", "test", "-w", "broadcast", "--time-limit", "2", "--max-message-rate", "100"];
-    let said = printed(&netsplit(&folder("flood"), &[&test[..], &["--bin", &program, "again"]].concat()));
+    let said =
+        netsplit(&empty_directory("flood"), &[&test[..], &["--bin", &program, "again"]].concat()).stdout;
     assert!(said.contains("`no node floods the network` is violated: n"), "{said}");
     assert!(
         said.matches("violated  ").count() == 1 && said.contains("not shrunk: each run with a flood"),
@@ -596,12 +568,12 @@ fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
     if !has("python3") {
         return;
     }
-    let folder = folder("hints");
-    assert!(netsplit(&folder, &["course", "new", ".", "--language", "python"]).status.success());
+    let folder = empty_directory("hints");
+    netsplit(&folder, &["course", "new", ".", "--language", "python"]).assert_code(0);
     let shown = |hints: &str| {
         let output = netsplit(&folder, &["grade", ".", "--only", "1-echo", "--hint", hints]);
-        assert_eq!(output.status.code(), Some(1), "{output:?}");
-        printed(&output)
+        output.assert_code(1);
+        output.stdout
     };
     let [first, second, size, last] = ["1", "2", "4", "5"].map(shown);
     assert!(first.contains("is violated") && !first.contains("Reply to"), "{first}");
@@ -611,13 +583,12 @@ fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
     assert!(last.contains("shrunk to") && last.contains("replay "), "{last}");
     let replay = last.lines().find_map(|line| line.strip_prefix("replay ")?.split_once(" replay "));
     let (_, file) = replay.expect("a command that replays the failure");
-    let replayed = netsplit(&folder, &["replay", file]);
-    assert!(replayed.status.success(), "{replayed:?}");
+    netsplit(&folder, &["replay", file]).assert_code(0);
 }
 
 #[test]
 fn a_hand_out_replaces_no_file() {
-    let folder = folder("own");
+    let folder = empty_directory("own");
     fs::write(folder.join("node.go"), "my own work").expect("a file");
     let output = netsplit(&folder, &["course", "new", ".", "--language", "go"]);
     assert!(errors(&output).contains("./node.go: the file exists, and is not replaced"), "{output:?}");
@@ -627,8 +598,8 @@ fn a_hand_out_replaces_no_file() {
 
 #[test]
 fn a_folder_that_cannot_be_graded_is_explained() {
-    let folder = folder("wrong");
-    assert!(netsplit(&folder, &["course", "new", "work", "--language", "rust"]).status.success());
+    let folder = empty_directory("wrong");
+    netsplit(&folder, &["course", "new", "work", "--language", "rust"]).assert_code(0);
     let fails = |arguments: &[&str], expected: &str| {
         let output = netsplit(&folder, &[&["grade"], arguments].concat());
         assert!(errors(&output).contains(expected), "{arguments:?}: {output:?}");

@@ -1,30 +1,14 @@
 //! `netsplit explore`: its output, its exit status, and its errors on bad input.
 
-use std::path::Path;
-use std::process::{Command, Output};
+use crate::support::{Output, empty_directory, netsplit, root};
 
 fn explore(arguments: &[&str]) -> Output {
-    netsplit(&[&["explore"], arguments].concat())
-}
-
-fn netsplit(arguments: &[&str]) -> Output {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("models/ lies in the root");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(root).args(arguments).output().expect("the command can be started")
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
-}
-
-fn status(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{}", text(&output.stderr)))
+    netsplit(root(), &[&["explore"], arguments].concat())
 }
 
 fn json(arguments: &[&str]) -> (i32, serde_json::Value) {
     let output = explore(&[arguments, &["--json"]].concat());
-    let json = serde_json::from_slice(&output.stdout);
-    (status(&output), json.unwrap_or_else(|_| panic!("expected JSON:\n{}", text(&output.stderr))))
+    (output.code(), output.json())
 }
 
 const TWO_PHASE: &str = "models/scenarios/two_phase.toml";
@@ -33,8 +17,7 @@ const PAXOS: &str = "models/scenarios/paxos_duel.toml";
 #[test]
 fn two_phase_holds_and_has_the_states_that_others_count() {
     let output = explore(&[TWO_PHASE, "--network", "set", "--no-reduction"]);
-    let printed = text(&output.stdout);
-    assert_eq!(status(&output), 0, "{printed}{}", text(&output.stderr));
+    let printed = &output.assert_code(0).stdout;
     for line in ["distinct     288 states", "depth        11", "verdict      holds"] {
         assert!(printed.contains(line), "expected `{line}` in\n{printed}");
     }
@@ -50,8 +33,7 @@ fn what_must_happen_eventually_is_asked_for_with_a_flag() {
     let (ended, of_all) = json(&[TWO_PHASE, "--eventually"]);
     assert_eq!((ended, &of_all["left_out"]), (0, &serde_json::json!([])), "{of_all}");
     let output = explore(&[TWO_PHASE, "--eventually", "--drops", "1"]);
-    let printed = text(&output.stdout);
-    assert_eq!(status(&output), 1, "{printed}");
+    let printed = &output.assert_code(1).stdout;
     for line in
         ["verdict      violated", "`everybody commits or aborts` is violated", "is lost", "resource-0"]
     {
@@ -94,7 +76,7 @@ const BROKEN: [(&str, &str, &[&str]); 5] = [
 
 #[test]
 fn what_is_found_is_run_in_time_and_saved_and_replayed_and_shrunk() {
-    let folder = std::env::temp_dir().join(format!("netsplit-explore-{}", std::process::id()));
+    let folder = empty_directory("explore");
     for (check, name, bounds) in BROKEN {
         let scenario = format!("models/scenarios/zoo/{name}.toml");
         let out = folder.join(name);
@@ -106,19 +88,16 @@ fn what_is_found_is_run_in_time_and_saved_and_replayed_and_shrunk() {
             "{name}: {found}"
         );
         let file = found["failure_file"].as_str().unwrap_or_else(|| panic!("{name}: {found}"));
-        let replayed = netsplit(&["replay", file]);
-        let printed = text(&replayed.stdout);
-        assert_eq!(status(&replayed), 0, "{printed}{}", text(&replayed.stderr));
+        let replayed = netsplit(root(), &["replay", file]);
+        let printed = &replayed.assert_code(0).stdout;
         assert!(printed.contains(check) && printed.ends_with("\nreproduced\n"), "{printed}");
-        let shrunk = netsplit(&["shrink", file, "--shrink-runs", "300", "--out", out]);
-        let printed = text(&shrunk.stdout);
-        assert_eq!(status(&shrunk), 0, "{printed}{}", text(&shrunk.stderr));
+        let shrunk = netsplit(root(), &["shrink", file, "--shrink-runs", "300", "--out", out]);
+        let printed = &shrunk.assert_code(0).stdout;
         assert!(printed.contains("As a test:") && printed.contains("replay  "), "{printed}");
-        let whole = netsplit(&["replay", file, "--whole"]);
-        assert_eq!(status(&whole), 2);
-        assert!(text(&whole.stderr).contains("found by a search"), "{}", text(&whole.stderr));
+        let whole = netsplit(root(), &["replay", file, "--whole"]);
+        assert_eq!(whole.code(), 2);
+        assert!(whole.stderr.contains("found by a search"), "{}", whole.stderr);
     }
-    std::fs::remove_dir_all(folder).expect("its own folder");
 }
 
 #[test]
@@ -134,13 +113,12 @@ fn what_has_no_run_in_time_is_said_to_have_none() {
 fn what_clients_see_is_asked_of_every_state() {
     let broken = ["models/scenarios/zoo/paxos_ignores_accepted.toml", "--timers", "1", "--no-shrink"];
     let small = ["--set", "acceptors=1", "--set", "checks=[\"the history is linearizable\"]"];
-    let folder = std::env::temp_dir().join(format!("netsplit-promise-{}", std::process::id()));
+    let folder = empty_directory("promise");
     let out = ["--out", folder.to_str().expect("a path in UTF-8")];
     let (ended, found) = json(&[&broken[..], &small, &out].concat());
     assert_eq!(ended, 1, "{found}");
     assert_eq!(found["counterexample"]["property"].as_str(), Some("the history is linearizable"));
     assert!(found["failure_file"].is_string(), "{found}");
-    std::fs::remove_dir_all(folder).expect("its own folder");
     let (ended, correct) = json(&[&broken[..], &small, &["--set", "mistake=none"]].concat());
     assert_eq!((ended, &correct["left_out"]), (0, &serde_json::json!([])), "{correct}");
 }
@@ -177,8 +155,8 @@ fn bad_input_is_an_error_that_names_it() {
         (&[TWO_PHASE, "--set", "resources=20", "--partitions", "1"], "at most 16 nodes"),
     ] {
         let output = explore(arguments);
-        let said = text(&output.stderr);
-        assert_eq!(status(&output), 2, "{arguments:?}: {said}");
+        let said = &output.stderr;
+        assert_eq!(output.code(), 2, "{arguments:?}: {said}");
         assert!(said.contains(expected) && !said.contains("panicked"), "{arguments:?}: {said}");
     }
 }

@@ -1,11 +1,9 @@
 //! Independent failures, in Rust and in scenario files.
 
-use crate::faults::{folder, netsplit_in, said};
+use crate::support::{Output, empty_directory, netsplit, netsplit_line};
 use netsplit::fault::Failures;
 use netsplit::prelude::*;
-use serde_json::Value as Json;
 use std::fs;
-use std::process::Output;
 
 #[derive(Clone, Debug, Hash)]
 struct Idle;
@@ -79,19 +77,19 @@ workload = { read_share = 1.0 }
 
 const CRASHES: &str = "crash = 'replica'\nmttf = '4s'\nmttr = '1s'\n";
 
-fn netsplit(name: &str, scenario: &str, arguments: &str) -> Output {
-    let folder = folder(name);
+fn with_scenario(name: &str, scenario: &str, arguments: &str) -> Output {
+    let folder = empty_directory(name);
     fs::write(folder.join("s.toml"), scenario).expect("a file");
-    netsplit_in(&folder, &arguments.split(' ').collect::<Vec<_>>())
+    netsplit_line(&folder, arguments)
 }
 
 #[test]
 fn two_of_three_replicas_are_as_available_as_theory_says() {
     let sweep =
         "sweep s.toml --seeds 0..40 --search-states 0 --json --vary failures.0.down_probability=0,0.2,0.5,1";
-    let output = netsplit("quorum", &format!("{QUORUM}{CRASHES}"), sweep);
-    assert!(output.status.success(), "{}", said(&output));
-    let json: Json = serde_json::from_slice(&output.stdout).expect("JSON");
+    let output = with_scenario("quorum", &format!("{QUORUM}{CRASHES}"), sweep);
+    output.assert_code(0);
+    let json = output.json();
     for (row, q) in [1.0, 0.8, 0.5, 0.0].into_iter().enumerate() {
         let count = |key: &str| json["rows"][row]["metrics"]["operations"][key].as_f64().expect(key);
         let measured = count("ok") / (count("ok") + count("failed") + count("unknown"));
@@ -104,9 +102,9 @@ fn a_sweep_without_any_failure_says_so() {
     let sweep = |more: &str| {
         let arguments =
             format!("sweep s.toml --seeds 0..3 --search-states 0 --set failures.0.mttf=80000h{more}");
-        netsplit("rare", &format!("{QUORUM}{CRASHES}"), &arguments)
+        with_scenario("rare", &format!("{QUORUM}{CRASHES}"), &arguments)
     };
-    assert!(said(&sweep("")).contains("failures.0 had no effect under any seed"));
+    assert!(sweep("").text().contains("failures.0 had no effect under any seed"));
     assert!(sweep(" --set failures.0.inert=allowed").status.success());
     assert!(sweep(" --set no_faults=true").status.success());
 }
@@ -114,7 +112,7 @@ fn a_sweep_without_any_failure_says_so() {
 #[test]
 fn a_repair_does_not_end_a_scheduled_crash() {
     let scenario = format!("{QUORUM}{CRASHES}[[faults]]\nat = '0s'\ncrash = 'replica-0'");
-    let output = said(&netsplit("scheduled", &scenario, "run s.toml"));
+    let output = with_scenario("scheduled", &scenario, "run s.toml").text();
     assert!(output.contains("crash replica-0, 0s to the end"), "{output}");
 }
 
@@ -122,23 +120,19 @@ fn a_repair_does_not_end_a_scheduled_crash() {
 fn eventual_checks_raise_no_false_alarm() {
     let scenario =
         "model = 'raft'\nduration = '2s'\n[[failures]]\ncrash = 'replica'\nmttf = '50ms'\nmttr = '1ms'";
-    let output = netsplit("eventual", scenario, "sweep s.toml --seeds 0..10 --search-states 0");
-    assert!(
-        output.status.success() && said(&output).contains("holds     eventually: clients are served"),
-        "{}",
-        said(&output)
-    );
+    let output = with_scenario("eventual", scenario, "sweep s.toml --seeds 0..10 --search-states 0");
+    output.assert_code(0).assert_contains("holds     eventually: clients are served");
 }
 
 #[test]
 fn a_violation_is_shrunk_and_replayed() {
-    let folder = folder("replayed");
+    let folder = empty_directory("replayed");
     let scenario =
         format!("model = 'abd'\nduration = '10s'\nstorage.ignore_syncs = true\n[[failures]]\n{CRASHES}");
     fs::write(folder.join("s.toml"), scenario).expect("a file");
-    let output = said(&netsplit_in(&folder, &["sweep", "s.toml", "--seeds", "0..20", "--fail-fast"]));
+    let output = netsplit(&folder, &["sweep", "s.toml", "--seeds", "0..20", "--fail-fast"]).text();
     let file = output.split_whitespace().find(|word| word.ends_with(".json")).expect(&output);
-    let replayed = said(&netsplit_in(&folder, &["replay", file]));
+    let replayed = netsplit(&folder, &["replay", file]).text();
     assert!(replayed.contains("reproduced") && replayed.contains("crash"), "{replayed}");
 }
 
@@ -155,7 +149,8 @@ fn bad_entries_are_refused_with_their_line() {
         ("crash = 'replica'", "links = ['replica-0', 'replica-0']", "11: no node or link"),
         ("'1s'", &format!("'1s'\n[[failures]]\n{CRASHES}"), "15: replica-0 fails in an earlier entry"),
     ] {
-        let output = said(&netsplit("bad", &format!("{QUORUM}{}", CRASHES.replace(old, new)), "run s.toml"));
+        let output =
+            with_scenario("bad", &format!("{QUORUM}{}", CRASHES.replace(old, new)), "run s.toml").text();
         assert!(output.contains(&format!("s.toml:{expected}")), "{output}");
     }
 }

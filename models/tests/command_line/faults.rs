@@ -1,34 +1,16 @@
 //! Faults in scenario files.
 
+use crate::support::{Output, empty_directory, netsplit};
 use serde_json::Value as Json;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-
-pub fn netsplit_in(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).output().expect("the command can be started")
-}
-
-pub fn said(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
-}
-
-/// Creates an empty folder for a test.
-pub fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("faults-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
-    path
-}
 
 const HEAD: &str = "model = \"multi-paxos\"\nduration = \"20s\"\n";
 
 /// Runs Multi-Paxos for twenty seconds with `entries`. Returns the output and the faults in the trace.
 fn faults(name: &str, entries: &str) -> (Output, Vec<Json>) {
-    let folder = folder(name);
+    let folder = empty_directory(name);
     fs::write(folder.join("scenario.toml"), format!("{HEAD}{entries}")).expect("a file");
-    let output = netsplit_in(&folder, &["run", "scenario.toml", "--trace", "trace.jsonl"]);
+    let output = netsplit(&folder, &["run", "scenario.toml", "--trace", "trace.jsonl"]);
     let trace = fs::read_to_string(folder.join("trace.jsonl")).unwrap_or_default();
     let records = trace.lines().map(|line| serde_json::from_str::<Json>(line).expect("a line of JSON"));
     (output, records.filter(|record| record["event"] == "fault").collect())
@@ -71,7 +53,7 @@ one_way = true
 inert = "allowed"
 "#,
     );
-    assert!(output.status.success(), "{}", said(&output));
+    output.assert_code(0);
     let expected = [
         "clock n0 -2s",
         "clock n1 +1.5s",
@@ -91,7 +73,7 @@ inert = "allowed"
 
 #[test]
 fn a_fault_that_is_aimed_hits_whoever_leads_and_a_failure_file_says_whom() {
-    let folder = folder("aimed");
+    let folder = empty_directory("aimed");
     let entries = r#"
 seed = 3
 [parameters]
@@ -112,9 +94,8 @@ at = "15s"
 clock = { node = "@leader", jump = "5s" }
 "#;
     fs::write(folder.join("scenario.toml"), format!("{HEAD}{entries}")).expect("a file");
-    let output = netsplit_in(&folder, &["run", "scenario.toml", "--out", "out", "--no-shrink"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("clock @leader at 15s had no effect"), "{}", said(&output));
+    let output = netsplit(&folder, &["run", "scenario.toml", "--out", "out", "--no-shrink"]);
+    output.assert_code(1).assert_contains("clock @leader at 15s had no effect");
     let saved = fs::read_dir(folder.join("out")).expect("the folder").filter_map(Result::ok);
     let saved = saved.map(|entry| entry.path()).find(|path| path.to_string_lossy().contains("seed-3"));
     let saved = saved.expect("a failure file");
@@ -124,13 +105,12 @@ clock = { node = "@leader", jump = "5s" }
     let hit = |kind: &str| plan.iter().filter(|planned| planned["fault"].get(kind).is_some()).count();
     assert!(hit("crash") > 1 && hit("drift_clock") > 1, "{text}");
     assert_eq!([hit("partition"), hit("heal_partition"), hit("jump_clock")], [1, 1, 1], "{text}");
-    let replayed = netsplit_in(&folder, &["replay", &saved.to_string_lossy()]);
-    assert!(replayed.status.success() && said(&replayed).contains("reproduced"), "{}", said(&replayed));
+    netsplit(&folder, &["replay", &saved.to_string_lossy()]).assert_code(0).assert_contains("reproduced");
 }
 
 #[test]
 fn a_nemesis_takes_every_kind_and_a_sweep_counts_each() {
-    let folder = folder("nemesis");
+    let folder = empty_directory("nemesis");
     let entries = r#"
 [parameters]
 replicas = 5
@@ -140,21 +120,20 @@ kinds = ["halves", "isolations", "one_way_partitions", "majorities_ring", "bridg
 until = "8s"
 "#;
     fs::write(folder.join("scenario.toml"), format!("{HEAD}{entries}")).expect("a file");
-    let output = netsplit_in(&folder, &["sweep", "scenario.toml", "--seeds", "0..3"]);
-    assert!(output.status.success(), "{}", said(&output));
+    let output = netsplit(&folder, &["sweep", "scenario.toml", "--seeds", "0..3"]);
+    output.assert_code(0);
     for kind in ["partition", "clock", "slow"] {
-        assert!(said(&output).contains(kind), "{}", said(&output));
+        output.assert_contains(kind);
     }
     // No replica reads its clock, so the sweep reports that jumps affect nothing.
     let jumps = "nemesis.kinds=[\"clock_jumps\"]";
-    let output = netsplit_in(&folder, &["sweep", "scenario.toml", "--seeds", "0..3", "--set", jumps]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("clock"), "{}", said(&output));
+    let output = netsplit(&folder, &["sweep", "scenario.toml", "--seeds", "0..3", "--set", jumps]);
+    output.assert_code(1).assert_contains("clock");
 }
 
 #[test]
 fn links_and_processing_are_set_by_role() {
-    let folder = folder("roles");
+    let folder = empty_directory("roles");
     let entries = r#"
 [parameters]
 replicas = 1
@@ -175,9 +154,7 @@ replica = "7ms"
     let latency = |settings: &[&str]| {
         let mut arguments = vec!["run", "scenario.toml", "--json"];
         settings.iter().for_each(|setting| arguments.extend(["--set", setting]));
-        let output = netsplit_in(&folder, &arguments);
-        let json: Json =
-            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
+        let json = netsplit(&folder, &arguments).json();
         json["metrics"]["latency"]["p50_ms"].as_f64().expect("a number")
     };
     // The way there and the way back.
@@ -215,12 +192,12 @@ const BAD: [(&str, &str, &str); 20] = [
 
 #[test]
 fn a_bad_fault_or_role_gets_one_error_with_its_line() {
-    let folder = folder("bad");
+    let folder = empty_directory("bad");
     let file = folder.join("bad.toml");
     for (entry, place, expected) in BAD {
         fs::write(&file, format!("{HEAD}[[faults]]\nat = \"1s\"\n{entry}\n")).expect("a file");
-        let output = netsplit_in(&folder, &["run", "bad.toml"]);
-        let said = said(&output);
+        let output = netsplit(&folder, &["run", "bad.toml"]);
+        let said = output.text();
         assert_eq!(output.status.code(), Some(2), "{entry}\n{said}");
         assert_eq!(said.matches("error:").count(), 1, "{said}");
         assert!(said.contains(place) && said.contains(expected), "expected {place} {expected} in\n{said}");
@@ -233,15 +210,15 @@ fn drawn_drifts_stay_within_their_bound() {
         |bound| format!("[nemesis]\nkinds = [\"clock_drifts\"]\nuntil = \"10s\"\nmax_drift = {bound}\n");
     let (output, faults) = faults("bounded-drift", &nemesis(1));
     let drifts: Vec<String> = faults.iter().map(Json::to_string).filter(|it| it.contains("ppm")).collect();
-    assert!(!drifts.is_empty(), "{}", said(&output));
+    assert!(!drifts.is_empty(), "{}", output.text());
     assert!(drifts.iter().all(|it| it.contains("+1ppm") || it.contains("-1ppm")), "{drifts:?}");
     let (output, _) = self::faults("no-drift", &nemesis(0));
-    assert!(said(&output).contains("max_drift: expected 1 to 999999 parts per million"), "{}", said(&output));
+    output.assert_contains("max_drift: expected 1 to 999999 parts per million");
 }
 
 #[test]
 fn the_story_of_two_holders_shows_how_the_first_one_got_the_lock() {
-    let folder = folder("two-holders");
+    let folder = empty_directory("two-holders");
     let cut = |worker, stores| {
         format!("[[faults]]\nat = \"0s\"\npartition = [[\"{worker}\"], {stores}]\npartial = true\n")
     };
@@ -253,7 +230,7 @@ fn the_story_of_two_holders_shows_how_the_first_one_got_the_lock() {
         "[[faults]]\nat = \"500ms\"\nclock = { node = \"store-1\", jump = \"2s\" }\n",
     ];
     fs::write(folder.join("s.toml"), scenario.concat()).expect("a file");
-    let said = said(&netsplit_in(&folder, &["run", "s.toml"]));
+    let said = netsplit(&folder, &["run", "s.toml"]).text();
     let (drawing, rest) = said.split_once("other events are left out").expect(&said);
     assert!(drawing.contains("Granted((worker-1, 1))"), "{said}");
     assert!(rest.contains("shrunk to"), "the case follows the cause: {said}");

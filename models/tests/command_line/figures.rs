@@ -1,24 +1,19 @@
 //! The numbers of a run and the table of a sweep answer the question of their scenario, and a backlog costs linear time.
 
+use crate::support::{empty_directory, netsplit};
 use serde_json::Value as Json;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// Creates a folder with a scenario.
 fn folder(name: &str, scenario: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("figures-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
+    let path = empty_directory(name);
     fs::write(path.join("it.toml"), scenario).expect("a file");
     path
 }
 
-fn netsplit(folder: &Path, arguments: &[&str]) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let output = command.current_dir(folder).args(arguments).output().expect("the command can be started");
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("text")
+fn succeeds(folder: &Path, arguments: &[&str]) -> String {
+    netsplit(folder, arguments).assert_code(0).stdout.clone()
 }
 
 /// Returns the words of the first line that begins with `start`.
@@ -49,17 +44,17 @@ max_tokens = 0
 #[test]
 fn requests_are_counted_where_they_arrive() {
     let folder = folder("retries", RETRIES);
-    let text = netsplit(&folder, &["run", "it.toml", "--verbose"]);
+    let text = succeeds(&folder, &["run", "it.toml", "--verbose"]);
     assert!(text.contains("messages per finished operation"), "{text}");
     for (service, requests) in [("service-0", "3,"), ("service-1", "9,"), ("service-2", "27")] {
         assert!(words(&text, service).windows(2).any(|pair| pair == ["Request", requests]), "{text}");
     }
-    let json: Json = serde_json::from_str(&netsplit(&folder, &["run", "it.toml", "--json"])).expect("JSON");
+    let json: Json = serde_json::from_str(&succeeds(&folder, &["run", "it.toml", "--json"])).expect("JSON");
     let received = &json["metrics"]["messages"]["received"];
     let failed = json["metrics"]["operations"]["failed"].as_u64().expect("a number");
     assert!(failed > 0 && received["service-2"]["Request"].as_u64() == Some(27 * failed), "{json}");
 
-    let text = netsplit(
+    let text = succeeds(
         &folder,
         &["sweep", "it.toml", "--seeds", "0..2", "--vary", "max_attempts=1,2,3", "-v", "--out", "out"],
     );
@@ -79,7 +74,7 @@ fn the_nodes_of_a_large_role_are_counted_together() {
     let scenario = "model = \"heartbeat\"\nduration = \"1s\"\n[parameters]\nmembers = 3\n";
     let folder = folder("roles", scenario);
     let received = |members: &str| {
-        let text = netsplit(&folder, &["run", "it.toml", "--json", "--set", members]);
+        let text = succeeds(&folder, &["run", "it.toml", "--json", "--set", members]);
         let json: Json = serde_json::from_str(&text).expect("JSON");
         let nodes = json["metrics"]["messages"]["received"].as_object().expect("an object").clone();
         nodes.into_iter().map(|(node, _)| node).collect::<Vec<_>>().join(" ")
@@ -105,7 +100,7 @@ crash = "consumer"
 #[test]
 fn the_table_has_what_differs_and_names_the_rest_below() {
     let folder = folder("gauges", OUTAGE);
-    let text = netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "consumers=2,5", "-v"]);
+    let text = succeeds(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "consumers=2,5", "-v"]);
     let table = text.split("the same in every row").next().expect("a table");
     assert!(
         table.contains("queue length (mean)") && table.contains("queue length (median time above zero)"),
@@ -120,7 +115,7 @@ fn the_table_has_what_differs_and_names_the_rest_below() {
     let scenario = "model = \"heartbeat\"\nduration = \"2s\"\n[network]\ndelay = \"5ms\"\n";
     fs::write(folder.join("it.toml"), scenario).expect("a file");
     let text =
-        netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "interval=50ms,100ms", "-v"]);
+        succeeds(&folder, &["sweep", "it.toml", "--seeds", "0..2", "--vary", "interval=50ms,100ms", "-v"]);
     assert!(text.contains("time until a crash is detected, ms (mean)"), "{text}");
     assert!(!text.contains("ok per second") && !text.contains("  -"), "{text}");
 }
@@ -130,7 +125,7 @@ fn runs_that_an_earlier_version_has_saved_can_be_merged() {
     let folder = folder("earlier", RETRIES);
     for part in ["1/2", "2/2"] {
         let out = format!("part-{}", &part[..1]);
-        netsplit(&folder, &["sweep", "it.toml", "--seeds", "0..4", "--part", part, "--out", &out]);
+        succeeds(&folder, &["sweep", "it.toml", "--seeds", "0..4", "--part", part, "--out", &out]);
     }
     let path = folder.join("part-1/part-1-of-2.jsonl");
     let saved = fs::read_to_string(&path).expect("a part");
@@ -143,7 +138,7 @@ fn runs_that_an_earlier_version_has_saved_can_be_merged() {
     assert!(earlier.len() < saved.len());
     fs::write(&path, earlier).expect("a file");
     let json: Json =
-        serde_json::from_str(&netsplit(&folder, &["merge", "part-1", "part-2", "--json"])).expect("JSON");
+        serde_json::from_str(&succeeds(&folder, &["merge", "part-1", "part-2", "--json"])).expect("JSON");
     let row = &json["rows"][0];
     assert_eq!((row["seeds"].as_u64(), &row["metrics"]["messages"]["received"]), (Some(4), &Json::Null));
 }
@@ -162,11 +157,9 @@ fn four_times_the_backlog_takes_about_four_times_as_long() {
         let folder = folder(model, &scenario);
         let time = |duration: &str| {
             let start = std::time::Instant::now();
-            let arguments = ["run", "it.toml", "--no-shrink", "--set", duration];
-            let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
             // An overload may violate a check.
-            let output = command.current_dir(&folder).args(arguments).output().expect("it can be started");
-            assert!(output.status.code() < Some(2), "{}", String::from_utf8_lossy(&output.stderr));
+            let output = netsplit(&folder, &["run", "it.toml", "--no-shrink", "--set", duration]);
+            assert!(output.status.code() < Some(2), "{}", output.stderr);
             start.elapsed().as_secs_f64()
         };
         let is_linear = (0..5).any(|_| time("duration=12s") < 8.0 * time("duration=3s"));
@@ -189,7 +182,7 @@ fn a_scenario_selects_the_operations_of_its_figures_and_their_limits() {
     let folder = folder("selected", WRITES);
     let read = |file: &str| fs::read_to_string(folder.join("out").join(file)).expect("a file");
     let rows = |types: &str| {
-        netsplit(
+        succeeds(
             &folder,
             &["run", "it.toml", "--out", "out", "--set", &format!("figures.operations={types}")],
         );
@@ -201,11 +194,8 @@ fn a_scenario_selects_the_operations_of_its_figures_and_their_limits() {
         assert!(read(file).contains("operations: Write") && read(file).contains(&format!("limit: {limit}")));
     }
 
-    let complaint = |setting: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        command.current_dir(&folder).args(["run", "it.toml", "--out", "out", "--set", setting]);
-        String::from_utf8(command.output().expect("the command can be started").stderr).expect("text")
-    };
+    let complaint =
+        |setting: &str| netsplit(&folder, &["run", "it.toml", "--out", "out", "--set", setting]).stderr;
     assert!(complaint("figures.operations=[\"Writes\"]").contains("did you mean \"Write\"?"));
     assert!(complaint("figures.availability_limit=99").contains("expected a fraction from 0 to 1"));
     assert!(complaint("figures.throughput_limit=-1").contains("expected 0 to"));

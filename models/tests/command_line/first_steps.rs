@@ -1,26 +1,26 @@
 //! The first commands of a new user, in an empty directory.
 
-use super::shipped::{empty_folder, netsplit};
+use crate::support::{empty_directory, netsplit_line};
 use std::fs;
 
 #[test]
 fn the_commands_that_netsplit_alone_prints_lead_to_a_figure() {
-    let directory = empty_folder("start");
-    let (status, start) = netsplit(&directory, "");
-    assert!(status == Some(0) && start.contains("netsplit template > my.toml"), "{start}");
-    fs::write(directory.join("my.toml"), netsplit(&directory, "template").1).expect("a file");
+    let directory = empty_directory("start");
+    let (status, start) = netsplit_line(&directory, "").code_and_text();
+    assert!(status == 0 && start.contains("netsplit template > my.toml"), "{start}");
+    fs::write(directory.join("my.toml"), netsplit_line(&directory, "template").text()).expect("a file");
     let commands = start.lines().filter_map(|line| line.strip_prefix("  netsplit ")?.split("  ").next());
     for command in commands.filter(|command| *command != "lab" && !command.contains('>')) {
-        let (status, printed) = netsplit(&directory, command);
-        assert_eq!(status, Some(0), "{command}: {printed}");
+        let (status, printed) = netsplit_line(&directory, command).code_and_text();
+        assert_eq!(status, 0, "{command}: {printed}");
     }
     assert!(directory.join("out/availability.svg").exists());
 }
 
 #[test]
 fn the_list_fits_on_two_screens_and_begins_with_the_four_subjects() {
-    let directory = empty_folder("overview");
-    let (_, listed) = netsplit(&directory, "list");
+    let directory = empty_directory("overview");
+    let listed = netsplit_line(&directory, "list").text();
     assert!(listed.lines().count() <= 48 && listed.lines().all(|line| line.len() <= 100), "{listed}");
     let subjects = listed.lines().filter(|line| !line.starts_with(' ')).take(4);
     let lessons: Vec<_> =
@@ -36,7 +36,7 @@ fn the_list_fits_on_two_screens_and_begins_with_the_four_subjects() {
         ("maelstrom", "time_limit"),
         ("paxso", "did you mean \"paxos\"?"),
     ] {
-        let (_, printed) = netsplit(&directory, &format!("list {name}"));
+        let printed = netsplit_line(&directory, &format!("list {name}")).text();
         assert!(printed.contains(detail) && printed.lines().count() < 100, "{name}: {printed}");
     }
 }
@@ -46,8 +46,9 @@ fn the_first_command_of_the_readme_prints_one_table() {
     let readme = include_str!("../../../README.md").lines();
     let command =
         readme.filter_map(|line| line.strip_prefix("cargo run --release -- ")).next().expect("a command");
-    let (status, printed) = netsplit(&empty_folder("readme"), &command.replace("0..20", "0..2"));
-    assert!(status == Some(0) && printed.lines().count() <= 30, "{printed}");
+    let (status, printed) =
+        netsplit_line(&empty_directory("readme"), &command.replace("0..20", "0..2")).code_and_text();
+    assert!(status == 0 && printed.lines().count() <= 30, "{printed}");
     let heads: Vec<&str> = printed.lines().filter(|line| line.starts_with("  model ")).collect();
     assert!(
         matches!(heads[..], [head] if head.contains("on smaller side") && head.contains("stale reads")),
@@ -57,12 +58,12 @@ fn the_first_command_of_the_readme_prints_one_table() {
 
 #[test]
 fn the_guide_prints_pages_and_exports_them() {
-    let directory = empty_folder("guide");
-    assert!(netsplit(&directory, "guide").1.contains("| [programs] | "));
-    assert!(netsplit(&directory, "guide programs").1.contains("[nodes."));
-    let (status, printed) = netsplit(&directory, "guide progams");
-    assert!(status == Some(2) && printed.contains("did you mean \"programs\"?"), "{printed}");
-    assert_eq!(netsplit(&directory, "guide --export share").0, Some(0));
+    let directory = empty_directory("guide");
+    assert!(netsplit_line(&directory, "guide").text().contains("| [programs] | "));
+    assert!(netsplit_line(&directory, "guide programs").text().contains("[nodes."));
+    let (status, printed) = netsplit_line(&directory, "guide progams").code_and_text();
+    assert!(status == 2 && printed.contains("did you mean \"programs\"?"), "{printed}");
+    assert_eq!(netsplit_line(&directory, "guide --export share").code(), 0);
     for (file, word) in [
         ("doc/netsplit/limits.md", "# Limits"),
         ("man/man1/netsplit-sweep.1", "vary"),
@@ -74,14 +75,13 @@ fn the_guide_prints_pages_and_exports_them() {
 
 #[test]
 fn an_empty_figure_is_not_written() {
-    let directory = empty_folder("empty-figure");
+    let directory = empty_directory("empty-figure");
     for command in ["run", "sweep --seeds 0..2"] {
         let plots = r#"--set plots=["availability","gauges-over-time"]"#;
-        let (status, printed) =
-            netsplit(&directory, &format!("{command} store_partition --set duration=45s {plots} --out out"));
+        let line = format!("{command} store_partition --set duration=45s {plots} --out out");
+        let (status, printed) = netsplit_line(&directory, &line).code_and_text();
         assert!(
-            status == Some(0)
-                && printed.contains("gauges-over-time is not written: no node has a gauge; it needs"),
+            status == 0 && printed.contains("gauges-over-time is not written: no node has a gauge; it needs"),
             "{printed}"
         );
         assert!(

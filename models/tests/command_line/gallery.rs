@@ -1,9 +1,9 @@
 //! The gallery of `docs/figures.md`: its commands draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
 
+use crate::support::{Capture, Output, command, empty_directory};
 use serde_json::Value as Json;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
 fn docs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs")
@@ -13,9 +13,7 @@ fn docs() -> PathBuf {
 fn gallery(name: &str) -> (String, PathBuf) {
     let page = fs::read_to_string(docs().join("figures.md")).expect("the page");
     let gallery = page.split("\n## ").find(|section| section.starts_with("Gallery")).expect("a gallery");
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("gallery-{name}"));
-    let _ = fs::remove_dir_all(&directory);
-    fs::create_dir_all(&directory).expect("a directory");
+    let directory = empty_directory(name);
     for (name, text) in
         gallery.split("```").filter_map(|block| block.strip_prefix("toml\n# ")?.split_once('\n'))
     {
@@ -25,25 +23,24 @@ fn gallery(name: &str) -> (String, PathBuf) {
 }
 
 /// Runs a command whose arguments may be in single quotes, without the searches that no figure depends on.
-fn netsplit(directory: &Path, line: &str) -> Output {
+fn draw(directory: &Path, line: &str) -> Output {
     let line = line.replace("\\\n", "");
     let words = line.split('\'').enumerate().flat_map(|(place, part)| match place % 2 {
         0 => part.split_whitespace().collect(),
         _ => vec![part],
     });
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
     let search = if line.starts_with("run") { None } else { Some("--search-states=0") };
-    command.current_dir(directory).args(words).args(search).output().expect("the command starts")
+    command(directory, &[]).args(words).args(search).capture()
 }
 
 fn succeeds(directory: &Path, line: &str) -> String {
-    let output = netsplit(directory, line);
+    let output = draw(directory, line);
     // On a slow machine, a sweep logs its progress. A merge into a sweep's directory has a note on the page there.
     let is_expected =
         |said: &str| said.starts_with("netsplit: ") || said.contains("index.html keeps its figures");
-    let is_quiet = String::from_utf8_lossy(&output.stderr).lines().all(is_expected);
+    let is_quiet = output.stderr.lines().all(is_expected);
     assert!(output.status.success() && is_quiet, "{line}: {output:?}");
-    String::from_utf8(output.stdout).expect("text")
+    output.stdout
 }
 
 #[test]
@@ -107,9 +104,9 @@ fn the_table_the_files_and_the_figures_state_one_p99() {
 fn a_figure_that_cannot_be_drawn_loses_no_runs() {
     let (_, directory) = gallery("errors");
     let error = |line: &str| {
-        let output = netsplit(&directory, line);
+        let output = draw(&directory, line);
         assert_eq!(output.status.code(), Some(2), "{line}: {output:?}");
-        String::from_utf8(output.stderr).expect("text")
+        output.stderr
     };
     let sweep = "sweep paxos.toml commit.toml --set duration=1s --vary clients=1,2 --seeds";
     // These are found before any run.
@@ -133,6 +130,6 @@ fn a_figure_that_cannot_be_drawn_loses_no_runs() {
     assert!([">paxos<", ">commit<", ">goal.csv<"].iter().all(|text| svg.contains(text)));
     fs::write(directory.join("commit.toml"), "model = \"abd\"\nduration = \"1s\"").expect("a file");
     assert!(error("merge out").contains("differs from the scenario as it is now"));
-    let output = netsplit(&directory, "run paxos.toml --set duration=1s --json --out one");
-    assert!(String::from_utf8_lossy(&output.stderr).contains("no figure: add --plot"));
+    let output = draw(&directory, "run paxos.toml --set duration=1s --json --out one");
+    assert!(output.stderr.contains("no figure: add --plot"));
 }

@@ -1,7 +1,8 @@
 //! Problems of the grading machine cost nobody points, and those of a submission cost only its own.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-use crate::course::{errors, examples, grade_class, has, netsplit, printed, with_files, write_script};
+use crate::course::{errors, examples, grade_class, has, with_files, write_script};
+use crate::support::{Capture, command, netsplit};
 use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::os::unix::ffi::OsStrExt;
@@ -45,27 +46,18 @@ fn a_broken_toolchain_gives_no_grade_in_any_format() {
         ("exit 0", "fails on this machine, too: n0 ended with status 1"),
     ] {
         let path = fake_tool(&directory, "javac", compiler);
-        let output = grade_class(&directory, "class").env("PATH", &path).output().expect("the command");
+        let output = grade_class(&directory, "class").env("PATH", &path).capture();
         assert!(
             errors(&output).contains("bob is not graded") && errors(&output).contains(cause),
             "{output:?}"
         );
-        assert_eq!(printed(&output), ONLY_ADA);
+        assert_eq!(output.stdout, ONLY_ADA);
 
         for format in ["table", "json", "csv", "gradescope", "github-classroom"] {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-            command.args([
-                "grade",
-                "class/bob",
-                "--tests",
-                "hidden",
-                "--junit",
-                "report.xml",
-                "--format",
-                format,
-            ]);
-            let output = command.current_dir(&directory).env("PATH", &path).output().expect("the command");
-            assert_eq!((output.status.code(), &*printed(&output)), (Some(2), ""), "{compiler}: {format}");
+            let arguments =
+                ["grade", "class/bob", "--tests", "hidden", "--junit", "report.xml", "--format", format];
+            let output = command(&directory, &arguments).env("PATH", &path).capture();
+            assert_eq!((output.status.code(), &*output.stdout), (Some(2), ""), "{compiler}: {format}");
         }
     }
 }
@@ -78,8 +70,8 @@ fn a_loose_program_a_hidden_one_and_a_missing_interpreter_are_reported() {
     let directory = class("loose", &[("class/node.py", "pass"), ("class/.eve/node.py", "pass")]);
     write_script(&directory.join("class/bob/run"), "#!/usr/bin/env not-installed\n");
 
-    let output = grade_class(&directory, "class").output().expect("the command");
-    assert_eq!(printed(&output), ONLY_ADA);
+    let output = grade_class(&directory, "class").capture();
+    assert_eq!(output.stdout, ONLY_ADA);
     for part in ["skipped class/node.py", "skipped class/.eve", "bob is not graded", "not in PATH"] {
         assert!(errors(&output).contains(part), "{part}: {output:?}");
     }
@@ -92,8 +84,8 @@ fn grades_that_cannot_be_written_are_an_error() {
     }
     let directory = class("full", &[("class/bob/node.py", "")]);
     let output =
-        grade_class(&directory, "class").stdout(File::create("/dev/full").expect("a device")).output();
-    assert!(errors(&output.expect("the command")).contains("No space left"));
+        grade_class(&directory, "class").stdout(File::create("/dev/full").expect("a device")).capture();
+    assert!(errors(&output).contains("No space left"));
 }
 
 #[test]
@@ -108,14 +100,14 @@ fn a_program_is_compiled_elsewhere_if_its_directory_cannot_be_written() {
     ];
     let directory = class("unwritable", &files);
     let temporary = directory.join("temporary");
-    let grade = || grade_class(&directory, "class").env("TMPDIR", &temporary).output().expect("the command");
+    let grade = || grade_class(&directory, "class").env("TMPDIR", &temporary).capture();
 
     let output = grade();
-    assert!(errors(&output).contains("set TMPDIR") && printed(&output) == ONLY_ADA, "{output:?}");
+    assert!(errors(&output).contains("set TMPDIR") && output.stdout == ONLY_ADA, "{output:?}");
 
     fs::create_dir(&temporary).expect("a directory");
     let output = grade();
-    assert!(printed(&output).contains("bob,0,0,1,\"no request of the type"), "{output:?}");
+    assert!(output.stdout.contains("bob,0,0,1,\"no request of the type"), "{output:?}");
     fs::remove_dir(temporary).expect("the copy is removed");
 }
 
@@ -126,12 +118,11 @@ fn a_compiler_that_never_ends_does_not_hang_the_class() {
     }
     let directory = class("endless", &[("class/bob/node.rs", "include!(\"fifo\");")]);
     make_fifo(&directory.join("class/bob/fifo"));
-    let output =
-        grade_class(&directory, "class").env("NETSPLIT_COMPILE_SECONDS", "1").output().expect("the command");
+    let output = grade_class(&directory, "class").env("NETSPLIT_COMPILE_SECONDS", "1").capture();
 
     // Whether bob has no points or no grade depends on the time that the starter code takes.
     assert!(format!("{output:?}").contains("does not compile within"), "{output:?}");
-    assert!(printed(&output).starts_with(ONLY_ADA), "{output:?}");
+    assert!(output.stdout.starts_with(ONLY_ADA), "{output:?}");
 }
 
 #[test]
@@ -165,8 +156,8 @@ fn a_broken_submission_costs_only_its_own_points() {
     write_script(&directory.join("class/short/run"), "");
     fs::write(directory.join("class/short/run"), &native[..100]).expect("a file");
 
-    let output = grade_class(&directory, "class").output().expect("the command");
-    assert!(output.status.code() == Some(1) && printed(&output).starts_with(ONLY_ADA), "{output:?}");
+    let output = grade_class(&directory, "class").capture();
+    assert!(output.status.code() == Some(1) && output.stdout.starts_with(ONLY_ADA), "{output:?}");
     for (name, reason) in [
         ("built", "special file"),
         ("busy", "10 s of CPU time"),
@@ -179,7 +170,7 @@ fn a_broken_submission_costs_only_its_own_points() {
         ("typo", "node.rs:1: does not compile"),
     ] {
         let is_row = |row: &str| row.starts_with(&format!("{name},0,")) && row.contains(reason);
-        assert!(printed(&output).lines().any(is_row), "{name}: {output:?}");
+        assert!(output.stdout.lines().any(is_row), "{name}: {output:?}");
     }
 }
 
@@ -199,14 +190,13 @@ fn names_and_files_from_other_systems_get_their_points() {
     }
     write_script(&directory.join("class/bom/run"), &format!("\u{feff}{}", echo()));
 
-    let output = grade_class(&directory, "class").output().expect("the command");
+    let output = grade_class(&directory, "class").capture();
     let rows =
         [r"M\xf6ller", r"M\xfcller", "ada", "bom", "crlf", "{built}"].map(|name| format!("{name},1,1,1,\n"));
-    assert!(output.status.success() && printed(&output).ends_with(&rows.concat()), "{output:?}");
+    assert!(output.status.success() && output.stdout.ends_with(&rows.concat()), "{output:?}");
 
     let own = directory.join(OsStr::from_bytes(b"class/M\xfcller"));
-    let alone = netsplit(&own, &["grade", ".", "--tests", "../../hidden"]);
-    assert!(alone.status.success(), "{alone:?}");
+    netsplit(&own, &["grade", ".", "--tests", "../../hidden"]).assert_code(0);
 
     fs::rename(directory.join("hidden"), own.join("hidden")).expect("the tests");
     assert!(errors(&netsplit(&own, &["grade", ".", "--tests", "hidden"])).contains("could read the tests"));

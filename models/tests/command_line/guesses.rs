@@ -1,6 +1,6 @@
 //! Names, flags and values as people guess them.
 
-use super::shipped::empty_folder;
+use crate::support::{Capture, command, empty_directory, shell};
 use netsplit::clock::Offset;
 use netsplit::fault::{DiskFault, Fault, LinkFault};
 use netsplit::links::Links;
@@ -8,7 +8,6 @@ use netsplit::node::NodeId;
 use netsplit::time::milliseconds;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 /// Runs a line whose words may be in quotes, expects its status, and returns its output.
 #[track_caller]
@@ -17,10 +16,8 @@ fn expect(directory: &Path, line: &str, status: i32) -> String {
         0 => part.split_whitespace().collect(),
         _ => vec![part],
     });
-    let output = Command::new(env!("CARGO_BIN_EXE_netsplit")).current_dir(directory).args(words).output();
-    let output = output.expect("the command can be started");
-    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    assert_eq!(output.status.code(), Some(status), "{line}: {printed}");
+    let (code, printed) = command(directory, &[]).args(words).capture().code_and_text();
+    assert_eq!(code, status, "{line}: {printed}");
     printed
 }
 
@@ -31,7 +28,7 @@ fn digest(directory: &Path, line: &str) -> String {
 
 #[test]
 fn a_name_says_what_it_stands_for_and_a_file_comes_first() {
-    let directory = empty_folder("resolver");
+    let directory = empty_directory("resolver");
     fs::create_dir(directory.join("paxos")).expect("a directory");
     fs::write(directory.join("raft.toml"), "model = 'paxos'\nduration = '1s'").expect("a file");
 
@@ -48,7 +45,7 @@ fn a_name_says_what_it_stands_for_and_a_file_comes_first() {
 
 #[test]
 fn flags_give_the_run_of_a_file_with_the_same_keys() {
-    let directory = empty_folder("flags");
+    let directory = empty_directory("flags");
     let file = "model = 'paxos'\nduration = '90s'\nseed = 7\n\
                 network = { loss_probability = 0.3, delay = { uniform = ['5ms', '9ms'] } }\n\
                 faults = [{ crash = 'acceptor-0', at = '1s', for = '2s' }]";
@@ -77,7 +74,7 @@ fn flags_give_the_run_of_a_file_with_the_same_keys() {
 
 #[test]
 fn a_fault_is_typed_as_it_is_printed() {
-    let directory = empty_folder("fault-lines");
+    let directory = empty_directory("fault-lines");
     for fault in [
         "kill replica-0, 1s to the end",
         "isolate replica-0, 1s to 2s",
@@ -114,7 +111,7 @@ fn a_fault_is_typed_as_it_is_printed() {
 
 #[test]
 fn each_fault_and_its_repair_reach_the_run_as_they_are_displayed() {
-    let directory = empty_folder("fault-round-trip");
+    let directory = empty_directory("fault-round-trip");
     let (node, by) = (NodeId::new(0), milliseconds(50));
     let links = |one_way| Links { from: vec![node], to: vec![NodeId::new(1), NodeId::new(2)], one_way };
 
@@ -148,7 +145,7 @@ fn each_fault_and_its_repair_reach_the_run_as_they_are_displayed() {
 
 #[test]
 fn sides_can_be_words() {
-    let directory = empty_folder("fault-words");
+    let directory = empty_directory("fault-words");
     for (typed, meant) in [
         ("acceptor-0 and acceptor-1 from the rest", "acceptor-0 acceptor-1 | the rest"),
         ("between acceptor-0 and proposer-0", "acceptor-0 | proposer-0"),
@@ -161,7 +158,7 @@ fn sides_can_be_words() {
 
 #[test]
 fn flags_without_an_effect_are_reported() {
-    let directory = empty_folder("idle-flags");
+    let directory = empty_directory("idle-flags");
     for (line, expected) in [
         ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "isolate acceptor-0 at 0s for 2s"),
         ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
@@ -175,7 +172,7 @@ fn flags_without_an_effect_are_reported() {
 
 #[test]
 fn the_output_says_how_a_line_was_read() {
-    let directory = empty_folder("readings");
+    let directory = empty_directory("readings");
     for (line, expected) in [
         ("sweep paxos --seeds 1..3 --search-states 0", "leaves out seed 3"),
         ("run paxos --set network.duplication_probability=1", " duplicated"),
@@ -188,7 +185,7 @@ fn the_output_says_how_a_line_was_read() {
 
 #[test]
 fn a_soak_ends_at_its_time_and_keeps_the_settings() {
-    let directory = empty_folder("soak-flags");
+    let directory = empty_directory("soak-flags");
     expect(&directory, "soak paxos --time 0s", 0);
 
     let line = "soak zoo/paxos_small_quorum --no-shrink --set storage.sync_latency=123us";
@@ -199,7 +196,7 @@ fn a_soak_ends_at_its_time_and_keeps_the_settings() {
 
 #[test]
 fn parts_and_pages_keep_the_flags() {
-    let directory = empty_folder("kept-flags");
+    let directory = empty_directory("kept-flags");
     let sweep =
         "sweep paxos --seeds 2 --vary acceptors=3..5 --loss 10% --fault 'crash acceptor-0 at 5ms for 1s'";
     expect(&directory, &format!("{sweep} --part 1/2 --out a"), 0);
@@ -215,7 +212,7 @@ fn parts_and_pages_keep_the_flags() {
 
 #[test]
 fn a_failure_file_keeps_the_flags_and_serves_all_commands() {
-    let directory = empty_folder("failure-as-name");
+    let directory = empty_directory("failure-as-name");
     let seed = "paxos_crash --seed 7 --fault 'crash acceptor-0 at 1ms'";
     assert!(expect(&directory, &format!("shrink {seed}"), 2).contains("sweep paxos_crash --fault"));
     let printed = expect(&directory, &format!("shrink {seed} --set mistake=ignores_accepted_values"), 0);
@@ -240,7 +237,7 @@ fn a_failure_file_keeps_the_flags_and_serves_all_commands() {
 
 #[test]
 fn a_failure_file_keeps_the_plots_that_read_no_file() {
-    let directory = empty_folder("plots-of-failure");
+    let directory = empty_directory("plots-of-failure");
     let scenario = "model = 'paxos'\nduration = '1s'\nplots = ['latency-cdf', 'availability,reference=curve.csv']\n\
                     faults = [{ isolate = 'acceptor-0', at = '0.9s' }]";
     fs::write(directory.join("s.toml"), scenario).expect("a file");
@@ -256,7 +253,7 @@ fn a_failure_file_keeps_the_plots_that_read_no_file() {
 
 #[test]
 fn a_refused_line_prints_one_that_works() {
-    let directory = empty_folder("corrections");
+    let directory = empty_directory("corrections");
     for (typed, meant) in [
         ("paxos --nodes=5", "run paxos --set acceptors=5"),
         ("run paxso", "run paxos"),
@@ -341,7 +338,7 @@ fn suggestion(directory: &Path, typed: &str) -> String {
 
 #[test]
 fn a_guessed_failure_file_leads_to_one_that_exists() {
-    let directory = empty_folder("guessed-failure");
+    let directory = empty_directory("guessed-failure");
     let run = suggestion(&directory, "replay failure.json");
     expect(&directory, &format!("{run} --no-shrink"), 1);
 
@@ -352,7 +349,7 @@ fn a_guessed_failure_file_leads_to_one_that_exists() {
 
 #[test]
 fn a_program_runs_without_a_scenario_file() {
-    let directory = empty_folder("guessed-program");
+    let directory = empty_directory("guessed-program");
     fs::write(directory.join("hello.sh"), "echo hello").expect("a file");
     assert!(suggestion(&directory, "grade hello.sh --workload echo").starts_with("maelstrom test "));
     if crate::skip::lacks_namespaces() {
@@ -360,10 +357,6 @@ fn a_program_runs_without_a_scenario_file() {
     }
 
     let line = format!("\"$0\" {}", suggestion(&directory, "run hello.sh --nodes 2 --logs"));
-    let output = Command::new("sh")
-        .current_dir(&directory)
-        .args(["-c", &line, env!("CARGO_BIN_EXE_netsplit")])
-        .output();
-    let printed = String::from_utf8(output.expect("a shell").stdout).expect("text");
+    let printed = shell(&directory, &line).capture().stdout;
     assert_eq!(printed.matches("| hello").count(), 2, "{line}: {printed}");
 }

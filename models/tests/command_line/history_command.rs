@@ -1,27 +1,23 @@
 //! `netsplit history`: verdicts, exit status, witnesses, and errors on bad input.
 
+use crate::support::{Capture, command, empty_directory, root};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
 fn histories() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/histories")
 }
 
 fn check(file: &Path, arguments: &[&str]) -> (i32, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let Output { status, stdout, stderr } =
-        command.arg("history").arg(file).args(arguments).output().expect("the command can be started");
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
-    (status.code().expect("an exit status"), text(stdout), text(stderr))
+    let output = command(root(), &["history"]).arg(file).args(arguments).capture();
+    (output.code(), output.stdout, output.stderr)
 }
 
-/// Writes a file for a test.
+/// Writes a file into a directory of its own. No other test may use `name`.
 fn written(name: &str, content: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("history");
-    fs::create_dir_all(&folder).expect("a folder for the test");
-    fs::write(folder.join(name), content).expect("a file for the test");
-    folder.join(name)
+    let path = empty_directory(name).join(name);
+    fs::write(&path, content).expect("a file for the test");
+    path
 }
 
 #[test]
@@ -78,9 +74,7 @@ fn a_fractured_read_is_violated_or_undecided_but_never_serializable() {
 
 #[test]
 fn a_violation_is_drawn_and_told_as_json() {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("check-drawn");
-    fs::create_dir_all(&folder).expect("a folder for the test");
-    let svg = folder.join("witness.svg");
+    let svg = empty_directory("drawn").join("witness.svg");
     let arguments =
         ["--spec", "cas-register", "--fail-is-answer", "--json", "--out", svg.to_str().expect("a path")];
     let (status, out, _) = check(&histories().join("etcd_000.log"), &arguments);
@@ -203,15 +197,13 @@ fn the_operations_choose_the_data_type_or_the_candidates_are_listed() {
 #[test]
 fn the_history_in_a_result_folder_is_found() {
     let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n";
-    let store = written("history.txt", log).with_file_name("store");
-    let _ = fs::remove_dir_all(&store);
+    let store = empty_directory("store");
     let add = |time: &str| {
         let folder = store.join("lin-kv").join(time);
         fs::create_dir_all(&folder).expect("a result folder");
         fs::write(folder.join("history.txt"), log).expect("a history");
         fs::write(folder.join("results.edn"), "{:valid? true}").expect("results");
     };
-    fs::create_dir_all(&store).expect("a folder");
     let (status, _, error) = check(&store, &[]);
     assert!(status == 2 && error.contains("no history in this directory"), "{error}");
     add("20240102");

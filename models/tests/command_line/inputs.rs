@@ -1,26 +1,11 @@
 //! Files and values as people have them: each gives the right run, or an error that says what would do.
 
+use crate::support::{Capture, Output, command, empty_directory, netsplit};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
-
-pub(super) fn netsplit(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).output().expect("the command can be started")
-}
-
-pub(super) fn said(output: &Output) -> String {
-    [&output.stdout[..], &output.stderr].iter().map(|bytes| String::from_utf8_lossy(bytes)).collect()
-}
-
-pub(super) fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("inputs-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
-    path
-}
+use std::path::Path;
+use std::process::Stdio;
 
 pub(super) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) {
     fs::write(folder.join(name), content).expect("a file");
@@ -31,7 +16,7 @@ const SITES: &str = "model = \"paxos\"\nduration = \"2s\"\nchecks = [\"at most o
 
 #[test]
 fn round_trip_times_are_the_same_however_they_are_saved() {
-    let folder = folder("times");
+    let folder = empty_directory("times");
     write(&folder, "sites.toml", SITES);
     let plain = "site,Malmö,East\nMalmö,0.5,81\nEast,81,0.5\n";
     let german = plain.replace(',', ";").replace('.', ",").replace('\n', "\r\n");
@@ -46,7 +31,7 @@ fn round_trip_times_are_the_same_however_they_are_saved() {
     write(&folder, "windows.csv", b"site,Malm\xf6,East\nMalm\xf6,0.5,81\nEast,81,0.5\n");
     let run = |file: &str| {
         let setting = format!("topology.round_trip_times={file}");
-        said(&netsplit(&folder, &["run", "sites.toml", "--set", &setting]))
+        netsplit(&folder, &["run", "sites.toml", "--set", &setting]).text()
     };
     for file in ["german.csv", "unicode.txt", "decomposed.csv", "mean.csv"] {
         assert_eq!(run(file), run("plain.csv"), "{file}");
@@ -62,7 +47,7 @@ const REQUESTS: &str = "id;time\n2;2026-12-24T10:00:02.500Z\n1;2026-12-24T10:00:
 
 #[test]
 fn clients_send_requests_at_their_recorded_times() {
-    let folder = folder("requests");
+    let folder = empty_directory("requests");
     write(&folder, "requests.csv", REQUESTS);
     let run = |model: &str| {
         let scenario = format!(
@@ -73,7 +58,7 @@ fn clients_send_requests_at_their_recorded_times() {
         netsplit(&folder, &["run", "recorded.toml", "--trace", "trace.jsonl"])
     };
     for model in ["abd", "kafka", "queue", "http"] {
-        let output = said(&run(model));
+        let output = run(model).text();
         assert!(
             output.contains("requests     5 recorded, 4 sent; 1 after the end of the run\n"),
             "{model}: {output}"
@@ -87,36 +72,35 @@ fn clients_send_requests_at_their_recorded_times() {
     }
     for model in ["ring", "mqtt"] {
         let refused = run(model);
-        assert_eq!(refused.status.code(), Some(2));
+        refused.assert_code(2);
         let expected = format!("recorded.toml:5: the clients of {model} do not replay recorded requests");
-        assert!(said(&refused).contains(&expected), "{}", said(&refused));
+        refused.assert_contains(&expected);
     }
 }
 
 /// All replicas crash, and their disks have lost everything.
 #[test]
 fn a_failure_contains_the_recorded_requests() {
-    let folder = folder("replayed");
+    let folder = empty_directory("replayed");
     let requests: String = (0..200).map(|request| format!("{}\n", request * 20)).collect();
     write(&folder, "requests.csv", requests);
     let scenario = "model = \"abd\"\nduration = \"5s\"\n[requests]\ntimes = \"requests.csv\"\nunit = \"ms\"\n\
                     [storage]\nignore_syncs = true\n[[faults]]\nat = \"2s\"\nfor = \"1s\"\ncrash = \"replica\"\n";
     write(&folder, "forgets.toml", scenario);
-    let output = netsplit(&folder, &["run", "forgets.toml", "--no-shrink"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
+    netsplit(&folder, &["run", "forgets.toml", "--no-shrink"]).assert_code(1);
     let sweep = ["sweep", "forgets.toml", "--seeds", "0..2", "--vary", "requests.unit=ms,us", "--no-shrink"];
     assert_eq!(netsplit(&folder, &sweep).status.code(), Some(1));
     fs::remove_file(folder.join("requests.csv")).expect("it can be removed");
     let failures = fs::read_dir(folder.join("netsplit-failures")).expect("a failure");
     for failure in failures.map(|entry| entry.expect("a file").path()) {
         let output = netsplit(&folder, &["replay", &failure.to_string_lossy()]);
-        assert!(said(&output).ends_with("\nreproduced\n"), "{}", said(&output));
+        assert!(output.text().ends_with("\nreproduced\n"), "{}", output.text());
     }
 }
 
 #[test]
 fn a_point_that_names_what_the_run_lacks_is_not_on_the_page() {
-    let folder = folder("point");
+    let folder = empty_directory("point");
     let cases = [
         ("messages = [\"Markers\"]", "unknown message \"Markers\"; did you mean \"Marker\"?"),
         ("nodes = [\"account\", \"bank\"]", "unknown node \"bank\""),
@@ -127,7 +111,7 @@ fn a_point_that_names_what_the_run_lacks_is_not_on_the_page() {
         let scenario =
             format!("model = \"chandy-lamport\"\nduration = \"2s\"\n[point]\ntext = \"!\"\n{key}\n");
         write(&folder, "bank.toml", scenario);
-        let output = said(&netsplit(&folder, &["run", "bank.toml", "--out", "out"]));
+        let output = netsplit(&folder, &["run", "bank.toml", "--out", "out"]).text();
         assert!(
             output.contains("leaves out the point: bank.toml:5") && output.contains(expected),
             "{output}"
@@ -139,12 +123,12 @@ fn a_point_that_names_what_the_run_lacks_is_not_on_the_page() {
 
 #[test]
 fn a_moment_after_the_end_of_the_run_is_named_and_not_on_the_page() {
-    let folder = folder("moments");
+    let folder = empty_directory("moments");
     let moment =
         |at: &str| format!("[[moments]]\nat = \"{at}\"\nquestion = \"At {at}?\"\nanswer = \"Yes\"\n");
     let scenario = format!("model = \"paxos\"\nduration = \"1s\"\n{}{}", moment("1s"), moment("2s"));
     write(&folder, "late.toml", scenario);
-    let output = said(&netsplit(&folder, &["run", "late.toml", "--out", "out"]));
+    let output = netsplit(&folder, &["run", "late.toml", "--out", "out"]).text();
     let expected =
         "warning: late.toml:7: the moment is after the end of the run, at 1s: the page leaves it out\n";
     assert_eq!(output.matches("warning").count(), 1);
@@ -155,12 +139,12 @@ fn a_moment_after_the_end_of_the_run_is_named_and_not_on_the_page() {
 
 #[test]
 fn equal_faults_end_when_the_scenario_says() {
-    let folder = folder("equal");
+    let folder = empty_directory("equal");
     let isolate =
         |at: &str, rest: &str| format!("[[faults]]\nat = \"{at}\"\nisolate = \"replica-0\"\n{rest}\n");
     let faults = |entries: &[String]| {
         write(&folder, "equal.toml", format!("model = \"dynamo\"\nduration = \"4s\"\n{}", entries.concat()));
-        let output = said(&netsplit(&folder, &["run", "equal.toml", "--no-shrink"]));
+        let output = netsplit(&folder, &["run", "equal.toml", "--no-shrink"]).text();
         let spans = output.lines().filter_map(|line| line.split_once("isolate replica-0, "));
         spans.map(|(_, span)| span.to_string()).collect::<Vec<_>>()
     };
@@ -176,7 +160,7 @@ const PLAIN: &str =
 
 #[test]
 fn a_refusal_says_what_would_do() {
-    let folder = folder("refusals");
+    let folder = empty_directory("refusals");
     write(&folder, "plain.toml", PLAIN);
     write(&folder, "space.toml", PLAIN.replace("= \"1s\"", "=\u{a0}\"1s\""));
     write(&folder, "quotes.toml", PLAIN.replace("\"1s\"", "“1s”"));
@@ -203,25 +187,25 @@ fn a_refusal_says_what_would_do() {
     ] {
         let output = netsplit(&folder, &[&["run"], arguments].concat());
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
-        assert!(said(&output).contains(expected), "{arguments:?}: {}", said(&output));
+        assert!(output.text().contains(expected), "{arguments:?}: {}", output.text());
     }
 }
 
 #[test]
 fn values_are_taken_as_people_type_them() {
-    let folder = folder("values");
+    let folder = empty_directory("values");
     write(&folder, "plain.toml", PLAIN);
     let settings = ["1s", "1_000ms", "1000ms", " 1 s ", "1000000μs", "1000000µs", "\"1s\""];
     let outputs = settings.map(|duration| {
-        said(&netsplit(&folder, &["run", "plain.toml", "--set", &format!("duration={duration}")]))
+        netsplit(&folder, &["run", "plain.toml", "--set", &format!("duration={duration}")]).text()
     });
     assert_eq!(BTreeSet::from(outputs).len(), 1);
     for title in ["007", "true", "=1+1", "it's \"so\"", "[draft]"] {
         let setting = format!("description={title}");
-        let output = said(&netsplit(&folder, &["run", "plain.toml", "--set", &setting]));
+        let output = netsplit(&folder, &["run", "plain.toml", "--set", &setting]).text();
         assert!(output.contains(&format!("\n  {title}\n")), "{output}");
     }
-    assert!(netsplit(&folder, &["run", "plain.toml", "--trace", "t.JSON"]).status.success());
+    netsplit(&folder, &["run", "plain.toml", "--trace", "t.JSON"]).assert_code(0);
     let trace = fs::read(folder.join("t.JSON")).expect("a trace");
     assert!(serde_json::from_slice::<serde_json::Value>(&trace).is_ok(), "lines of JSON");
 }
@@ -229,14 +213,12 @@ fn values_are_taken_as_people_type_them() {
 #[cfg(unix)]
 #[test]
 fn a_scenario_can_come_from_a_pipe() {
-    let folder = folder("pipe");
+    let folder = empty_directory("pipe");
     for arguments in
         [&["run", "/dev/stdin"][..], &["sweep", "/dev/stdin", "--seeds", "0..2", "--vary", "duration=1s,2s"]]
     {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        let piped = command.current_dir(&folder).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = piped.spawn().expect("the command can be started");
+        let mut child = command(&folder, arguments).stdin(Stdio::piped()).spawn_piped();
         child.stdin.take().expect("a pipe").write_all(PLAIN.as_bytes()).expect("it reads");
-        assert!(child.wait_with_output().expect("it ends").status.success(), "{arguments:?}");
+        assert!(Output::wait(child).status.success(), "{arguments:?}");
     }
 }

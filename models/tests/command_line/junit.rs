@@ -1,9 +1,10 @@
 //! `--junit`, read back with Python's XML parser.
 
 use crate::skip;
+use crate::support::{Capture, empty_directory, shell};
 use serde_json::{Value, json};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 /// Prints `{suite: {case: [tag, text] or null}}`, and checks the counts.
@@ -21,8 +22,7 @@ struct Place(PathBuf);
 
 impl Place {
     fn new(name: &str, files: &[(&str, &str)]) -> Option<Place> {
-        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("junit").join(name);
-        let _ = fs::remove_dir_all(&path);
+        let path = empty_directory(name);
         for (name, text) in files {
             fs::create_dir_all(path.join(name).parent().expect("a directory")).expect("a directory");
             fs::write(path.join(name), text).expect("a file");
@@ -36,22 +36,15 @@ impl Place {
 
     /// Runs a line of the shell, in which `$0` is netsplit. Returns the exit status, and stdout with stderr.
     fn shell(&self, line: &str) -> (i32, String) {
-        let mut shell = Command::new("sh");
-        let output = shell.current_dir(&self.0).args(["-c", line, env!("CARGO_BIN_EXE_netsplit")]).output();
-        let output = output.expect("the shell starts");
-        (
-            output.status.code().expect("a status"),
-            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into(),
-        )
+        shell(&self.0, line).capture().code_and_text()
     }
 
     fn report(&self, arguments: &str, expected_status: i32) -> Value {
         let (status, said) = self.shell(&format!("\"$0\" {arguments} --junit new/report.xml"));
         assert_eq!(status, expected_status, "{said}");
         let output =
-            Command::new("python3").current_dir(&self.0).args(["-c", READER, "new/report.xml"]).output();
-        let output = output.expect("Python starts");
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+            Command::new("python3").current_dir(&self.0).args(["-c", READER, "new/report.xml"]).capture();
+        output.json()
     }
 
     /// Runs the first replay command of a failure.

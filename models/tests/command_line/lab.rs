@@ -2,10 +2,10 @@
 
 mod publishing;
 
+use crate::support::{command, root};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 /// A running lab.
 struct Lab {
@@ -20,9 +20,7 @@ impl Lab {
     }
 
     fn with(arguments: &[&str]) -> Lab {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_netsplit"))
-            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))
-            .arg("lab")
+        let mut child = command(root(), &["lab"])
             .args(arguments)
             .stdout(Stdio::piped())
             .spawn()

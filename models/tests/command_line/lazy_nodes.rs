@@ -1,11 +1,10 @@
 //! Nodes that avoid the work lose their points, in every exercise and workload. They are in `examples/course/lazy`.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-use crate::course::{examples, folder, has, netsplit, printed};
-use serde_json::Value;
+use crate::course::{examples, has};
+use crate::support::{Output, empty_directory, netsplit, netsplit_line};
 use std::fs;
 use std::path::Path;
-use std::process::Output;
 
 const KINDS: [&str; 6] = ["acknowledges", "empty", "constant", "fails", "echoes", "alone"];
 /// These refuse the requests that would expose them.
@@ -24,12 +23,9 @@ const STATEFUL: [&str; 8] = [
 
 /// Returns the titles of the public tests that a program of `examples/course` passes. It must fail the others by its replies.
 fn passed(program: &str, exercise: &str, only: &str, arguments: &[&str]) -> Vec<String> {
-    let directory = folder(&format!("lazy-{program}-{exercise}"));
-    assert!(
-        netsplit(&directory, &["course", "new", ".", "--exercise", exercise, "--language", "python"])
-            .status
-            .success()
-    );
+    let directory = empty_directory(&format!("lazy-{program}-{exercise}"));
+    netsplit(&directory, &["course", "new", ".", "--exercise", exercise, "--language", "python"])
+        .assert_code(0);
     let files = fs::read_dir(examples().join("course").join(program)).expect("the program").flatten();
     for file in files.filter(|file| file.path().is_file()) {
         fs::copy(file.path(), directory.join(file.file_name())).expect("a copy");
@@ -40,8 +36,8 @@ fn passed(program: &str, exercise: &str, only: &str, arguments: &[&str]) -> Vec<
         &directory,
         &[&["grade", ".", "--json", "--jobs", "1", "--only", only, "--"], arguments].concat(),
     );
-    let grade: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
-    assert!(!printed(&output).contains("no node ends"), "{grade}");
+    let grade = output.json();
+    assert!(!output.stdout.contains("no node ends"), "{grade}");
     let tests = grade["tests"].as_array().expect("tests").iter().filter(|test| test["points"] != 0);
     tests.map(|test| test["title"].as_str().expect("a title").to_string()).collect()
 }
@@ -94,8 +90,8 @@ fn run(directory: &Path, workload: &str, kind: &str, change: &str, flags: &str) 
     let line = format!(
         "maelstrom test -w {workload} --bin ./node.py --time-limit 3 --rate 30 --key-count 3 --no-shrink {flags} {kind} {workload}"
     );
-    let output = netsplit(directory, &line.split_whitespace().collect::<Vec<_>>());
-    assert!(!printed(&output).contains("no node ends"), "{output:?}");
+    let output = netsplit_line(directory, &line);
+    assert!(!output.stdout.contains("no node ends"), "{output:?}");
     output
 }
 
@@ -104,7 +100,7 @@ fn lazy_nodes_fail_each_workload_that_they_do_not_solve() {
     if !has("python3") {
         return;
     }
-    let directory = folder("lazy-workloads");
+    let directory = empty_directory("lazy-workloads");
     for workload in STATELESS.into_iter().chain(STATEFUL) {
         // Maelstrom lets a node refuse requests that another node serves.
         for kind in KINDS.into_iter().chain(["never-reads"]) {
@@ -123,7 +119,7 @@ fn a_single_node_without_a_disk_is_right_until_it_is_killed() {
     if !has("python3") {
         return;
     }
-    let directory = folder("lazy-single");
+    let directory = empty_directory("lazy-single");
     for workload in STATELESS.into_iter().chain(STATEFUL) {
         let whole = run(&directory, workload, "alone", "", "--node-count 1");
         assert!(whole.status.success(), "{workload}: {whole:?}");
@@ -143,7 +139,7 @@ fn a_slow_node_is_right() {
     if !has("python3") {
         return;
     }
-    let directory = folder("lazy-slow");
+    let directory = empty_directory("lazy-slow");
     for workload in STATEFUL {
         let output = run(
             &directory,
@@ -161,7 +157,7 @@ fn a_reply_must_fit_its_request() {
     if !has("python3") {
         return;
     }
-    let directory = folder("lazy-replies");
+    let directory = empty_directory("lazy-replies");
     let (txn, poll, steps) = ("'txn' in body", "'msgs' in body", "expected the steps");
     let (read, cas) = ("'messages' in body", "request['type'] == 'cas'");
     let each_step = |step: &str| format!("body['txn'] = [{step} for f, k, v in body['txn']]");
@@ -199,9 +195,6 @@ fn a_reply_must_fit_its_request() {
         ("txn-rw-register", txn, &each_step("[f, k, [] if f == 'r' else v]"), "an integer or null"),
     ] {
         let output = run(&directory, workload, "alone", &format!("if {when}: {change}"), "--node-count 1");
-        assert!(
-            output.status.code() == Some(1) && printed(&output).contains(expected),
-            "{change}: {output:?}"
-        );
+        assert!(output.status.code() == Some(1) && output.stdout.contains(expected), "{change}: {output:?}");
     }
 }

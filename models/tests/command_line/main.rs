@@ -35,6 +35,8 @@ mod shipped;
 #[path = "../../../src/host/tests/skip/mod.rs"]
 mod skip;
 mod space_time;
+#[path = "../support/mod.rs"]
+mod support;
 mod sweep;
 mod tallies;
 mod verdicts;

@@ -1,15 +1,14 @@
 //! Warnings, outages and keys that vary together, through the command. `models/tests/theory` has the closed forms.
 
+use crate::support::netsplit_line;
 use serde_json::{Value as Json, json};
-use std::process::Command;
+use std::path::Path;
 
 /// Returns the rows of a sweep, or its error.
 fn sweep(arguments: &str) -> Result<Vec<Json>, String> {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.args(["sweep", "--json", "--search-states=0", "--set=plots=[]", "--set=checks=[]"]);
-    let output = command.args(arguments.split(' ')).output().expect("the command starts");
-    let summary: Json =
-        serde_json::from_slice(&output.stdout).map_err(|_| String::from_utf8_lossy(&output.stderr))?;
+    let flags = "--json --search-states=0 --set=plots=[] --set=checks=[]";
+    let output = netsplit_line(Path::new("."), &format!("sweep {flags} {arguments}"));
+    let summary: Json = serde_json::from_str(&output.stdout).map_err(|_| output.stderr)?;
     Ok(summary["rows"].as_array().expect("rows").clone())
 }
 

@@ -1,19 +1,19 @@
 //! The outcome of a run, in the words of its subject.
 
-use super::shipped::{empty_folder, netsplit};
+use crate::support::{empty_directory, netsplit_line};
 use serde_json::Value;
 use std::fs;
 
 /// Runs a model for a second. Each message takes 10 ms, and a sync no time.
 fn outcome(model: &str, settings: &str, faults: &[(&str, &str)]) -> Vec<String> {
-    let directory = empty_folder(&format!("outcome-{model}"));
+    let directory = empty_directory(&format!("outcome-{model}"));
     let mut text = format!("model = '{model}'\nduration = '1s'\n");
     text += "[network]\ndelay = '10ms'\n[storage]\nsync_latency = '0ms'\n";
     text.extend(faults.iter().map(|(at, fault)| format!("[[faults]]\nat = '{at}'\n{fault}\n")));
     fs::write(directory.join("s.toml"), text).expect("a file");
 
     let settings: String = settings.split_whitespace().flat_map(|setting| [" --set ", setting]).collect();
-    let (_, printed) = netsplit(&directory, &format!("run s.toml --json --no-shrink{settings}"));
+    let printed = netsplit_line(&directory, &format!("run s.toml --json --no-shrink{settings}")).text();
     let json: Value = serde_json::from_str(printed.lines().next().expect("a line")).expect(&printed);
     serde_json::from_value(json["outcome"].clone()).expect(&printed)
 }
@@ -116,7 +116,7 @@ fn a_partitioned_store_gives_stale_answers_or_none() {
 
 #[test]
 fn a_summary_says_that_the_run_goes_on_after_its_outcome() {
-    let (_, printed) = netsplit(&empty_folder("outcome-early"), "run paxos_ballot --duration 15ms");
+    let printed = netsplit_line(&empty_directory("outcome-early"), "run paxos_ballot --duration 15ms").text();
     for phrase in ["no value was chosen", "goes on to settle 1 open operation and", "1 ok"] {
         assert!(printed.contains(phrase), "{phrase}: {printed}");
     }
@@ -124,7 +124,8 @@ fn a_summary_says_that_the_run_goes_on_after_its_outcome() {
 
 #[test]
 fn a_shrunk_failure_has_an_outcome_and_names_total_loss() {
-    let (_, printed) = netsplit(&empty_folder("outcome-shrunk"), "run paxos_ballot --loss 1 --duration 1s");
+    let printed =
+        netsplit_line(&empty_directory("outcome-shrunk"), "run paxos_ballot --loss 1 --duration 1s").text();
     for phrase in ["shrunk to", "the network loses 100 % of messages", "proposer-0 is stuck"] {
         assert!(printed.contains(phrase), "{phrase}: {printed}");
     }
@@ -134,13 +135,13 @@ fn a_shrunk_failure_has_an_outcome_and_names_total_loss() {
 fn shrink_prints_the_outcome() {
     let line =
         "shrink paxos --seed 0 --duration 1s --set mistake=ignores_accepted_values --set stagger=100ms";
-    let (_, printed) = netsplit(&empty_folder("outcome-shrink"), line);
+    let printed = netsplit_line(&empty_directory("outcome-shrink"), line).text();
     assert!(printed.contains("was also chosen"), "{printed}");
 }
 
 #[test]
 fn a_verdict_names_the_nodes_that_progress_lacks() {
-    let directory = empty_folder("outcome-quorum");
+    let directory = empty_directory("outcome-quorum");
     for (model, fault, reason) in [
         ("paxos", "crash = 'proposer'", "no healthy proposer is left"),
         ("paxos", "crash = ['acceptor-0', 'acceptor-1']", "no quorum is left"),
@@ -149,7 +150,7 @@ fn a_verdict_names_the_nodes_that_progress_lacks() {
     ] {
         let text = format!("model = '{model}'\nduration = '1s'\n[[faults]]\nat = '1ms'\n{fault}");
         fs::write(directory.join("s.toml"), text).expect("a file");
-        let (_, printed) = netsplit(&directory, "run s.toml");
+        let printed = netsplit_line(&directory, "run s.toml").text();
         assert!(printed.contains(reason), "{reason}: {printed}");
     }
 }

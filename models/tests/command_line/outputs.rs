@@ -1,30 +1,15 @@
 //! The command loses nothing: interrupts, full disks, closed pipes, and outputs with the names of inputs.
 #![cfg(unix)]
 
+use crate::support::{Capture, Output, command, empty_directory, netsplit, shell};
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-
-fn netsplit(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command
-}
-
-fn run(folder: &Path, arguments: &[&str]) -> Output {
-    netsplit(folder, arguments).output().expect("the command can be started")
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
-}
+use std::process::{Child, Command};
 
 /// Creates a folder for a test, with a scenario that holds, one that is violated, and their matrix of round-trip times.
 fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("outputs-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
+    let path = empty_directory(name);
     let topology = "[topology]\nround_trip_times = \"reads.csv\"\n";
     let holds = format!("model = \"dynamo\"\nduration = \"2s\"\nplots = [\"availability\"]\n{topology}");
     fs::write(path.join("holds.toml"), &holds).expect("a file");
@@ -73,7 +58,7 @@ fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
 fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_that() {
     let folder = folder("shrinking");
     fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
-    let child = netsplit(&folder, &["run", "doubt.toml"]).spawn().expect("it starts");
+    let child = command(&folder, &["run", "doubt.toml"]).spawn_piped();
     let (rest, status) = interrupt_after("replay netsplit-failures/doubt-seed-1-", child);
     let is_cut_short = rest.contains("not shrunk: interrupted") || rest.contains("stopped early");
     assert!(is_cut_short && rest.contains("digest "), "{rest}");
@@ -85,9 +70,9 @@ fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_tha
 fn an_explanation_logs_its_progress_and_an_interrupt_leaves_the_violation() {
     let folder = folder("explaining");
     fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
-    let child = netsplit(&folder, &["explain", "doubt.toml", "--no-shrink", "--jobs", "1"]).spawn();
+    let child = command(&folder, &["explain", "doubt.toml", "--no-shrink", "--jobs", "1"]).spawn_piped();
 
-    let (rest, status) = interrupt_after("explaining seed 1: ", child.expect("it starts"));
+    let (rest, status) = interrupt_after("explaining seed 1: ", child);
     assert!(rest.contains("` is violated: ") && rest.ends_with(" run doubt.toml --seed 1\n"), "{rest}");
     assert_eq!(status, Some(130));
 }
@@ -95,8 +80,7 @@ fn an_explanation_logs_its_progress_and_an_interrupt_leaves_the_violation() {
 #[test]
 fn an_interrupted_shrink_says_that_the_failure_is_unchanged() {
     let folder = folder("unchanged");
-    let saved = text(&run(&folder, &["run", "stale.toml", "--no-shrink", "--json"]).stdout);
-    let saved: serde_json::Value = serde_json::from_str(&saved).expect("JSON");
+    let saved = netsplit(&folder, &["run", "stale.toml", "--no-shrink", "--json"]).json();
     let file =
         fs::read_to_string(folder.join(saved["failure_file"].as_str().expect("a path"))).expect("a file");
 
@@ -105,7 +89,7 @@ fn an_interrupted_shrink_says_that_the_failure_is_unchanged() {
         serde_json::from_str(&file.replace(r#"\"2s\""#, r#"\"1000h\""#)).expect("JSON");
     file["engine"] = 1.into();
     fs::write(folder.join("long.json"), file.to_string()).expect("a file");
-    let child = netsplit(&folder, &["shrink", "long.json"]).spawn().expect("it starts");
+    let child = command(&folder, &["shrink", "long.json"]).spawn_piped();
 
     let (rest, status) = interrupt_after("saved by engine 1", child);
     assert!(rest.contains("the failure is unchanged") && rest.ends_with(" replay long.json\n"), "{rest}");
@@ -116,49 +100,48 @@ fn an_interrupted_shrink_says_that_the_failure_is_unchanged() {
 fn an_interrupted_sweep_reports_and_writes_what_is_finished() {
     let folder = folder("sweep");
     let sweep = ["sweep", "holds.toml", "--seeds", "0..100000000", "--out", "out"];
-    let child = netsplit(&folder, &sweep).spawn().expect("it starts");
+    let child = command(&folder, &sweep).spawn_piped();
     crate::wait_until(|| folder.join("out").exists());
     // The folder exists before the command listens.
     Command::new("sleep").arg("1").status().expect("it sleeps");
     terminate(&child);
-    let output = child.wait_with_output().expect("it ends");
-    assert!(text(&output.stdout).contains("interrupted: finished "), "{output:?}");
-    assert_eq!(output.status.code(), Some(130));
+    let output = Output::wait(child);
+    assert!(output.stdout.contains("interrupted: finished "), "{output:?}");
+    output.assert_code(130);
     assert!(files(&folder.join("out")).contains(&"sweep.csv".to_string()));
 }
 
 #[test]
 fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
     let folder = folder("soak");
-    let child = netsplit(&folder, &["soak", "holds.toml", "--set", "duration=1000h"]).spawn();
-    let child = child.expect("it starts");
+    let child = command(&folder, &["soak", "holds.toml", "--set", "duration=1000h"]).spawn_piped();
     Command::new("sleep").arg("1").status().expect("it sleeps");
     terminate(&child);
-    let output = child.wait_with_output().expect("it ends");
-    assert!(text(&output.stdout).contains("finished  0 runs"), "{output:?}");
-    assert_eq!(output.status.code(), Some(130));
+    let output = Output::wait(child);
+    assert!(output.stdout.contains("finished  0 runs"), "{output:?}");
+    output.assert_code(130);
 }
 
 #[test]
 fn only_a_named_scenario_without_a_check_for_a_soak_is_undecided() {
     let folder = folder("soak-default");
     for (scenarios, status) in [(&[][..], 0), (&["cache_nemesis"], 3)] {
-        let output = run(&folder, &[&["soak", "--seeds", "0..4"], scenarios].concat());
-        assert_eq!(output.status.code(), Some(status), "{}", text(&output.stdout));
+        netsplit(&folder, &[&["soak", "--seeds", "0..4"], scenarios].concat()).assert_code(status);
     }
 }
 
 #[test]
 fn a_long_soak_also_searches_and_saves_what_it_finds() {
     let folder = folder("soak-search");
-    let output = run(&folder, &["soak", "zoo/handshake_omits_name", "--seeds", "64..2000", "--jobs", "1"]);
-    let said = text(&output.stdout);
+    let output =
+        netsplit(&folder, &["soak", "zoo/handshake_omits_name", "--seeds", "64..2000", "--jobs", "1"]);
+    let said = output.stdout;
     assert!(
         output.status.code() == Some(1) && said.contains("by exhaustive search, after 32 runs"),
         "{said}"
     );
     let saved = said.split_whitespace().last().expect("a path");
-    assert!(text(&run(&folder, &["replay", saved]).stdout).contains("reproduced"), "{said}");
+    assert!(netsplit(&folder, &["replay", saved]).stdout.contains("reproduced"), "{said}");
 }
 
 #[test]
@@ -166,10 +149,10 @@ fn an_interrupted_run_leaves_no_files_behind() {
     let folder = folder("partial");
     let before = files(&folder);
     let long = ["run", "holds.toml", "--set", "duration=1000h", "--trace", "trace.jsonl", "--out", "new/out"];
-    let child = netsplit(&folder, &long).spawn().expect("it starts");
+    let child = command(&folder, &long).spawn_piped();
     crate::wait_until(|| files(&folder).iter().any(|name| name.contains("trace.jsonl.partial")));
     terminate(&child);
-    assert_eq!(child.wait_with_output().expect("it ends").status.code(), Some(130));
+    assert_eq!(Output::wait(child).status.code(), Some(130));
     assert_eq!(files(&folder), before);
 }
 
@@ -185,23 +168,22 @@ fn a_verdict_is_printed_even_if_a_file_cannot_be_written() {
     ] {
         // The page is larger than a file may be, which is an error like that of a full disk.
         let limited = format!("trap '' XFSZ; ulimit -f 100; exec \"$0\" {command} --out out");
-        let arguments = ["-c", &limited, env!("CARGO_BIN_EXE_netsplit")];
-        let output = Command::new("sh").args(arguments).current_dir(&folder).output().expect("a shell");
-        assert!(text(&output.stdout).contains(verdict), "{command}: {output:?}");
-        assert!(text(&output.stderr).contains("out/index.html: cannot write the file"), "{output:?}");
+        let output = shell(&folder, &limited).capture();
+        assert!(output.stdout.contains(verdict), "{command}: {output:?}");
+        assert!(output.stderr.contains("out/index.html: cannot write the file"), "{output:?}");
         assert_eq!(output.status.code(), Some(status), "{command}");
         // Failures are small.
         let written = if folder.join("out").exists() { files(&folder.join("out")) } else { Vec::new() };
         assert!(written.iter().all(|name| name.contains("-seed-")), "{written:?}");
     }
-    let full = run(&folder, &["run", "holds.toml", "--trace", "/dev/full"]);
-    assert!(text(&full.stdout).contains("digest ") && full.status.code() == Some(2), "{full:?}");
+    let full = netsplit(&folder, &["run", "holds.toml", "--trace", "/dev/full"]);
+    assert!(full.stdout.contains("digest ") && full.status.code() == Some(2), "{full:?}");
 }
 
 #[test]
 fn a_closed_pipe_costs_neither_files_nor_the_exit_status() {
     let folder = folder("pipe");
-    let mut child = netsplit(&folder, &["run", "stale.toml", "--out", "out"]).spawn().expect("it starts");
+    let mut child = command(&folder, &["run", "stale.toml", "--out", "out"]).spawn_piped();
     drop(child.stdout.take());
     assert_eq!(child.wait().expect("it ends").code(), Some(1));
     assert!(files(&folder.join("out")).contains(&"summary.json".to_string()));
@@ -214,7 +196,7 @@ fn each_command_writes_a_page_and_removes_the_results_of_another_run() {
         let page = fs::read_to_string(folder.join(out).join("index.html")).expect("a page");
         page.starts_with("<!doctype html>") && (page.contains("\"recording\"") || page.contains("\"packed\""))
     };
-    let output = run(&folder, &["run", "stale.toml", "--out", "out"]);
+    let output = netsplit(&folder, &["run", "stale.toml", "--out", "out"]);
     assert!(has_page("out"), "{output:?}");
     let before = files(&folder.join("out"));
     assert!(before.contains(&"reads.csv".to_string()), "{before:?}");
@@ -226,10 +208,10 @@ fn each_command_writes_a_page_and_removes_the_results_of_another_run() {
         &["replay", &saved],
         &["explore", "paxos.toml", "--max-states", "100"],
     ] {
-        let output = run(&folder, &[arguments, &["--out", arguments[0]]].concat());
+        let output = netsplit(&folder, &[arguments, &["--out", arguments[0]]].concat());
         assert!(has_page(arguments[0]), "{output:?}");
     }
-    let output = run(&folder, &["sweep", "holds.toml", "--seeds", "0..2", "--out", "out"]);
+    let output = netsplit(&folder, &["sweep", "holds.toml", "--seeds", "0..2", "--out", "out"]);
     assert!(has_page("out"), "{output:?}");
     let after = files(&folder.join("out"));
     assert!(after.contains(failure) && !after.contains(&"reads.csv".to_string()), "{after:?}");
@@ -246,10 +228,10 @@ fn no_output_replaces_an_input() {
         &["history", "h.svg", "--spec", "register", "--out", "./h.svg"][..],
         &["run", "holds.toml", "--out", "."],
         &["run", "holds.toml", "--trace", "holds.toml"],
-        &["run", "holds.toml", "--out", "../outputs-inputs"],
+        &["run", "holds.toml", "--out", "../inputs"],
     ] {
-        let output = run(&folder, arguments);
-        assert!(text(&output.stderr).contains("cannot overwrite an input"), "{arguments:?}: {output:?}");
+        let output = netsplit(&folder, arguments);
+        assert!(output.stderr.contains("cannot overwrite an input"), "{arguments:?}: {output:?}");
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
         assert_eq!(files(&folder), before);
     }
@@ -261,13 +243,13 @@ fn control_characters_of_a_scenario_do_not_reach_the_terminal() {
     let folder = folder("control");
     let scenario = "model = \"two-phase\"\nduration = \"1s\"\ndescription = \"\\u001b[2J gone\"\n";
     fs::write(folder.join("\u{1b}[31m.toml"), scenario).expect("a file");
-    let output = run(&folder, &["run", "\u{1b}[31m.toml"]);
-    assert!(text(&output.stdout).contains(r"\u001b[2J gone"), "{output:?}");
-    let listed = run(&folder, &["list", "--scenarios", "."]);
-    let failed = run(&folder, &["run", "\u{1b}[31m.toml", "--set", "seed=x"]);
-    assert_eq!(failed.status.code(), Some(2));
-    for bytes in [&output.stdout, &listed.stdout, &failed.stderr] {
-        assert!(!bytes.contains(&0x1b), "{}", text(bytes));
+    let output = netsplit(&folder, &["run", "\u{1b}[31m.toml"]);
+    assert!(output.stdout.contains(r"\u001b[2J gone"), "{output:?}");
+    let listed = netsplit(&folder, &["list", "--scenarios", "."]);
+    let failed = netsplit(&folder, &["run", "\u{1b}[31m.toml", "--set", "seed=x"]);
+    failed.assert_code(2);
+    for text in [&output.stdout, &listed.stdout, &failed.stderr] {
+        assert!(!text.contains('\u{1b}'), "{text}");
     }
 }
 
@@ -276,8 +258,8 @@ fn list_does_not_wait_for_pipes() {
     let folder = folder("list");
     let made = Command::new("mkfifo").arg(folder.join("pipe.toml")).status().expect("mkfifo");
     assert!(made.success());
-    let listed = run(&folder, &["list", "--scenarios", "."]);
-    assert!(text(&listed.stdout).contains("holds.toml") && listed.status.success(), "{listed:?}");
+    let listed = netsplit(&folder, &["list", "--scenarios", "."]);
+    assert!(listed.stdout.contains("holds.toml") && listed.status.success(), "{listed:?}");
 }
 
 #[test]
@@ -285,8 +267,8 @@ fn a_swept_value_is_no_formula_in_a_spreadsheet() {
     let folder = folder("formula");
     let vary = ["--vary", "description==1+1,-x", "--set", "plots=[\"latency-cdf\"]"];
     let output =
-        run(&folder, &[&["sweep", "holds.toml", "--seeds", "0..1", "--out", "out"], &vary[..]].concat());
-    assert!(output.status.success(), "{output:?}");
+        netsplit(&folder, &[&["sweep", "holds.toml", "--seeds", "0..1", "--out", "out"], &vary[..]].concat());
+    output.assert_code(0);
     for name in ["sweep.csv", "latency-cdf.csv"] {
         let csv = fs::read_to_string(folder.join("out").join(name)).expect("a table");
         let mut cells: Vec<&str> =

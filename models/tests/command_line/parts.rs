@@ -1,9 +1,10 @@
 //! `netsplit sweep --part`, `--resume` and `netsplit merge`: a sweep in parts ends like one in a piece.
 
+use crate::support::{Capture, Output, command, empty_directory, netsplit, shell};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 /// A store that breaks its promise under some partitions, so that there are failures to explain.
 const STALE: &str = "model = \"dynamo\"\nduration = \"1s\"\nchecks = [\"no read is stale\"]\nplots = [\"availability\"]\n\
@@ -13,22 +14,11 @@ const SWEEP: [&str; 6] = ["sweep", "../stale.toml", "--seeds", "3..8", "--vary",
 /// How `sweep` and `merge` write the results of the whole sweep.
 const RESULT: [&str; 6] = ["--shrink-runs", "10", "--search-states", "100", "--out", "out"];
 
-/// Creates an empty folder for one of the ways to sweep, beside the scenario.
+/// Creates an empty directory for one of the ways to sweep, beside the scenario.
 fn folder(test: &str, name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("parts-{test}"));
-    let _ = fs::remove_dir_all(path.join(name));
-    fs::create_dir_all(path.join(name)).expect("a folder for the test");
-    fs::write(path.join("stale.toml"), STALE).expect("a file");
-    path.join(name)
-}
-
-fn netsplit(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).output().expect("the command can be started")
-}
-
-fn errors(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stderr).into_owned()
+    let path = empty_directory(&format!("{test}/{name}"));
+    fs::write(path.with_file_name("stale.toml"), STALE).expect("a file");
+    path
 }
 
 /// Runs a part of the sweep, and returns its folder.
@@ -36,7 +26,7 @@ fn part(folder: &Path, number: u64, of: u64) -> String {
     let (out, part) = (format!("part-{number}"), format!("{number}/{of}"));
     let output = netsplit(folder, &[&SWEEP[..], &["--part", &part, "--out", &out]].concat());
     // The verdict is that of the whole sweep.
-    assert_eq!(output.status.code(), Some(0), "{}", errors(&output));
+    output.assert_code(0);
     out
 }
 
@@ -50,7 +40,7 @@ fn result(folder: &Path, output: &Output) -> (Option<i32>, String, BTreeMap<Path
     let files = fs::read_dir(folder.join("out")).expect("a folder").map(|file| file.expect("a file").path());
     let files =
         files.map(|path| (path.file_name().expect("a name").into(), fs::read(&path).expect("a file")));
-    (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned(), files.collect())
+    (output.status.code(), output.stdout.clone(), files.collect())
 }
 
 #[test]
@@ -71,7 +61,7 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
     let here = folder("named", "parts");
     let merge = |parts: &[&str]| {
         let output = netsplit(&here, &[&["merge", "--no-shrink", "--search-states", "0"], parts].concat());
-        (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned(), errors(&output))
+        (output.status.code(), output.stdout, output.stderr)
     };
     let parts = [1, 2, 4].map(|number| part(&here, number, 5));
     let [one, two, four] = parts.each_ref().map(String::as_str);
@@ -106,8 +96,7 @@ fn an_interrupted_part_resumes_and_ends_with_the_same_bytes() {
     let flags =
         |out| ["sweep", "../stale.toml", "--seeds", "0..400", "--part", "1/1", "--resume", "--out", out];
     let saved = |out: &str| fs::read_to_string(here.join(out).join("part.jsonl")).expect("a part");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let mut child = command.current_dir(&here).args(flags("twice")).spawn().expect("it starts");
+    let mut child = command(&here, &flags("twice")).spawn().expect("it starts");
     // As soon as it catches the signal, it begins.
     let (child_id, catches) = (child.id(), "grep -q '^SigCgt:.*[4-7c-f]...$'");
     let interrupt = format!(
@@ -117,8 +106,7 @@ fn an_interrupted_part_resumes_and_ends_with_the_same_bytes() {
     assert_eq!(child.wait().expect("it ends").code(), Some(130));
     assert!(!saved("twice").contains("\"finished\":400"), "it was interrupted");
     for out in ["twice", "once"] {
-        let output = netsplit(&here, &flags(out));
-        assert_eq!(output.status.code(), Some(0), "{}", errors(&output));
+        netsplit(&here, &flags(out)).assert_code(0);
     }
     assert!(saved("twice") == saved("once"));
 }
@@ -128,8 +116,7 @@ fn parts_share_a_folder_and_find_their_scenario_by_its_content() {
     let here = folder("shared", "parts");
     let sweep = |scenario: &str, part: &str| {
         let flags = ["--seeds", "3..8", "--vary", "replicas=3,5", "--out", "all", "--part", part];
-        let output = netsplit(&here, &[&["sweep", scenario], &flags[..]].concat());
-        assert_eq!(output.status.code(), Some(0), "{}", errors(&output));
+        netsplit(&here, &[&["sweep", scenario], &flags[..]].concat()).assert_code(0);
     };
     fs::create_dir_all(here.join("elsewhere")).expect("a folder");
     fs::copy(here.join("../stale.toml"), here.join("elsewhere/stale.toml")).expect("a copy");
@@ -155,7 +142,7 @@ fn saved_runs_stay_until_a_command_has_more() {
     let sweep = |flags: &[&str]| {
         let all = [&["sweep", "../stale.toml", "--out", "out", "--no-shrink", "--search-states", "0"], flags];
         let output = netsplit(&here, &all.concat());
-        (output.status.code(), errors(&output))
+        (output.status.code(), output.stderr)
     };
     let saved = || fs::read_to_string(here.join("out/part.jsonl")).unwrap_or_default();
     let has = |name: &str| here.join("out").join(name).exists();
@@ -165,10 +152,7 @@ fn saved_runs_stay_until_a_command_has_more() {
 
     // The results cannot be written, as on a full disk. `ulimit` counts blocks, and the page is larger than the saved runs.
     let limited = "trap '' XFSZ; ulimit -f 100; exec \"$0\" sweep ../stale.toml --seeds 0..6 --out out --resume --no-shrink";
-    let output =
-        Command::new("sh").args(["-c", limited, env!("CARGO_BIN_EXE_netsplit")]).current_dir(&here).output();
-    let output = output.expect("a shell");
-    let error = errors(&output);
+    let error = shell(&here, limited).capture().stderr;
     assert!(error.contains("out/index.html: cannot write the file"), "{error}");
     assert!(error.contains("out/part.jsonl: runs are saved here; the same command with --resume"), "{error}");
     assert!(saved() == before && !has("sweep.csv"));
@@ -197,7 +181,7 @@ fn a_sweep_resumes_after_a_change_that_no_run_depends_on() {
     let resume = |scenario: &str, seeds: &str| {
         fs::write(here.join("own.toml"), scenario).expect("a file");
         let sweep = ["sweep", "own.toml", "--part", "1/1", "--out", "out", "--resume", "--seeds", seeds];
-        errors(&netsplit(&here, &sweep))
+        netsplit(&here, &sweep).stderr
     };
     assert_eq!(resume(STALE, "0..4"), "");
     let saved = || fs::read_to_string(here.join("out/part.jsonl")).expect("a part");
@@ -227,17 +211,14 @@ fn parts_of_two_sweeps_do_not_replace_each_other() {
     let here = folder("foreign", "parts");
     let part = ["--part", "1/2", "--out", "out"];
     let long = [&["sweep", "../stale.toml", "--seeds", "0..1000000"], &part[..]].concat();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let first = command.current_dir(&here).args(long).stderr(std::process::Stdio::piped()).spawn();
-    let first = first.expect("it starts");
+    let first = command(&here, &long).spawn_piped();
     crate::wait_until(|| here.join("out").exists());
     // The first sweep has not saved anything when the second begins and ends.
-    let second = netsplit(&here, &[&["sweep", "../stale.toml", "--seeds", "0..4"], &part[..]].concat());
-    assert_eq!(second.status.code(), Some(0), "{}", errors(&second));
+    netsplit(&here, &[&["sweep", "../stale.toml", "--seeds", "0..4"], &part[..]].concat()).assert_code(0);
     let saved = fs::read(here.join("out/part-1-of-2.jsonl")).expect("a part");
     let interrupt = format!("kill -TERM {}", first.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
-    let first = first.wait_with_output().expect("it ends");
-    assert!(errors(&first).contains("another sweep saves its runs here"), "{}", errors(&first));
+    let first = Output::wait(first);
+    assert!(first.stderr.contains("another sweep saves its runs here"), "{}", first.stderr);
     assert!(fs::read(here.join("out/part-1-of-2.jsonl")).expect("a part") == saved);
 }

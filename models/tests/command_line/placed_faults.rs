@@ -1,6 +1,6 @@
 //! Faults at events, unreliable links and wipes in scenario files, and keys without an effect.
 
-use super::faults::{folder, netsplit_in, said};
+use crate::support::{empty_directory, netsplit_line};
 use std::fs;
 use std::path::PathBuf;
 
@@ -13,8 +13,8 @@ impl Place {
     #[track_caller]
     fn expect(&self, command: &str, scenario: &str, status: i32, parts: &[&str]) -> String {
         fs::write(self.0.join("s.toml"), scenario).unwrap();
-        let output = netsplit_in(&self.0, &Vec::from_iter(command.split(' ')));
-        let text = said(&output);
+        let output = netsplit_line(&self.0, command);
+        let text = output.text();
         assert_eq!(output.status.code(), Some(status), "{scenario}\n{text}");
         parts.iter().for_each(|part| assert!(text.contains(part), "expected {part} for\n{scenario}\n{text}"));
         text
@@ -35,7 +35,7 @@ impl Place {
 
 #[test]
 fn a_fault_at_an_event_is_saved_and_shrunk_like_one_at_a_time() {
-    let place = Place(folder("event"));
+    let place = Place(empty_directory("event"));
     let scenario = |wipe| {
         format!(
             "model = 'paxos'\nduration = '3s'\nparameters = {{ proposers = 2, stagger = '1s' }}\n\
@@ -55,7 +55,7 @@ fn a_fault_at_an_event_is_saved_and_shrunk_like_one_at_a_time() {
 
 #[test]
 fn liveness_is_judged_after_a_fault_at_an_event() {
-    let place = Place(folder("event-liveness"));
+    let place = Place(empty_directory("event-liveness"));
     let crash =
         format!("{COMMIT}[[faults]]\nwhen = 'coordinator receives Prepared #3'\ncrash = 'coordinator'\n");
     place.expect("run s.toml", &crash, 0, &["inconclusive eventually: nobody is in doubt"]);
@@ -64,7 +64,7 @@ fn liveness_is_judged_after_a_fault_at_an_event() {
 
 #[test]
 fn an_event_that_never_occurs_fails_also_beside_a_fault_of_its_kind() {
-    let place = Place(folder("event-missed"));
+    let place = Place(empty_directory("event-missed"));
     let crash = "for = '100ms'\ncrash = 'coordinator'";
     let scenario = format!(
         "{COMMIT}[[faults]]\nat = '1s'\n{crash}\n[[faults]]\nwhen = 'coordinator receives Vote'\n{crash}"
@@ -84,7 +84,7 @@ fn an_event_that_never_occurs_fails_also_beside_a_fault_of_its_kind() {
 
 #[test]
 fn links_are_unreliable_for_an_interval() {
-    let place = Place(folder("unreliable"));
+    let place = Place(empty_directory("unreliable"));
     for (keys, label) in [
         ("loss = 0.3", "loss 30%, 1s to 2s"),
         ("loss = 0", "loss 0%"),
@@ -105,7 +105,7 @@ fn links_are_unreliable_for_an_interval() {
 
 #[test]
 fn ordered_links_deliver_in_the_order_of_sending() {
-    let place = Place(folder("ordered"));
+    let place = Place(empty_directory("ordered"));
     let is_ordered = |keys: &str| {
         place.expect(
             "run s.toml --trace t.jsonl",
@@ -126,7 +126,7 @@ fn ordered_links_deliver_in_the_order_of_sending() {
 
 #[test]
 fn wrong_entries_are_explained() {
-    let place = Place(folder("event-errors"));
+    let place = Place(empty_directory("event-errors"));
     for (keys, error) in [
         ("crash = 'coordinator'", "missing key \"at\" or \"when\""),
         ("when = 'leader sends'\ndrop = true", "s.toml:4: when: no node or role is named `leader`"),
@@ -141,7 +141,7 @@ fn wrong_entries_are_explained() {
 
 #[test]
 fn keys_without_an_effect_are_reported() {
-    let place = Place(folder("unused"));
+    let place = Place(empty_directory("unused"));
     let restart = "[[faults]]\nat = '1s'\nrestart = 'coordinator'\n";
     let links = |to| format!("[[links]]\nfrom = 'participant'\nto = '{to}'\ndelay = '1ms'\n");
     let unused = format!(
@@ -195,7 +195,7 @@ fn within_needs_a_liveness_check_and_a_duration() {
 
 #[test]
 fn correct_models_are_not_accused() {
-    let place = Place(folder("alarms"));
+    let place = Place(empty_directory("alarms"));
     for scenario in [
         "model = 'queue'\nparameters = { consumers = 1, guarantee = 'at_most_once' }\nnetwork.loss_probability = 0.1",
         "model = 'queue'\nparameters = { service = '300ms', visibility_timeout = '200ms' }\n\
@@ -215,7 +215,7 @@ fn correct_models_are_not_accused() {
 
 #[test]
 fn a_node_is_down_until_its_last_crash_ends_or_an_entry_restarts_it() {
-    let place = Place(folder("nested"));
+    let place = Place(empty_directory("nested"));
     let crash = |keys| format!("[[faults]]\ncrash = 'coordinator'\n{keys}\n");
     let restart = "[[faults]]\nat = '2s'\nrestart = 'coordinator'";
     for (faults, band) in [

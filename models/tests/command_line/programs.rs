@@ -18,9 +18,10 @@ mod trust;
 mod verdicts;
 mod volumes;
 
+use crate::support::{Capture, command, empty_directory};
 use serde_json::{Value, json};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 /// A directory in which the command runs.
@@ -29,8 +30,7 @@ struct Place(PathBuf);
 impl Place {
     /// Creates an empty directory. Returns `None` if the system does not let users create namespaces, except in CI.
     fn new(name: &str) -> Option<Place> {
-        let place = Place(Path::new(env!("CARGO_TARGET_TMPDIR")).join("scenarios-of-programs").join(name));
-        let _ = fs::remove_dir_all(&place.0);
+        let place = Place(empty_directory(name));
         fs::create_dir_all(place.0.join("below")).expect("a directory for the test");
         (!crate::skip::lacks_namespaces()).then_some(place)
     }
@@ -47,12 +47,9 @@ impl Place {
 
     /// Returns the exit status, and stdout with stderr.
     fn netsplit(&self, arguments: &str) -> (i32, String) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
+        let mut command = command(&self.0, &[]);
         command.env("XDG_CACHE_HOME", self.0.join("cache")).env(trust::VARIABLE, trust::MARKER);
-        let output =
-            command.current_dir(&self.0).args(arguments.split(' ')).output().expect("the command starts");
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        (output.status.code().expect("a status"), said)
+        command.args(arguments.split(' ')).capture().code_and_text()
     }
 
     fn run(&self, scenario: &str) -> (i32, String) {

@@ -3,8 +3,9 @@
 //! Each condition is imitated in a user and a mount namespace of the test's own, or under a seccomp filter.
 
 use crate::skip;
+use crate::support::{BINARY, Capture, empty_directory};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 const RUN: &str = "run s.toml";
@@ -14,8 +15,7 @@ struct Place(PathBuf);
 
 impl Place {
     fn new(name: &str) -> Option<Place> {
-        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("refusals").join(name);
-        let _ = fs::remove_dir_all(&path);
+        let path = empty_directory(name);
         let test =
             "model = 'maelstrom'\nduration = '1s'\n[grade]\npoints = 1\n[parameters]\nworkload = 'echo'\n";
         let files = [
@@ -45,11 +45,9 @@ impl Place {
             exec $under \"$0\" {arguments}"
         );
         let mut command = Command::new("unshare");
-        command.args(["--map-root-user", "--mount", "sh", "-ec", &script, env!("CARGO_BIN_EXE_netsplit")]);
-        let output = command.current_dir(&self.0).output().expect("unshare is installed");
-        let [out, errors] =
-            [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-        (output.status.code(), out, errors)
+        command.args(["--map-root-user", "--mount", "sh", "-ec", &script, BINARY]);
+        let output = command.current_dir(&self.0).capture();
+        (output.status.code(), output.stdout, output.stderr)
     }
 
     #[track_caller]

@@ -2,23 +2,18 @@
 //! sweep and their result, a sweep that was interrupted, and a failure as it was found and after shrinking.
 //! Those of a later release are in a directory with the name of its commit.
 
+use crate::support::{empty_directory, netsplit_line};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 /// Copies the files to a folder of the test.
 fn copy(test: &str) -> PathBuf {
-    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let to = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("released-{test}"));
-    let _ = fs::remove_dir_all(&to);
+    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/.");
+    let to = empty_directory(test);
     let copied = Command::new("cp").arg("-r").args([&from, &to]).status().expect("`cp` can be started");
     assert!(copied.success(), "cannot copy the files to {}", to.display());
     to
-}
-
-fn netsplit(folder: &Path, arguments: &str) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments.split(' ')).output().expect("the command can be started")
 }
 
 /// Returns the rows of a table, each with its cells by the names of the columns.
@@ -36,8 +31,8 @@ fn parts_merge_to_the_result_of_then() {
 }
 
 fn assert_parts_merge(folder: &Path) {
-    let merged = netsplit(folder, "merge part-1 part-2 --no-shrink --search-states 0 --out merged");
-    assert_eq!(merged.status.code(), Some(1), "{merged:?}");
+    let merged = netsplit_line(folder, "merge part-1 part-2 --no-shrink --search-states 0 --out merged");
+    merged.assert_code(1);
     let [then, now] = ["sweep.csv", "merged/sweep.csv"]
         .map(|file| fs::read_to_string(folder.join(file)).expect("the result of a sweep"));
     let (then, now) = (rows(&then), rows(&now));
@@ -51,13 +46,13 @@ fn assert_parts_merge(folder: &Path) {
 #[test]
 fn the_figures_of_a_finished_sweep_are_redrawn() {
     let folder = copy("finished").join("62bd7ea");
-    let merged = netsplit(&folder, "merge finished --no-shrink --search-states 0 --out redrawn");
+    let merged = netsplit_line(&folder, "merge finished --no-shrink --search-states 0 --out redrawn");
     for figure in ["availability", "latency-over-time", "latency-cdf", "throughput"] {
         assert!(folder.join(format!("redrawn/{figure}.svg")).exists(), "no {figure}: {merged:?}");
     }
     let missing =
         "availability-against-staleness is not written: missing from runs that an earlier version saved";
-    assert!(String::from_utf8_lossy(&merged.stderr).contains(missing), "{merged:?}");
+    assert!(merged.stderr.contains(missing), "{merged:?}");
 }
 
 /// The digest depends on the machine's `/bin/sh`, so it is not compared.
@@ -75,10 +70,11 @@ fn the_failure_of_a_program_opens() {
 fn an_interrupted_sweep_goes_on() {
     let folder = copy("interrupted");
     let rest = "sweep worker_pauses.toml --seeds 0..400 --resume --no-shrink --search-states 0 --json --out interrupted";
-    let resumed = netsplit(&folder, rest);
-    let whole = netsplit(&folder, &rest.replace(" --resume", "").replace("--out interrupted", "--out whole"));
+    let resumed = netsplit_line(&folder, rest);
+    let whole =
+        netsplit_line(&folder, &rest.replace(" --resume", "").replace("--out interrupted", "--out whole"));
     let [resumed, whole] = [resumed, whole].map(|output| {
-        let text = String::from_utf8_lossy(&output.stdout).replace("interrupted/", "whole/");
+        let text = output.stdout.replace("interrupted/", "whole/");
         serde_json::from_str::<serde_json::Value>(&text).expect("a summary as JSON")["rows"][0].take()
     });
     assert_eq!(resumed["seeds"], 400);
@@ -100,9 +96,8 @@ fn failures_are_reproduced_to_the_digest() {
     for file in
         ["whole-run.json", "shrunk.json", "62bd7ea/whole-run.json", "62bd7ea/shrunk.json", overlapping]
     {
-        let replayed = netsplit(&folder, &format!("replay {file}"));
-        let text = String::from_utf8_lossy(&replayed.stdout);
-        assert_eq!(replayed.status.code(), Some(0), "{replayed:?}");
+        let replayed = netsplit_line(&folder, &format!("replay {file}"));
+        let text = &replayed.assert_code(0).stdout;
         assert!(text.contains("  same     digest ") && text.ends_with("\nreproduced\n"), "{text}");
     }
 }
@@ -128,12 +123,14 @@ fn a_renamed_key_can_be_set_by_either_name() {
 #[test]
 fn a_violation_that_only_an_earlier_engine_has_is_no_nondeterminism() {
     let folder = copy("other-engine");
-    netsplit(
+    netsplit_line(
         &folder,
         "sweep zoo/bully_skips_halt --seeds 0..8 --search-states 0 --no-shrink --part 1/1 --out new",
     );
     let passes = |seed: &u64| {
-        netsplit(&folder, &format!("run zoo/bully_skips_halt --seed {seed} --no-shrink")).status.success()
+        netsplit_line(&folder, &format!("run zoo/bully_skips_halt --seed {seed} --no-shrink"))
+            .status
+            .success()
     };
     let seed = (0..8).find(passes).expect("a seed that passes");
 
@@ -148,9 +145,8 @@ fn a_violation_that_only_an_earlier_engine_has_is_no_nondeterminism() {
     )
     .unwrap();
 
-    let merged = netsplit(&folder, "merge new --search-states 0");
-    let text = String::from_utf8_lossy(&merged.stdout);
-    assert_eq!(merged.status.code(), Some(1), "{merged:?}");
+    let merged = netsplit_line(&folder, "merge new --search-states 0");
+    let text = &merged.assert_code(1).stdout;
     assert!(
         text.contains("beside that part") && !text.contains("determinis") && !text.contains("--seed"),
         "{text}"

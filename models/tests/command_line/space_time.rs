@@ -1,6 +1,6 @@
 //! Space-time diagrams: the shapes in the SVG, held against the events in the lines of JSON.
 
-use super::shipped::{empty_folder, netsplit};
+use crate::support::{empty_directory, netsplit_line};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
@@ -133,7 +133,7 @@ fn assert_draws(svg: &str, mut messages: Vec<Message>, (from, to): (f64, f64)) {
 
 /// Runs a command with `--trace`, and returns the file.
 fn trace(directory: &Path, command: &str, name: &str) -> Vec<u8> {
-    let (_, printed) = netsplit(directory, &format!("{command} --trace {name}"));
+    let printed = netsplit_line(directory, &format!("{command} --trace {name}")).text();
     let file = fs::read(directory.join(name)).unwrap_or_else(|_| panic!("{command}: {printed}"));
     fs::remove_file(directory.join(name)).expect("a file");
     file
@@ -153,7 +153,7 @@ fn checked(directory: &Path, command: &str, interval: &str) -> String {
 
 #[test]
 fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
-    let directory = empty_folder("space-time");
+    let directory = empty_directory("space-time");
     for (run, interval, shown, absent) in [
         ("paxos_ballot", "0s..50ms", "promised", "earlier"),
         ("paxos_ballot", "20ms..20ms", "in flight", "Prepare"),
@@ -172,9 +172,8 @@ fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
 
 #[test]
 fn a_long_run_is_drawn_in_part_with_a_warning() {
-    let (directory, run) = (empty_folder("space-time-long"), "run queue --set duration=5s");
-    let (status, printed) = netsplit(&directory, &format!("{run} --trace part.svg"));
-    assert_eq!(status, Some(0), "{printed}");
+    let (directory, run) = (empty_directory("space-time-long"), "run queue --set duration=5s");
+    let printed = netsplit_line(&directory, &format!("{run} --trace part.svg")).assert_code(0).text();
 
     let (_, rest) = printed.split_once("shows only --between ").expect("a warning");
     let expected = checked(&directory, run, rest.split_whitespace().next().expect("an interval"));
@@ -183,14 +182,15 @@ fn a_long_run_is_drawn_in_part_with_a_warning() {
 
 #[test]
 fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
-    let directory = empty_folder("space-time-refused");
+    let directory = empty_directory("space-time-refused");
     fs::write(directory.join("old.svg"), "old").expect("a file");
     for (run, flags, problem) in [
         ("run raft --set duration=3s", "--between 1s..", "the interval has too many events"),
         ("run paxos_ballot", "--between 1h..", "nothing happens in the interval"),
     ] {
-        let (status, printed) = netsplit(&directory, &format!("{run} {flags} --trace old.svg"));
-        assert!(status == Some(2) && printed.contains(problem), "{status:?} {printed}");
+        let (status, printed) =
+            netsplit_line(&directory, &format!("{run} {flags} --trace old.svg")).code_and_text();
+        assert!(status == 2 && printed.contains(problem), "{status:?} {printed}");
         assert_eq!(fs::read(directory.join("old.svg")).expect("a file"), b"old");
         checked(&directory, run, printed.split_whitespace().last().expect("an interval"));
     }
@@ -202,15 +202,16 @@ fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
         ("--between 2s..1s --trace t.svg", "ends before it begins"),
         ("--between 1s --trace t.svg", "expected FROM..TO"),
     ] {
-        let (status, printed) = netsplit(&directory, &format!("run paxos_ballot {flags}"));
-        assert!(status == Some(2) && printed.contains(problem), "{flags}: {printed}");
+        let (status, printed) =
+            netsplit_line(&directory, &format!("run paxos_ballot {flags}")).code_and_text();
+        assert!(status == 2 && printed.contains(problem), "{flags}: {printed}");
     }
 }
 
 #[test]
 fn a_shrunk_failure_ends_with_its_violation() {
-    let directory = empty_folder("space-time-shrunk");
-    let (_, printed) = netsplit(&directory, "sweep zoo/paxos_small_quorum");
+    let directory = empty_directory("space-time-shrunk");
+    let printed = netsplit_line(&directory, "sweep zoo/paxos_small_quorum").text();
     let file = printed.split_whitespace().find(|word| word.starts_with("netsplit-failures/"));
     let svg = checked(&directory, &format!("replay {}", file.expect("a failure")), "0s..1h");
     assert!(svg.contains("violated: "));
@@ -218,7 +219,7 @@ fn a_shrunk_failure_ends_with_its_violation() {
 
 #[test]
 fn each_format_has_the_same_bytes_every_time() {
-    let directory = empty_folder("space-time-formats");
+    let directory = empty_directory("space-time-formats");
     for (name, magic) in [("t.svg", &b"<svg"[..]), ("t.PDF", b"%PDF"), ("t.png", b"\x89PNG")] {
         let [first, second] =
             ["run", "replay"].map(|it| trace(&directory, &format!("{it} store_write"), name));

@@ -1,28 +1,14 @@
 //! `netsplit sweep` and `netsplit replay`: output, files, and errors on bad input.
 
+use crate::support::{Capture, Output, command, empty_directory, netsplit};
 use serde_json::Value as Json;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-
-fn netsplit_in(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(folder).args(arguments).output().expect("the command can be started")
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
-}
-
-fn said(output: &Output) -> String {
-    text(&output.stdout) + &text(&output.stderr)
-}
+use std::process::Command;
 
 /// Creates a folder for a test, with the scenarios of these tests.
 fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("sweep-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
+    let path = empty_directory(name);
     fs::write(path.join("commit.toml"), COMMIT).expect("a file");
     fs::write(path.join("duel.toml"), DUEL).expect("a file");
     fs::write(path.join("sites.csv"), "region,Home,East,West\nHome,1,80,80\nEast,80,1,80\nWest,80,80,1\n")
@@ -85,11 +71,11 @@ fn a_sweep_prints_and_writes_the_same_bytes_for_any_number_of_jobs() {
     let folder = folder("jobs");
     let sweep = |scenario: &str, jobs: &str| {
         let flags = ["--seeds", "3..12", "--jobs", jobs, "--vary", "clients=1,2", "--out", "out"];
-        let output = netsplit_in(&folder, &[&["sweep", scenario], &flags[..]].concat());
+        let output = netsplit(&folder, &[&["sweep", scenario], &flags[..]].concat());
         let out = folder.join("out");
         let written: Vec<_> = files(&out).iter().map(|name| fs::read(out.join(name)).ok()).collect();
         fs::remove_dir_all(&out).expect("the folder");
-        (output.status.code(), said(&output), written)
+        (output.status.code(), output.text(), written)
     };
     let one = sweep("commit.toml", "1");
     assert_eq!(one.0, Some(0), "{}", one.1);
@@ -103,12 +89,11 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
     let folder = folder("duel");
     let checks =
         "checks=['at most one value is chosen', 'a value is chosen, and every proposer that is up knows it']";
-    let output = netsplit_in(
+    let output = netsplit(
         &folder,
         &["sweep", "duel.toml", "--seeds", "4..8", "--set", "stagger=9ms", "--set", checks],
     );
-    let all = said(&output);
-    assert_eq!(output.status.code(), Some(1), "{all}");
+    let all = output.assert_code(1).text();
     assert!(all.contains("violated  eventually: a value is chosen"), "{all}");
     assert!(
         all.contains("in 4 of 4 seeds; the lowest is 4") && all.contains("does not become true"),
@@ -123,9 +108,7 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
     fs::rename(folder.join("netsplit-failures").join(name), folder.join("kept.json")).expect("the file");
     fs::remove_file(folder.join("duel.toml")).expect("the scenario");
     fs::remove_file(folder.join("sites.csv")).expect("the matrix");
-    let replayed = netsplit_in(&folder, &["replay", "kept.json"]);
-    let all = said(&replayed);
-    assert_eq!(replayed.status.code(), Some(0), "{all}");
+    let all = netsplit(&folder, &["replay", "kept.json"]).assert_code(0).text();
     assert!(all.contains("same     digest ") && all.contains("same     violated  eventually: "), "{all}");
     assert!(all.trim_end().ends_with("reproduced"), "{all}");
 }
@@ -133,8 +116,7 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
 #[test]
 fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     let folder = folder("tampered");
-    let failed = netsplit_in(&folder, &["run", "duel.toml", "--seed", "7", "--out", "out", "--no-shrink"]);
-    assert_eq!(failed.status.code(), Some(1), "{}", said(&failed));
+    netsplit(&folder, &["run", "duel.toml", "--seed", "7", "--out", "out", "--no-shrink"]).assert_code(1);
     let name =
         files(&folder.join("out")).into_iter().find(|name| name.contains("seed-7")).expect("a failure");
     let saved = fs::read_to_string(folder.join("out").join(name)).expect("a failure");
@@ -142,19 +124,17 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
         let mut json: Json = serde_json::from_str(&saved).expect("JSON");
         change(&mut json);
         fs::write(folder.join("changed.json"), json.to_string()).expect("a file");
-        netsplit_in(&folder, &["replay", "changed.json"])
+        netsplit(&folder, &["replay", "changed.json"])
     };
 
     assert_eq!(changed(&|_| {}).status.code(), Some(0));
     let output = changed(&|json| json["digest"] = "00".repeat(16).into());
-    assert_eq!(output.status.code(), Some(1));
-    assert!(said(&output).contains("differs  digest "), "{}", said(&output));
+    output.assert_code(1).assert_contains("differs  digest ");
     let output = changed(&|json| json["violations"][0]["at"] = "1s".into());
-    assert_eq!(output.status.code(), Some(1));
-    assert!(said(&output).contains("differs  eventually: "), "{}", said(&output));
+    output.assert_code(1).assert_contains("differs  eventually: ");
     let output = changed(&|json| json["engine"] = 0.into());
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
-    assert!(text(&output.stderr).contains("saved by engine 0"), "{}", said(&output));
+    output.assert_code(0);
+    assert!(output.stderr.contains("saved by engine 0"), "{}", output.text());
 
     let bad: [(Change<'_>, &str); 5] = [
         (&|json| json["version"] = 1.into(), "unsupported version 1; expected version 2"),
@@ -168,25 +148,24 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     ];
     for (change, expected) in bad {
         let output = changed(change);
-        assert_eq!(output.status.code(), Some(2), "{}", said(&output));
+        output.assert_code(2);
         assert!(output.stdout.is_empty());
-        let error = text(&output.stderr);
+        let error = output.stderr;
         assert!(error.contains(expected) && error.matches("error:").count() == 1, "{expected}: {error}");
     }
     fs::write(folder.join("short.json"), &saved[..saved.len() / 2]).expect("a file");
-    let output = netsplit_in(&folder, &["replay", "short.json"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output.stderr).contains("the file is truncated; expected a failure file"));
-    assert_eq!(netsplit_in(&folder, &["replay", "missing.json"]).status.code(), Some(2));
+    let output = netsplit(&folder, &["replay", "short.json"]);
+    output.assert_code(2);
+    assert!(output.stderr.contains("the file is truncated; expected a failure file"));
+    assert_eq!(netsplit(&folder, &["replay", "missing.json"]).status.code(), Some(2));
 }
 
 #[test]
 fn a_varied_parameter_has_a_row_for_each_value() {
     let folder = folder("vary");
     let flags = ["--vary", "backoff_high=5ms,80ms", "--vary", "acceptors=3,5", "--out", "out"];
-    let output = netsplit_in(&folder, &[&["sweep", "duel.toml", "--seeds", "0..6"], &flags[..]].concat());
-    let all = said(&output);
-    assert_eq!(output.status.code(), Some(1), "{all}");
+    let output = netsplit(&folder, &[&["sweep", "duel.toml", "--seeds", "0..6"], &flags[..]].concat());
+    let all = output.assert_code(1).text();
     let csv = fs::read_to_string(folder.join("out/sweep.csv")).expect("the table");
     let rows: Vec<Vec<&str>> = csv.lines().map(|line| line.split(',').collect()).collect();
     assert_eq!(rows[0][..4], ["backoff_high", "acceptors", "seeds", "failing_seeds"]);
@@ -230,16 +209,16 @@ fn a_sweep_draws_what_the_scenario_asks_for_and_else_what_suits_it() {
     let named = format!("plots = [\"latency-cdf\"]\n{COMMIT}");
     fs::write(folder.join("named.toml"), named).expect("a file");
     let arguments = ["sweep", "named.toml", "--seeds", "0..2", "--vary", "clients=1,2", "--out", "named"];
-    let output = said(&netsplit_in(&folder, &arguments));
+    let output = netsplit(&folder, &arguments).text();
     let others = "--plot NAME draws more figures: latency-over-time, availability, \
                   throughput, gauges-over-time, latency-against-load, throughput-against-load";
     assert!(output.contains(others), "{output}");
     for (flags, figures) in all {
         let arguments = [&["sweep", "commit.toml", "--seeds", "0..2", "--out", "out"], flags].concat();
-        let output = netsplit_in(&folder, &arguments);
-        assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+        let output = netsplit(&folder, &arguments);
+        output.assert_code(0);
         assert_eq!(files(&folder.join("out")), of_figures(figures), "{flags:?}");
-        assert!(!said(&output).contains("more figures"), "{flags:?}");
+        assert!(!output.text().contains("more figures"), "{flags:?}");
         fs::remove_dir_all(folder.join("out")).expect("the folder");
     }
 }
@@ -251,10 +230,10 @@ fn a_plot_that_there_is_not_or_that_this_sweep_has_not_is_an_error_before_anythi
     file(r#"["availability", "heat-map-latency"]"#).expect("a file");
     let sweep = |flags: &[&str]| {
         let arguments = [&["sweep", "plots.toml", "--seeds", "0..1000000", "--out", "out"], flags].concat();
-        let output = netsplit_in(&folder, &arguments);
-        assert_eq!(output.status.code(), Some(2), "{}", said(&output));
+        let output = netsplit(&folder, &arguments);
+        output.assert_code(2);
         assert!(!folder.join("out").exists());
-        text(&output.stderr)
+        output.stderr
     };
     let error = sweep(&["--vary", "clients=1,2"]);
     let expected = "plots.toml:1: the plot \"heat-map-latency\" needs two varied keys; add --vary KEY=A,B,C";
@@ -269,9 +248,8 @@ fn a_plot_that_there_is_not_or_that_this_sweep_has_not_is_an_error_before_anythi
 
     // A single run skips heat maps, and draws the other figures.
     file(r#"["availability", "heat-map-latency"]"#).expect("a file");
-    let output = netsplit_in(&folder, &["run", "plots.toml", "--out", "out"]);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
-    assert!(said(&output).contains("skipped heat-map-latency: only `netsplit sweep` draws it"));
+    let output = netsplit(&folder, &["run", "plots.toml", "--out", "out"]);
+    output.assert_code(0).assert_contains("skipped heat-map-latency: only `netsplit sweep` draws it");
     assert!(!files(&folder.join("out")).iter().any(|name| name.starts_with("heat")));
 }
 
@@ -298,8 +276,8 @@ fn a_bad_range_flag_or_key_gets_one_error_and_no_output() {
         (&["--seeds", "0..2", "--set", "nemesis.kinds=[\"pauses\",\"pauses\"]"], "this kind is listed twice"),
     ] {
         let arguments = [&["sweep", "commit.toml", "--out", "out"], flags].concat();
-        let output = netsplit_in(&folder, &arguments);
-        let error = text(&output.stderr);
+        let output = netsplit(&folder, &arguments);
+        let error = output.stderr;
         assert_eq!(output.status.code(), Some(2), "{flags:?}\n{error}");
         assert!(error.contains(expected), "expected {expected} in\n{error}");
         assert_eq!(error.matches("error:").count(), 1, "{error}");
@@ -314,22 +292,18 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
     let late = "model = \"paxos\"\nduration = \"10s\"\nchecks = [\"at most one value is chosen\"]\n\
                 [[faults]]\nat = \"9s\"\nfor = \"500ms\"\nisolate = \"acceptor-0\"\n";
     fs::write(folder.join("late.toml"), late).expect("a file");
-    let output = netsplit_in(&folder, &["run", "late.toml", "--out", "out"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("partition acceptor-0 at 9s had no effect"), "{}", said(&output));
+    let output = netsplit(&folder, &["run", "late.toml", "--out", "out"]);
+    output.assert_code(1).assert_contains("partition acceptor-0 at 9s had no effect");
     let file =
         files(&folder.join("out")).into_iter().find(|name| name.contains("seed-1-")).expect("a failure");
-    let replayed = netsplit_in(&folder, &["replay", &format!("out/{file}")]);
-    assert_eq!(replayed.status.code(), Some(0), "{}", said(&replayed));
+    netsplit(&folder, &["replay", &format!("out/{file}")]).assert_code(0);
 
-    let output = netsplit_in(&folder, &["sweep", "late.toml", "--seeds", "0..4"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("partition had no effect under any seed"), "{}", said(&output));
+    let output = netsplit(&folder, &["sweep", "late.toml", "--seeds", "0..4"]);
+    output.assert_code(1).assert_contains("partition had no effect under any seed");
 
     fs::write(folder.join("late.toml"), format!("{late}inert = \"allowed\"\n")).expect("a file");
     for arguments in [&["run", "late.toml"][..], &["sweep", "late.toml", "--seeds", "0..4"]] {
-        let output = netsplit_in(&folder, arguments);
-        assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+        netsplit(&folder, arguments).assert_code(0);
     }
 }
 
@@ -337,17 +311,13 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
 #[test]
 fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
     let folder = folder("interrupt");
-    let child = Command::new(env!("CARGO_BIN_EXE_netsplit"))
-        .current_dir(&folder)
-        .args(["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out", "--json"])
-        .stdout(std::process::Stdio::piped())
-        .spawn()
-        .expect("the command can be started");
+    let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];
+    let child = command(&folder, &sweep).arg("--json").spawn_piped();
     let interrupt = format!("sleep 2; kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
-    let output = child.wait_with_output().expect("it ends");
-    assert_eq!(output.status.code(), Some(130));
-    let json: Json = serde_json::from_slice(&output.stdout).expect("one JSON object");
+    let output = Output::wait(child);
+    output.assert_code(130);
+    let json = output.json();
     assert_eq!(json["interrupted"], true);
     let seeds = json["rows"][0]["seeds"].as_u64().expect("a number");
     assert!((1..1_000_000).contains(&seeds), "{seeds}");
@@ -356,8 +326,7 @@ fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
 
     // A sweep over only these seeds gives the same result.
     let range = format!("0..{seeds}");
-    let whole = netsplit_in(&folder, &["sweep", "commit.toml", "--seeds", &range, "--json"]);
-    let whole: Json = serde_json::from_slice(&whole.stdout).expect("one JSON object");
+    let whole = netsplit(&folder, &["sweep", "commit.toml", "--seeds", &range, "--json"]).json();
     assert_eq!(whole["rows"], json["rows"]);
 }
 
@@ -365,18 +334,13 @@ fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
 #[test]
 fn rows_take_turns_so_that_an_interrupt_leaves_each_with_as_many_seeds() {
     let folder = folder("turns");
-    let child = Command::new(env!("CARGO_BIN_EXE_netsplit"))
-        .current_dir(&folder)
-        .args(["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"])
-        .args(["--vary", "clients=1,2,3", "--search-states", "0"])
-        .stdout(std::process::Stdio::piped())
-        .spawn()
-        .expect("the command can be started");
+    let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];
+    let child =
+        command(&folder, &sweep).args(["--vary", "clients=1,2,3", "--search-states", "0"]).spawn_piped();
     let interrupt = format!("sleep 2; kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
-    let output = child.wait_with_output().expect("it ends");
-    assert_eq!(output.status.code(), Some(130));
-    assert!(said(&output).contains("no check is violated in any row so far"), "{}", said(&output));
+    let output = Output::wait(child);
+    output.assert_code(130).assert_contains("no check is violated in any row so far");
     let summary = fs::read_to_string(folder.join("out/summary.json")).expect("the summary");
     let json: Json = serde_json::from_str(&summary).expect("JSON");
     let seeds = |row: usize| json["rows"][row]["seeds"].as_u64().expect("a number");
@@ -387,18 +351,17 @@ fn rows_take_turns_so_that_an_interrupt_leaves_each_with_as_many_seeds() {
 fn a_sweep_stops_at_its_time_or_after_its_first_failure() {
     let folder = folder("stops");
     let timed =
-        netsplit_in(&folder, &["sweep", "commit.toml", "--time", "1ms", "--vary", "clients=1,2", "--json"]);
-    let json: Json = serde_json::from_slice(&timed.stdout).expect("one JSON object");
+        netsplit(&folder, &["sweep", "commit.toml", "--time", "1ms", "--vary", "clients=1,2", "--json"]);
+    let json = timed.json();
     assert_eq!(json["interrupted"], false);
     assert!(
         json["rows"][0]["seeds"] == json["seeds"]["to"] && json["rows"][1]["seeds"] == json["seeds"]["to"]
     );
 
     let sweep = ["sweep", "zoo/lock_no_fencing", "--seeds", "0..1000000", "--fail-fast", "--no-shrink"];
-    let [one, three] = ["1", "3"].map(|jobs| netsplit_in(&folder, &[&sweep[..], &["--jobs", jobs]].concat()));
-    assert_eq!(one.status.code(), Some(1));
-    assert!(said(&one).contains("stopped after the first failure: finished "), "{}", said(&one));
-    assert_eq!(text(&one.stdout), text(&three.stdout));
+    let [one, three] = ["1", "3"].map(|jobs| netsplit(&folder, &[&sweep[..], &["--jobs", jobs]].concat()));
+    one.assert_code(1).assert_contains("stopped after the first failure: finished ");
+    assert_eq!(one.stdout, three.stdout);
 }
 
 /// A few seeds each. The README has the command for a thousand.
@@ -409,28 +372,26 @@ fn every_scenario_with_drawn_faults_holds_and_each_kind_touches_something() {
     assert!(drawn.len() > 25, "{drawn:?}");
     for path in drawn {
         let path = path.to_string_lossy().into_owned();
-        let output = netsplit_in(&folder("nemesis"), &["sweep", &path, "--seeds", "0..10"]);
-        assert!(output.status.success(), "{}", said(&output));
+        netsplit(&folder("nemesis"), &["sweep", &path, "--seeds", "0..10"]).assert_code(0);
     }
 }
 
 #[test]
 fn a_sweep_says_over_seeds_what_nodes_counted() {
     let folder = folder("gauges");
-    let output = netsplit_in(&folder, &["sweep", "commit.toml", "--seeds", "0..7", "--json"]);
-    let json: Json = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
+    let json = netsplit(&folder, &["sweep", "commit.toml", "--seeds", "0..7", "--json"]).json();
     let in_doubt = &json["rows"][0]["metrics"]["gauges_per_seed"]["in doubt"];
     let median = |what: &str| in_doubt[what]["median"].as_f64().expect("a number");
     let band = in_doubt["mean"]["band_95"].as_array().expect("seven seeds have a band");
     assert!(band[0].as_f64() <= Some(median("mean")) && Some(median("mean")) <= band[1].as_f64());
     assert!(median("mean") > 0.0 && median("above_zero_ms") <= 12_000.0, "{in_doubt}");
-    let output = netsplit_in(&folder, &["sweep", "commit.toml", "--seeds", "0..7", "--out", "out"]);
+    let output = netsplit(&folder, &["sweep", "commit.toml", "--seeds", "0..7", "--out", "out"]);
     let csv = fs::read_to_string(folder.join("out/sweep.csv")).expect("the table");
     let rows: Vec<Vec<&str>> = csv.lines().map(|line| line.split(',').collect()).collect();
     let column = rows[0].iter().position(|name| *name == "seed_in_doubt_mean_median").expect("a column");
     assert_eq!(rows[1][column].parse::<f64>().ok(), Some(median("mean")));
     assert_eq!(rows[0].len(), rows[1].len());
-    assert!(said(&output).contains("in doubt (mean) 1.45 ["), "{}", said(&output));
+    output.assert_contains("in doubt (mean) 1.45 [");
 }
 
 #[test]
@@ -440,22 +401,22 @@ fn all_faults_can_do_without_some_and_need_not_all_have_an_effect() {
         let nemesis = format!(r#"nemesis={{ kinds = ["all"], without = [{without}], until = "8s" }}"#);
         let arguments =
             ["sweep", "zoo/ring_passes_all", "--seeds", "0..10", "--search-states", "0", "--no-shrink"];
-        netsplit_in(&directory, &[&arguments[..], &["--set", "mistake=none", "--set", &nemesis]].concat())
+        netsplit(&directory, &[&arguments[..], &["--set", "mistake=none", "--set", &nemesis]].concat())
     };
     assert_eq!(sweep("").status.code(), Some(1), "the ring does not tolerate partitions");
     let output = sweep(r#""partitions", "pauses", "slow_links""#);
-    let lines = said(&output);
+    let lines = output.text();
     let has_inert_kind =
         lines.lines().any(|line| line.contains("clock_jumps") && line.ends_with("an effect in 0"));
     assert!(output.status.success() && has_inert_kind && !lines.contains("bridges"), "{lines}");
-    assert!(said(&sweep(r#""full_disks""#)).contains("without: the nemesis has no full_disks"));
+    assert!(sweep(r#""full_disks""#).text().contains("without: the nemesis has no full_disks"));
 }
 
 #[test]
 fn a_check_with_nothing_to_check_is_inconclusive() {
     let arguments =
         ["sweep", "election_split_votes", "--seeds", "0..3", "--set", "election_timeout_range=0ms"];
-    let lines = said(&netsplit_in(&folder("vacuous"), &arguments));
+    let lines = netsplit(&folder("vacuous"), &arguments).text();
     assert!(
         lines
             .contains("inconclusive history: the history is linearizable (in every seed: the history has no"),
@@ -476,7 +437,7 @@ fn the_table_accounts_for_operations_that_are_not_served() {
         ("network.delay=1ms,20s", "late or unanswered"),
     ] {
         let arguments = ["sweep", "queue.toml", "--seeds", "1", "--search-states", "0", "--vary", vary];
-        let printed = said(&netsplit_in(&directory, &arguments));
+        let printed = netsplit(&directory, &arguments).text();
         let words = Vec::from_iter(printed.split_whitespace()).join(" ");
         assert!(expected.split(" .. ").all(|part| words.contains(part)), "{expected}: {printed}");
     }

@@ -1,5 +1,6 @@
 //! Every way to sweep counts the same: Rust, the command, a resumed sweep, and merged parts.
 
+use crate::support::{empty_directory, netsplit_line};
 use netsplit::check::tally::Tally;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
@@ -12,8 +13,7 @@ use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 use std::fs;
 use std::ops::Range;
-use std::path::PathBuf;
-use std::process::Command;
+use std::path::Path;
 
 type Kind = (&'static str, fn() -> Nemesis);
 
@@ -35,22 +35,17 @@ fn properties() -> Vec<Property<'static>> {
     Paxos.properties().into_iter().filter(|property| property.when != When::EventuallyAfterHeal).collect()
 }
 
-fn directory() -> PathBuf {
-    PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("tallies")
-}
-
-fn netsplit(arguments: &str) -> i32 {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(directory()).args(arguments.split(' ')).args(["--no-shrink", "--search-states", "0"]);
-    let output = command.output().unwrap();
-    assert_ne!(output.status.code(), Some(2), "{output:?}");
-    output.status.code().unwrap()
+/// Runs a command without its searches, and returns the exit status.
+fn run(directory: &Path, arguments: &str) -> i32 {
+    let output = netsplit_line(directory, &format!("{arguments} --no-shrink --search-states 0"));
+    assert_ne!(output.code(), 2, "{output:?}");
+    output.code()
 }
 
 /// Returns the exit status of a command, and the tally that it leaves in the directory `out`.
-fn result(arguments: &str, out: &str) -> (i32, Tally) {
-    let status = netsplit(&format!("{arguments} --out {out}"));
-    let saved = fs::read_to_string(directory().join(out).join("sweep.jsonl")).unwrap();
+fn result(directory: &Path, arguments: &str, out: &str) -> (i32, Tally) {
+    let status = run(directory, &format!("{arguments} --out {out}"));
+    let saved = fs::read_to_string(directory.join(out).join("sweep.jsonl")).unwrap();
     (status, serde_json::from_str(saved.lines().nth(1).unwrap()).unwrap())
 }
 
@@ -73,7 +68,7 @@ impl Sweep {
     }
 
     /// Writes the scenario, and returns the arguments that sweep it.
-    fn prepare(&self) -> String {
+    fn prepare(&self, directory: &Path) -> String {
         let promises = Paxos.promises().into_iter().map(|promise| promise.name().to_string());
         let checks =
             json!(Vec::from_iter(properties().into_iter().map(|property| property.name).chain(promises)));
@@ -86,20 +81,19 @@ impl Sweep {
              parameters.mistake = '{mistake}'\nnetwork.loss_probability = {:?}\nnemesis.kinds = {kinds}\n",
             self.loss
         );
-        let _ = fs::remove_dir_all(directory());
-        fs::create_dir_all(directory().join("resumed")).unwrap();
-        fs::write(directory().join("s.toml"), scenario).unwrap();
+        fs::create_dir_all(directory.join("resumed")).unwrap();
+        fs::write(directory.join("s.toml"), scenario).unwrap();
         format!("sweep s.toml --seeds {:?}", self.seeds)
     }
 
     /// Turns the first of some parts into the file of a sweep that was killed after its runs.
-    fn kill_after_first_of(&self, parts: u64) {
-        let part = fs::read_to_string(directory().join(format!("parts/part-1-of-{parts}.jsonl"))).unwrap();
+    fn kill_after_first_of(&self, directory: &Path, parts: u64) {
+        let part = fs::read_to_string(directory.join(format!("parts/part-1-of-{parts}.jsonl"))).unwrap();
         let (head, rows) = part.split_once('\n').unwrap();
         let mut head: Value = serde_json::from_str(head).unwrap();
         head["sweep"]["parts"] = json!(1);
         head["runs"]["end"] = json!(self.seeds.end - self.seeds.start);
-        fs::write(directory().join("resumed/part.jsonl"), format!("{head}\n{rows}")).unwrap();
+        fs::write(directory.join("resumed/part.jsonl"), format!("{head}\n{rows}")).unwrap();
     }
 }
 
@@ -118,15 +112,18 @@ proptest! {
         threads in 1..4_usize,
     ) {
         let sweep = Sweep { has_bug, loss, kinds, seeds: first..first + count };
-        let arguments = sweep.prepare();
-        let whole = result(&format!("{arguments} --jobs {threads}"), "whole");
+        let directory = &empty_directory("sweep");
+        let arguments = sweep.prepare(directory);
+        let whole = result(directory, &format!("{arguments} --jobs {threads}"), "whole");
         prop_assert_eq!(whole.1.seeds, count);
         prop_assert_eq!(&sweep.in_rust(threads), &whole.1);
 
-        (1..=parts).for_each(|part| _ = netsplit(&format!("{arguments} --part {part}/{parts} --out parts")));
-        prop_assert_eq!(&result("merge parts", "merged"), &whole);
+        for part in 1..=parts {
+            run(directory, &format!("{arguments} --part {part}/{parts} --out parts"));
+        }
+        prop_assert_eq!(&result(directory, "merge parts", "merged"), &whole);
 
-        sweep.kill_after_first_of(parts);
-        prop_assert_eq!(&result(&format!("{arguments} --resume"), "resumed"), &whole);
+        sweep.kill_after_first_of(directory, parts);
+        prop_assert_eq!(&result(directory, &format!("{arguments} --resume"), "resumed"), &whole);
     }
 }

@@ -1,27 +1,16 @@
 //! Verdicts that a run cannot give, and pages that do not show all of it.
 
-use serde_json::Value as Json;
+use crate::support::{empty_directory, netsplit};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
 /// Creates a folder with a scenario in which one of three servers crashes at `moment`.
 fn folder(name: &str, crash: &str, moment: &str, lasting: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("verdicts-{name}"));
-    let _ = fs::remove_dir_all(&path);
-    fs::create_dir_all(&path).expect("a folder for the test");
+    let path = empty_directory(name);
     let fault = format!("[[faults]]\nat = \"{moment}\"\n{lasting}\ncrash = \"{crash}\"\n");
     let scenario = format!("model = \"raft\"\nduration = \"2s\"\n{fault}");
     fs::write(path.join("s.toml"), scenario).expect("a file");
     path
-}
-
-fn netsplit(folder: &Path, arguments: &[&str]) -> (Output, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    let output = command.current_dir(folder).args(arguments).output().expect("the command can be started");
-    let said =
-        String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
-    (output, said)
 }
 
 const WHY: &str = "crash of replica-2 lasts to the end";
@@ -29,15 +18,13 @@ const WHY: &str = "crash of replica-2 lasts to the end";
 #[test]
 fn while_a_fault_lasts_to_the_end_an_eventual_check_is_not_judged() {
     let folder = folder("lasting", "replica-2", "1s", "");
-    let (output, said) = netsplit(&folder, &["run", "s.toml", "--out", "out"]);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let said = netsplit(&folder, &["run", "s.toml", "--out", "out"]).assert_code(0).text();
     let line = format!("  inconclusive eventually: all follow a leader that serves clients ({WHY})");
     assert!(said.contains(&line) && !said.contains("violated"), "{said}");
     let page = fs::read_to_string(folder.join("out/index.html")).expect("a page");
     assert!(page.contains(&format!(r#""holds":true,"judged":false,"reached":false,"at":0,"how":"{WHY}""#)));
 
-    let (output, said) = netsplit(&folder, &["run", "s.toml", "--json"]);
-    let json: Json = serde_json::from_slice(&output.stdout).expect(&said);
+    let json = netsplit(&folder, &["run", "s.toml", "--json"]).json();
     let check =
         json["checks"].as_array().and_then(|checks| checks.iter().find(|it| it["when"] == "eventually"));
     assert_eq!(
@@ -49,21 +36,22 @@ fn while_a_fault_lasts_to_the_end_an_eventual_check_is_not_judged() {
 #[test]
 fn an_explanation_names_the_checks_without_a_verdict() {
     let folder = folder("explain", "replica-2", "10ms", "");
-    let (output, said) =
-        netsplit(&folder, &["explain", "s.toml", "--set", "duration=40ms", "--set", "clients=1"]);
-    assert!(output.status.code() != Some(2) && said.contains("  inconclusive eventually: "), "{said}");
+    let (status, said) =
+        netsplit(&folder, &["explain", "s.toml", "--set", "duration=40ms", "--set", "clients=1"])
+            .code_and_text();
+    assert!(status != 2 && said.contains("  inconclusive eventually: "), "{said}");
 }
 
 #[test]
 fn a_sweep_says_in_how_many_seeds_a_check_is_judged() {
     let folder = folder("sweep", "replica-2", "1s", "");
     let sweep = ["sweep", "s.toml", "--seeds", "0..3", "--search-states", "0"];
-    let (output, said) = netsplit(&folder, &sweep);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let said = netsplit(&folder, &sweep).assert_code(0).text();
     assert!(said.contains(&format!("serves clients (in every seed: {WHY})")), "{said}");
 
-    let (output, said) = netsplit(&folder, &[&sweep[..], &["--vary", "replicas=3,5", "--verbose"]].concat());
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let said = netsplit(&folder, &[&sweep[..], &["--vary", "replicas=3,5", "--verbose"]].concat())
+        .assert_code(0)
+        .text();
     assert!(
         said.contains("failing 0; inconclusive 3;") && said.contains("all other checks hold in every row"),
         "{said}"
@@ -74,7 +62,7 @@ fn a_sweep_says_in_how_many_seeds_a_check_is_judged() {
 #[test]
 fn a_check_holds_if_it_is_judged_in_some_seeds() {
     let folder = folder("some", "@leader", "250ms", "");
-    let (_, said) = netsplit(&folder, &["sweep", "s.toml", "--seeds", "0..12", "--search-states", "0"]);
+    let said = netsplit(&folder, &["sweep", "s.toml", "--seeds", "0..12", "--search-states", "0"]).text();
     assert!(said.contains("  holds     eventually: ") && said.contains(" of 12 seeds)"), "{said}");
 }
 
@@ -83,8 +71,7 @@ fn a_check_holds_if_it_is_judged_in_some_seeds() {
 fn a_saved_violation_of_a_check_that_is_not_judged_still_opens() {
     let folder = folder("saved", "replica-2", "1s", "for = \"100ms\"");
     let saved = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/corpus/failure/plan.json");
-    let (output, said) = netsplit(&folder, &["replay", &saved.display().to_string()]);
-    assert_eq!(output.status.code(), Some(1), "{said}");
+    let said = netsplit(&folder, &["replay", &saved.display().to_string()]).assert_code(1).text();
     assert!(said.contains("differs  eventually: clients are served"), "{said}");
     assert!(said.contains("now inconclusive: no client with operations reaches the quorum"), "{said}");
 }
@@ -92,8 +79,8 @@ fn a_saved_violation_of_a_check_that_is_not_judged_still_opens() {
 #[test]
 fn a_repaired_fault_leaves_a_verdict() {
     let folder = folder("repaired", "replica-2", "500ms", "for = \"100ms\"");
-    let (output, said) = netsplit(&folder, &["run", "s.toml"]);
-    assert!(output.status.success() && said.contains("  holds     eventually: "), "{said}");
+    let said = netsplit(&folder, &["run", "s.toml"]).assert_code(0).text();
+    assert!(said.contains("  holds     eventually: "), "{said}");
 }
 
 #[test]
@@ -101,15 +88,13 @@ fn a_check_that_a_parameter_turns_off_does_not_hold() {
     let directory = folder("off", "replica-2", "1s", "");
     let check = "every confirmed message is processed, unless it may be lost";
     let sweep = ["sweep", "queue_nemesis", "--seeds", "0..1", "--search-states", "0", "--set", "audit=false"];
-    let (_, said) = netsplit(&directory, &sweep);
+    let said = netsplit(&directory, &sweep).text();
     assert!(
         said.contains(&format!("inconclusive eventually: {check} (in every seed: audit = false")),
         "{said}"
     );
 
-    let (output, said) =
-        netsplit(&directory, &[&sweep[..], &["--set", &format!("checks=[{check:?}]")]].concat());
-    assert_eq!(output.status.code(), Some(3), "{said}");
+    netsplit(&directory, &[&sweep[..], &["--set", &format!("checks=[{check:?}]")]].concat()).assert_code(3);
 }
 
 #[test]
@@ -117,16 +102,15 @@ fn each_violated_check_has_a_file_whose_replay_tells_it() {
     let directory = folder("each", "replica-2", "1s", "");
     let scenario = "model = 'paxos'\nduration = '1s'\nparameters.mistake = 'ignores_accepted_values'";
     fs::write(directory.join("s.toml"), scenario).expect("a file");
-    let (output, said) = netsplit(&directory, &["sweep", "s.toml", "--seeds", "0..3", "--json"]);
-    let json: Json = serde_json::from_slice(&output.stdout).expect(&said);
+    let json = netsplit(&directory, &["sweep", "s.toml", "--seeds", "0..3", "--json"]).json();
 
     let checks = json["rows"][0]["checks"].as_array().expect("checks");
     let violated = Vec::from_iter(checks.iter().filter(|check| check["verdict"] == "violated"));
-    assert_eq!(violated.len(), 4, "{said}");
+    assert_eq!(violated.len(), 4, "{json}");
     for [name, file] in
         violated.iter().map(|check| ["name", "failure_file"].map(|key| check[key].as_str().expect(key)))
     {
-        let (output, said) = netsplit(&directory, &["replay", file]);
-        assert!(output.status.success() && said.contains(&format!("`{name}` is violated")), "{said}");
+        let said = netsplit(&directory, &["replay", file]).assert_code(0).text();
+        assert!(said.contains(&format!("`{name}` is violated")), "{said}");
     }
 }

@@ -1,24 +1,22 @@
 //! The reports of the command. Each test is a shell script, which runs in a copy of `inputs`.
 
+use crate::support::{BINARY, Capture, empty_directory};
 use crate::{assert_snapshot, directory, skip};
+use std::env;
 use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
 
 /// Returns each command with its stdout and its exit status. Stderr has the progress, which depends on the machine.
 fn transcript(name: &str, commands: &[&str]) -> String {
-    let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("snapshots").join(name);
-    let _ = fs::remove_dir_all(&work);
-    fs::create_dir_all(&work).unwrap();
+    let work = empty_directory(name);
     let copied = Command::new("cp").arg("-R").arg(directory().join("inputs/.")).arg(&work).status();
     assert!(copied.unwrap().success());
 
-    let binaries = Path::new(env!("CARGO_BIN_EXE_netsplit")).parent().unwrap();
+    let binaries = Path::new(BINARY).parent().unwrap();
     let path = format!("{}:{}", binaries.display(), env::var("PATH").unwrap());
     let run = |command: &&str| {
-        let output =
-            Command::new("sh").args(["-c", command]).current_dir(&work).env("PATH", &path).output().unwrap();
-        let stdout = String::from_utf8_lossy(&output.stdout).replace("\r\n", "\n");
+        let output = Command::new("sh").args(["-c", command]).current_dir(&work).env("PATH", &path).capture();
+        let stdout = output.stdout.replace("\r\n", "\n");
         format!("$ {command}\n{stdout}[{}]\n", output.status)
     };
     commands.iter().map(run).collect()

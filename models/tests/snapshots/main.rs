@@ -5,6 +5,8 @@ mod commands;
 mod rust;
 #[path = "../../../src/host/tests/skip/mod.rs"]
 mod skip;
+#[path = "../support/mod.rs"]
+mod support;
 
 use snapbox::assert::Action;
 use snapbox::{Assert, Data};

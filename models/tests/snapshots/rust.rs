@@ -1,6 +1,7 @@
 //! The reports of `check()`.
 
 use crate::assert_snapshot;
+use crate::support::TEMPORARY;
 use netsplit::check::Sweep;
 use netsplit::nemesis;
 use netsplit::prelude::*;
@@ -35,7 +36,7 @@ fn is_charged_once(billing: &Async<u64>) -> bool {
 
 fn assert_fails(name: &str, sweep: Sweep<'_>) {
     let panic = catch_unwind(AssertUnwindSafe(|| sweep.run())).expect_err("the sweep fails");
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap().display().to_string();
+    let target = Path::new(TEMPORARY).parent().unwrap().display().to_string();
     assert_snapshot(name, &panic.downcast::<String>().unwrap().replace(&target, "target"));
 }
 

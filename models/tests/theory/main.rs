@@ -4,6 +4,8 @@ mod bands;
 mod forms;
 #[path = "../queues/theory.rs"]
 mod queueing;
+#[path = "../support/mod.rs"]
+mod support;
 mod sweep;
 
 use forms::{FORMS, Sampler};

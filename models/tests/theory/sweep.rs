@@ -1,11 +1,11 @@
 //! Runs `netsplit sweep` and reads its estimates.
 
 use crate::forms::Case;
+use crate::support::{Capture, command, empty_directory};
 use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
 /// A sweep with a scenario for each case.
 pub struct Sweep {
@@ -17,8 +17,7 @@ pub struct Sweep {
 impl Sweep {
     pub fn new(name: &str, cases: &[Case]) -> Sweep {
         let name = name.replace(|letter: char| !letter.is_alphanumeric(), "-");
-        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("theory").join(name);
-        fs::create_dir_all(&directory).unwrap();
+        let directory = empty_directory(&name);
 
         let files =
             Vec::from_iter((0..cases.len()).map(|index| directory.join(format!("case-{index}.toml"))));
@@ -61,14 +60,13 @@ impl Sweep {
     }
 
     fn run(&self, seeds: Range<u64>, flags: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        command.current_dir(&self.directory).arg("sweep").args(&self.files).args(flags);
+        let mut command = command(&self.directory, &["sweep"]);
+        command.args(&self.files).args(flags);
         command.args(["--seeds", &format!("{seeds:?}"), "--search-states", "0", "--jobs", "1"]);
 
-        let output = command.output().unwrap();
-        let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-        assert!(output.status.success(), "{command:?}\n{stdout}{stderr}");
-        stdout
+        let output = command.capture();
+        assert!(output.status.success(), "{command:?}\n{}", output.text());
+        output.stdout
     }
 }
 

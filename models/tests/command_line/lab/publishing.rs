@@ -1,11 +1,11 @@
 //! A teacher's own lessons, served and exported. `tests/page/published.js` runs the real WebAssembly.
 
 use super::Lab;
+use crate::support::{Capture, command, empty_directory, netsplit};
 use netsplit_command::Portable;
 use serde_json::Value;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
 const BALLOT: &str = "model = 'paxos'\ndescription = 'My ballot'\nduration = '50ms'\n";
 
@@ -14,8 +14,7 @@ struct Desk(PathBuf);
 
 impl Desk {
     fn new(name: &str, lesson: &str) -> Desk {
-        let desk = Desk(Path::new(env!("CARGO_TARGET_TMPDIR")).join("publishing").join(name));
-        let _ = fs::remove_dir_all(&desk.0);
+        let desk = Desk(empty_directory(name));
         desk.write("course/my.md", lesson);
         desk.write("course/ballot.toml", BALLOT);
         desk.write("empty.wasm", module(env!("CARGO_PKG_VERSION"), netsplit::ENGINE));
@@ -34,11 +33,7 @@ impl Desk {
     /// Runs `netsplit lab`, and returns its stderr.
     #[track_caller]
     fn lab(&self, status: i32, arguments: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        let output = command.current_dir(&self.0).arg("lab").args(arguments).output().expect("the command");
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(status), "{said}");
-        said
+        command(&self.0, &["lab"]).args(arguments).capture().assert_code(status).stderr.clone()
     }
 
     #[track_caller]
@@ -198,10 +193,8 @@ fn a_page_gives_the_browser_the_run_of_its_flags_and_tables() {
     let again = portable.run(&netsplit_models::all(), r#"{"seed": "7"}"#).expect("a run without files");
     assert_eq!(data(&again, "digest"), data(&page, "digest"));
 
-    let mut run = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    run.args(["run", "course/my store.toml", "--json", "--seed=7", "--set=replicas=7", "--fault", fault]);
-    let summary = run.current_dir(&desk.0).output().expect("the command").stdout;
-    assert_eq!(data(&String::from_utf8_lossy(&summary), "digest"), data(&page, "digest"));
+    let run = ["run", "course/my store.toml", "--json", "--seed=7", "--set=replicas=7", "--fault", fault];
+    assert_eq!(data(&netsplit(&desk.0, &run).stdout, "digest"), data(&page, "digest"));
 }
 
 #[test]

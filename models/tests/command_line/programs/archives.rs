@@ -2,6 +2,7 @@
 
 use super::images::place;
 use super::{Place, expect};
+use crate::support::{Capture, command};
 use std::process::Command;
 
 const SCENARIO: &str =
@@ -65,10 +66,9 @@ fn an_engine_that_fails_is_quoted() {
         (saves, 0, ""),
     ] {
         prepare(&place, &format!("echo '#!/bin/sh\n{engine}' > below/docker; chmod +x below/docker"));
-        let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-        command.env("PATH", place.0.join("below")).env("XDG_CACHE_HOME", place.0.join("cache"));
-        let output = command.current_dir(&place.0).args(["run", "s.toml"]).output().expect("it starts");
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        expect((output.status.code().expect("a status"), said), status, expected);
+        let mut run = command(&place.0, &["run", "s.toml"]);
+        let output =
+            run.env("PATH", place.0.join("below")).env("XDG_CACHE_HOME", place.0.join("cache")).capture();
+        expect((output.code(), output.stderr), status, expected);
     }
 }

@@ -1,18 +1,17 @@
 //! The runs that a sweep of programs saves.
 
 use super::{Place, expect};
+use crate::support::{Capture, command};
 use std::fs;
-use std::process::Command;
 
 /// Sweeps a node that prints a word, and returns the exit status and the number of its starts.
 fn starts(place: &Place, word: &str, flags: &str) -> (Option<i32>, usize) {
     let node = format!("[nodes.app]\ncommand = ['sh', '-c', 'echo {word}']\nnever_prints = 'BUG'\n");
     place.write("s.toml", &format!("duration = '8s'\n{node}[nemesis]\nkinds = ['pauses']\n"));
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    command.current_dir(&place.0).env("NETSPLIT_CALLS", "calls");
-    let output = command.args(["sweep", "s.toml", "--jobs", "1"]).args(flags.split(' ')).output();
-    (output.expect("it runs").status.code(), fs::read_dir(place.0.join("calls")).expect("logs").count())
+    let mut sweep = command(&place.0, &["sweep", "s.toml", "--jobs", "1"]);
+    let output = sweep.env("NETSPLIT_CALLS", "calls").args(flags.split(' ')).capture();
+    (output.status.code(), fs::read_dir(place.0.join("calls")).expect("logs").count())
 }
 
 #[test]

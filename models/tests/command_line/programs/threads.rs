@@ -21,6 +21,8 @@ fn program(test: &str, name: &str, rest: &str) -> Option<Place> {
 #[test]
 #[cfg(target_arch = "x86_64")]
 fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls() {
+    use crate::support::{Capture, command};
+
     let Some(place) = program("split", "split", "") else { return };
     expect(place.netsplit(&format!("{SWEEP} --seeds 16 --search-states 0")), 0, "0 failing");
 
@@ -33,13 +35,12 @@ fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls(
     expect(place.netsplit(&format!("replay {file}")), 0, "same     digest");
 
     // The lines of the report can be typed.
-    let mut typed = Command::new(env!("CARGO_BIN_EXE_netsplit"));
-    typed.args(["run", "s.toml", "--no-shrink"]);
+    let mut typed = command(&place.0, &["run", "s.toml", "--no-shrink"]);
     for line in result.1.lines().map(str::trim) {
         typed.args(line.strip_prefix("seed ").map(|seed| format!("--seed={seed}")));
         typed.args(line.starts_with("threads of").then(|| format!("--fault={line}")));
     }
-    assert_eq!(typed.current_dir(&place.0).output().expect("the command starts").status.code(), Some(1));
+    typed.capture().assert_code(1);
 }
 
 #[test]

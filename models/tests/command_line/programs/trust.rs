@@ -1,6 +1,7 @@
 //! Failure files need consent to read outside the project, and contain no secrets.
 
 use super::{Place, expect, images, scenario, shell};
+use crate::support::{self, Capture};
 use serde_json::json;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -131,15 +132,8 @@ fn a_scenario_of_the_project_the_flag_or_an_answer_gives_consent() {
     }
     for (answer, status) in [("y", 0), ("n", 2), ("", 2)] {
         let line = format!("echo {answer} | script -qec \"'$0' {replay}\" /dev/null");
-        let mut command = Command::new("sh");
-        command.current_dir(&project.0).env(VARIABLE, MARKER).args([
-            "-c",
-            &line,
-            env!("CARGO_BIN_EXE_netsplit"),
-        ]);
-        let output = command.output().expect("a shell");
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
-        expect((output.status.code().expect("a status"), said), status, "[y/N]");
+        let output = support::shell(&project.0, &line).env(VARIABLE, MARKER).capture();
+        expect((output.code(), output.stdout), status, "[y/N]");
     }
 }
 
