@@ -26,8 +26,9 @@ fn rows(csv: &str) -> Vec<Vec<(&str, &str)>> {
 #[test]
 fn parts_merge_to_the_result_of_then() {
     let folder = copy("parts");
-    assert_parts_merge(&folder);
-    assert_parts_merge(&folder.join("62bd7ea"));
+    for release in [".", "62bd7ea", "39814a7"] {
+        assert_parts_merge(&folder.join(release));
+    }
 }
 
 fn assert_parts_merge(folder: &Path) {
@@ -45,25 +46,45 @@ fn assert_parts_merge(folder: &Path) {
 
 #[test]
 fn the_figures_of_a_finished_sweep_are_redrawn() {
-    let folder = copy("finished").join("62bd7ea");
-    let merged = netsplit_line(&folder, "merge finished --no-shrink --search-states 0 --out redrawn");
-    for figure in ["availability", "latency-over-time", "latency-cdf", "throughput"] {
-        assert!(folder.join(format!("redrawn/{figure}.svg")).exists(), "no {figure}: {merged:?}");
+    let folder = copy("finished");
+    for (release, has_staleness) in [("62bd7ea", false), ("39814a7", true)] {
+        let directory = folder.join(release);
+        let merged = netsplit_line(&directory, "merge finished --no-shrink --search-states 0 --out redrawn");
+        let is_drawn = |figure: &str| directory.join(format!("redrawn/{figure}.svg")).exists();
+        for figure in ["availability", "latency-over-time", "latency-cdf", "throughput"] {
+            assert!(is_drawn(figure), "{release}: no {figure}: {merged:?}");
+        }
+
+        let figure = "availability-against-staleness";
+        let missing = format!("{figure} is not written: missing from runs that an earlier version saved");
+        assert_eq!(is_drawn(figure), has_staleness, "{release}: {merged:?}");
+        assert_eq!(merged.stderr.contains(&missing), !has_staleness, "{release}: {merged:?}");
     }
-    let missing =
-        "availability-against-staleness is not written: missing from runs that an earlier version saved";
-    assert!(merged.stderr.contains(missing), "{merged:?}");
 }
 
-/// The digest depends on the machine's `/bin/sh`, so it is not compared.
+/// Digests and the positions of stalls depend on the machine's `/bin/sh`, so these files are not replayed.
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn the_failure_of_a_program_opens() {
+fn failures_of_programs_open() {
     if super::skip::lacks_namespaces() {
         return;
     }
-    let text = include_str!("../released/62bd7ea/program.json");
-    netsplit_command::check_failure(&netsplit_models::all(), text).expect("a valid failure file");
+    let folder = copy("programs");
+    for file in ["62bd7ea/program.json", "39814a7/dns.json", "39814a7/stall.json"] {
+        let text = fs::read_to_string(folder.join(file)).expect(file);
+        netsplit_command::check_failure(&netsplit_models::all(), &text).expect(file);
+    }
+}
+
+/// The command of the node has a placeholder. It violates the check only with the value from `password.txt`.
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn a_failure_gets_its_secret_back() {
+    if super::skip::lacks_namespaces() {
+        return;
+    }
+    let replayed = netsplit_line(&copy("secret").join("39814a7"), "replay secret.json --trust");
+    replayed.assert_code(0).assert_contains("\nreproduced");
 }
 
 #[test]
@@ -92,13 +113,23 @@ fn an_interrupted_sweep_goes_on() {
 #[test]
 fn failures_are_reproduced_to_the_digest() {
     let folder = copy("failures");
-    let overlapping = "62bd7ea/overlapping.json --whole";
-    for file in
-        ["whole-run.json", "shrunk.json", "62bd7ea/whole-run.json", "62bd7ea/shrunk.json", overlapping]
-    {
+    for file in [
+        "whole-run.json",
+        "shrunk.json",
+        "62bd7ea/whole-run.json",
+        "62bd7ea/shrunk.json",
+        "62bd7ea/overlapping.json --whole",
+        "39814a7/whole-run.json",
+        "39814a7/shrunk.json",
+        "39814a7/shrunk.json --whole",
+        "39814a7/liveness.json",
+        "39814a7/liveness.json --whole",
+        "39814a7/triggered.json",
+        "39814a7/triggered.json --whole",
+    ] {
         let replayed = netsplit_line(&folder, &format!("replay {file}"));
         let text = &replayed.assert_code(0).stdout;
-        assert!(text.contains("  same     digest ") && text.ends_with("\nreproduced\n"), "{text}");
+        assert!(text.contains("  same     digest ") && text.ends_with("\nreproduced\n"), "{file}: {text}");
     }
 }
 
