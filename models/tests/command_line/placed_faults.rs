@@ -170,7 +170,7 @@ fn keys_without_an_effect_are_reported() {
 
 #[test]
 fn a_heal_needs_a_fault_of_links_in_force() {
-    let place = Place(folder("idle-heal"));
+    let place = Place(empty_directory("idle-heal"));
     let heal = "[[faults]]\nat = '2s'\nheal = true\n";
     let isolate = "[[faults]]\nat = '1s'\nisolate = 'coordinator'\n";
     for (fault, is_idle) in [("", true), (&format!("{isolate}for = '0.5s'"), true), (isolate, false)] {
@@ -181,7 +181,7 @@ fn a_heal_needs_a_fault_of_links_in_force() {
 
 #[test]
 fn within_needs_a_liveness_check_and_a_duration() {
-    let place = Place(folder("within"));
+    let place = Place(empty_directory("within"));
     let scenario = format!("{COMMIT}within = '9s'\n");
     assert!(!place.expect("run s.toml", &scenario, 0, &[]).contains("has no effect"));
     place.expect(
