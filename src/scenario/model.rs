@@ -12,7 +12,7 @@ use netsplit::network::{Link, Network};
 use netsplit::process::Value;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit::simulation::{Simulation, Target};
+use netsplit::simulation::{Engine, Simulation, Target};
 use netsplit::time::milliseconds;
 use netsplit::topology::Topology;
 use netsplit::world::World;
@@ -35,9 +35,7 @@ pub trait Model: Clone + Send + Sync + 'static {
     const ABOUT: &'static str;
 
     #[doc(hidden)]
-    const CLIENT_TABLE: Option<ClientTable<Self>> = None;
-    #[doc(hidden)]
-    const SWITCH: Option<Switch<Self>> = None;
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> = None;
 
     /// Returns the simulation for `parameters`. It must be based on `setup.simulation(seed)`, which has the network of
     /// the scenario.
@@ -100,30 +98,29 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// The parameter `client` of a model whose released struct of parameters has no such field, and so cannot get one.
+/// A parameter of a model whose released struct of parameters cannot get another field.
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
-pub struct ClientTable<M: Model> {
-    /// The keys of `client` that a parameter sets, too, each with that parameter.
-    pub synonyms: &'static [(&'static str, &'static str)],
-    /// Returns the options that the parameters describe.
-    pub defaults: fn(&M::Parameters) -> ClientOptions,
-    /// Replaces [`Model::simulation`].
-    pub simulation: WithClients<M::Parameters, M::Message>,
+pub enum AddedParameter<M: Model> {
+    /// The table `client`.
+    Client {
+        /// The keys of `client` that a parameter sets, too, each with that parameter.
+        synonyms: &'static [(&'static str, &'static str)],
+        /// Returns the options that the parameters describe.
+        defaults: fn(&M::Parameters) -> ClientOptions,
+        /// Replaces [`Model::simulation`].
+        simulation: WithClients<M::Parameters, M::Message>,
+    },
+    /// A boolean that is true by default.
+    Switch {
+        name: &'static str,
+        help: &'static str,
+        /// Replaces [`Model::simulation`] if the parameter is false.
+        simulation: Variant<M::Parameters, M::Message>,
+    },
 }
 
 type WithClients<P, M> = fn(&P, &ClientOptions, &Setup, u64) -> Result<Simulation<M>, String>;
-
-/// A parameter that is true by default, of a model with a released struct of parameters and without a [`ClientTable`].
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub struct Switch<M: Model> {
-    pub name: &'static str,
-    pub help: &'static str,
-    /// Replaces [`Model::simulation`] if the parameter is false.
-    pub simulation: Variant<M::Parameters, M::Message>,
-}
-
 type Variant<P, M> = fn(&P, &Setup, u64) -> Result<Simulation<M>, String>;
 
 /// A number that is counted in the state at the end of a run.
@@ -176,6 +173,12 @@ impl Setup {
     #[track_caller]
     pub fn simulation<M: Value>(&self, seed: u64) -> Simulation<M> {
         let mut sim = Simulation::new(seed);
+        self.configure(&mut sim);
+        sim
+    }
+
+    #[track_caller]
+    fn configure(&self, sim: &mut Engine) {
         sim.set_sync_latency(self.sync_latency.clone());
         if self.ignore_syncs {
             sim.ignore_syncs();
@@ -194,6 +197,5 @@ impl Setup {
         for (role, regions) in &self.placement {
             network.place_role(role, regions);
         }
-        sim
     }
 }

@@ -4,7 +4,7 @@ use crate::did_you_mean::unknown;
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
-use crate::model::{Count, DEFAULT_LATENCY, Ended, Model};
+use crate::model::{AddedParameter, Count, DEFAULT_LATENCY, Ended, Model};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
@@ -252,9 +252,9 @@ impl Models {
 /// The values of `[parameters]`.
 struct Values<M: Model> {
     parameters: M::Parameters,
-    /// Used only with a [`Model::CLIENT_TABLE`].
+    /// Used only with an [`AddedParameter::Client`].
     client: ClientOptions,
-    /// Used only with a [`Model::SWITCH`].
+    /// Used only with an [`AddedParameter::Switch`].
     is_on: bool,
 }
 
@@ -263,10 +263,10 @@ impl<M: Model> Values<M> {
         let mut values =
             Self { parameters: M::Parameters::default(), client: ClientOptions::default(), is_on: true };
         scenario.map_or(Ok(()), |scenario| scenario.read_parameters(values.fields()))?;
-        if let Some(table) = M::CLIENT_TABLE {
-            let defaults = (table.defaults)(&values.parameters);
+        if let Some(AddedParameter::Client { synonyms, defaults, .. }) = M::ADDED_PARAMETER {
+            let defaults = defaults(&values.parameters);
             values.client = match scenario {
-                Some(scenario) => scenario.merge_client(values.client, defaults, table.synonyms)?,
+                Some(scenario) => scenario.merge_client(values.client, defaults, synonyms)?,
                 None => defaults,
             };
         }
@@ -275,10 +275,12 @@ impl<M: Model> Values<M> {
 
     fn fields(&mut self) -> Vec<Field<'_>> {
         let mut fields = self.parameters.fields();
-        if M::CLIENT_TABLE.is_some() {
-            fields.push(Of::<ClientOptions>::field("client", "options of each client", &mut self.client));
-        }
-        fields.extend(M::SWITCH.map(|switch| Of::<bool>::field(switch.name, switch.help, &mut self.is_on)));
+        fields.extend(M::ADDED_PARAMETER.map(|added| match added {
+            AddedParameter::Client { .. } => {
+                Of::<ClientOptions>::field("client", "options of each client", &mut self.client)
+            }
+            AddedParameter::Switch { name, help, .. } => Of::<bool>::field(name, help, &mut self.is_on),
+        }));
         fields
     }
 }
@@ -332,10 +334,14 @@ impl<M: Model> AnyModel for M {
         let (model, Values { parameters, client, is_on }) = (self.clone(), Values::<M>::read(scenario)?);
         let setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
         let make: MakeSimulation = Box::new(move |seed| {
-            let sim = match (M::CLIENT_TABLE, M::SWITCH) {
-                (_, Some(switch)) if !is_on => (switch.simulation)(&parameters, &setup, seed),
-                (Some(table), _) => (table.simulation)(&parameters, &client, &setup, seed),
-                (None, _) => model.simulation(&parameters, &setup, seed),
+            let sim = match M::ADDED_PARAMETER {
+                Some(AddedParameter::Client { simulation, .. }) => {
+                    simulation(&parameters, &client, &setup, seed)
+                }
+                Some(AddedParameter::Switch { simulation, .. }) if !is_on => {
+                    simulation(&parameters, &setup, seed)
+                }
+                _ => model.simulation(&parameters, &setup, seed),
             };
             sim.map(Engine::from)
         });

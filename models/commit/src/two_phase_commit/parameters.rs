@@ -8,7 +8,7 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{ClientTable, Ended, Model, Setup};
+use netsplit_scenario::model::{AddedParameter, Ended, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -152,7 +152,7 @@ impl Model for TwoPhaseCommit {
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
-    const CLIENT_TABLE: Option<ClientTable<Self>> = Some(ClientTable {
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> = Some(AddedParameter::Client {
         synonyms: &[
             ("arrivals", "think_time"),
             ("timeout", "client_timeout"),

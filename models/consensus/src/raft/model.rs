@@ -14,7 +14,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, Setup, Switch};
+use netsplit_scenario::model::{AddedParameter, Ended, Model, Setup};
 
 fn simulation(
     parameters: &Parameters,
@@ -54,7 +54,7 @@ impl Model for Raft {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
-    const SWITCH: Option<Switch<Self>> = Some(Switch {
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> = Some(AddedParameter::Switch {
         name: "check_quorum",
         help: "whether a leader without a majority steps down, if pre_vote is true",
         simulation: |parameters, setup, seed| match parameters.pre_vote {
