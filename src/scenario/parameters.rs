@@ -173,6 +173,8 @@ macro_rules! parameters {
         }
 
         impl $crate::parameters::Parameters for $name {
+            // Compiled where the model is registered, which need not be an optimized crate.
+            #[inline]
             fn fields(&mut self) -> Vec<$crate::parameters::Field<'_>> {
                 vec![$($crate::parameters!(
                     @$type stringify!($field), concat!($($help),+), &mut self.$field

@@ -15,6 +15,7 @@ use netsplit_scenario::Models;
 const MOST_PROCESSES: usize = 1_000;
 
 /// These models with their scenarios, for the command.
+#[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> Models {
     Models::default()
         .topic("Logical clocks, snapshots and broadcast")

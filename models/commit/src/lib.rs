@@ -14,6 +14,7 @@ use netsplit_models_common::{
 use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
+#[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> Models {
     Models::default()
         .topic("Two-phase commit and transactions")

@@ -31,8 +31,9 @@ pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
 use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
 use netsplit::prelude::*;
+use netsplit::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The number of a ballot. Acceptor i leads the ballots i, i + n, i + 2n, ... of n acceptors.
@@ -79,11 +80,11 @@ pub struct ResourceManager {
     inquiry_interval: Duration,
     ledger: Ledger,
     /// The transactions whose clients wait for an answer from this node.
-    asked: BTreeSet<TransactionId>,
+    asked: Set<TransactionId>,
     /// The number of questions so far.
     inquiries: usize,
     /// The number of questions about each transaction that it is in doubt about.
-    unanswered: BTreeMap<TransactionId, u32>,
+    unanswered: Map<TransactionId, u32>,
 }
 
 impl ResourceManager {
@@ -173,9 +174,9 @@ struct Accepted {
 struct Led {
     ballot: Ballot,
     /// The acceptors that have promised, with their votes.
-    promises: BTreeMap<NodeId, Votes>,
+    promises: Map<NodeId, Votes>,
     /// The acceptors that have accepted all votes.
-    accepted: BTreeSet<NodeId>,
+    accepted: Set<NodeId>,
 }
 
 /// An acceptor, which is also a leader. The first one leads ballot 0.

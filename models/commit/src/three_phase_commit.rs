@@ -39,7 +39,8 @@ pub use parameters::{Parameters, ThreePhaseCommit};
 
 use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
 use netsplit::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::{Map, Set};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The messages between clients and sites.
@@ -102,9 +103,9 @@ pub struct Site {
     ledger: Ledger,
     states: BTreeMap<TransactionId, State>,
     /// The question of this site to all others, and their answers.
-    leads: BTreeMap<TransactionId, (Question, BTreeMap<NodeId, State>)>,
+    leads: Map<TransactionId, (Question, Map<NodeId, State>)>,
     /// The transactions whose clients wait for an answer from this site.
-    asked: BTreeSet<TransactionId>,
+    asked: Set<TransactionId>,
 }
 
 impl Site {
@@ -185,7 +186,7 @@ impl Site {
     }
 
     fn lead(&mut self, transaction: TransactionId, question: Question, ctx: &mut Context<Self>) {
-        self.leads.insert(transaction, (question, BTreeMap::new()));
+        self.leads.insert(transaction, (question, Map::new()));
         ctx.broadcast(&self.others, Message::Ask(transaction, question));
         ctx.set_timer(Timer::AnswersDue(transaction), self.answer_timeout);
         ctx.set_timer(Timer::Silence(transaction), self.patience);

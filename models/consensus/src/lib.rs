@@ -30,6 +30,7 @@ use std::time::Duration;
 
 /// These models with their scenarios, for the command.
 #[cfg(feature = "models")]
+#[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> netsplit_scenario::Models {
     netsplit_scenario::Models::default()
         .topic("Paxos and consensus")

@@ -23,6 +23,7 @@ use netsplit_models_consensus::raft;
 
 /// These models with their scenarios, for the command.
 #[cfg(feature = "models")]
+#[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> netsplit_scenario::Models {
     netsplit_scenario::Models::default()
         .topic("Locks, elections and failure detectors")

@@ -9,6 +9,7 @@ use netsplit_models_common::{MOST_NODES, validate_count, validate_span, with_opt
 use netsplit_scenario::Models;
 
 /// These models with their scenarios, for the command.
+#[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> Models {
     Models::default()
         .topic("Transport")

@@ -12,6 +12,7 @@ pub(crate) mod number;
 pub mod random;
 #[cfg(feature = "data")]
 pub mod recorded_times;
+pub(crate) mod sort;
 pub mod sorted;
 pub mod table;
 pub mod time;

@@ -180,7 +180,11 @@ impl<N: Nodes + ?Sized> Nodes for &N {
 
 impl<N: Nodes> Nodes for [N] {
     fn ids(&self) -> Vec<NodeId> {
-        self.iter().flat_map(Nodes::ids).collect()
+        let mut ids = Vec::new();
+        for nodes in self {
+            ids.append(&mut nodes.ids());
+        }
+        ids
     }
 }
 

@@ -1,8 +1,9 @@
-//! Maps and sets that are sorted vectors. They print, compare, hash and serialize like `BTreeMap` and `BTreeSet`.
+//! Maps and sets that are sorted vectors. They print, compare, hash and store on disk like `BTreeMap` and `BTreeSet`.
 //!
 //! Nodes keep few entries, which a sorted vector finds and copies faster than a B-tree does. Above all, it compiles to less code:
 //! with B-trees, the models were half as large again, and took longer to build. Use a `BTreeMap` for what can grow to many thousands
-//! of entries, unless it only changes at its end: each other entry that comes or goes moves all those behind it.
+//! of entries, unless it only changes at its end: each other entry that comes or goes moves all those behind it. Also use one for
+//! JSON, where a [`Map`] is a list of pairs.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;

@@ -3,13 +3,14 @@
 use super::shrink::{Case, Spell};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Engine, Target};
 use crate::world::World;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The faults of every run of a scenario.
@@ -45,7 +46,7 @@ pub(super) fn servers(world: &World) -> Vec<NodeId> {
 
 /// Returns the servers whose role has at most a tenth of the nodes of the largest.
 fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
-    let mut roles: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
+    let mut roles: Map<&str, Vec<NodeId>> = Map::new();
     servers.iter().for_each(|node| roles.entry(world.role_of(*node)).or_default().push(*node));
 
     let largest = roles.values().map(Vec::len).max().unwrap_or(0);
@@ -86,7 +87,7 @@ impl FaultSchedule {
             let hits = |node| Spell { at: aimed.at, until: Some(aimed.until), fault: aimed.hitting(node) };
             spells.extend(target.map(hits));
         }
-        spells.sort_by_key(|spell| spell.at);
+        spells.cold_sort_by_key(|spell| spell.at);
         spells
     }
 

@@ -2,4 +2,3 @@
 
 pub mod checker;
 pub mod history;
-mod ranks;

@@ -16,6 +16,7 @@ use super::{Bound, Counterexample, Progress};
 use crate::base::components::each_component;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::base::sorted::Set;
 use crate::judging::property::Property;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -37,7 +38,7 @@ struct Graph {
     edges: Vec<Vec<Edge>>,
     /// For each state, the enabled actions that a fair run cannot postpone forever, including those that lead out of
     /// the graph.
-    due: Vec<BTreeSet<u128>>,
+    due: Vec<Set<u128>>,
     /// Whether the budget of timers may keep a state from going on.
     is_bounded: Vec<bool>,
 }
@@ -83,7 +84,7 @@ impl StateSearch<'_> {
         while let Some((state, fingerprint)) = queue.pop_front() {
             let number = graph.edges.len();
             let _ = self.steps(&state, fingerprint, &mut steps);
-            let (mut edges, mut due) = (Vec::new(), BTreeSet::new());
+            let (mut edges, mut due) = (Vec::new(), Set::new());
             for (step, successor) in (0..).zip(&steps) {
                 let action = self.due(&state, successor.action);
                 due.extend(action);
@@ -188,7 +189,7 @@ impl Graph {
     /// some state of it.
     fn can_stay(&self, component: &BTreeSet<usize>) -> bool {
         let edges = component.iter().flat_map(|at| &self.edges[*at]);
-        let taken: BTreeSet<u128> =
+        let taken: Set<u128> =
             edges.filter(|edge| component.contains(&edge.to)).filter_map(|edge| edge.action).collect();
         let first = component.first().expect("a component is not empty");
         let is_always_due = |action: &&u128| component.iter().all(|at| self.due[*at].contains(*action));
@@ -266,7 +267,7 @@ mod tests {
         for _ in 0..count {
             let mut edges = Vec::new();
             // Often, action 1 is due everywhere and leads out.
-            let mut due: BTreeSet<u128> = (below(4) > 0).then_some(1).into_iter().collect();
+            let mut due: Set<u128> = (below(4) > 0).then_some(1).into_iter().collect();
             for step in 0..below(4) as u32 {
                 let action = Some(u128::from(below(4))).filter(|action| *action > 0);
                 due.extend(action);
@@ -319,7 +320,7 @@ mod tests {
             stays += 1;
             // The cycle returns to its start, and takes every action that is always due.
             let first = *component.first().expect("a state");
-            let (mut at, mut always, mut taken) = (first, graph.due[first].clone(), BTreeSet::new());
+            let (mut at, mut always, mut taken) = (first, graph.due[first].clone(), Set::new());
             for step in graph.fair_cycle(first, &component) {
                 let edge = graph.edges[at].iter().find(|edge| edge.step == step).expect("a step");
                 taken.extend(edge.action);

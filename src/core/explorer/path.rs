@@ -5,12 +5,11 @@ use super::outcome::Violated;
 use super::successors::{Initial, MEMORY, NO_OUTCOME, StateSpace, StepKind};
 use super::{Counterexample, PathEvent, PathStep, Trail};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::Set;
+use crate::base::sorted::{Map, Set};
 use crate::judging::involved::{Reason, Seen, describe_nodes, needed, unnamed};
 use crate::observe::diagram::TextRow;
 use crate::observe::record::kind_of;
 use crate::world::World;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A step as text, and as a row of the drawing.
 struct PathRow {
@@ -177,8 +176,8 @@ fn draw(world: &World, rows: &[PathRow], trail: &Trail) -> String {
     const WIDTH: usize = 16;
     const NAME: usize = WIDTH - 1;
     const LABEL: usize = WIDTH - 4;
-    let nodes: BTreeSet<usize> = rows.iter().flat_map(|row| [row.from, row.at]).flatten().collect();
-    let columns: BTreeMap<usize, usize> = nodes.into_iter().zip((MARGIN..).step_by(WIDTH)).collect();
+    let nodes: Set<usize> = rows.iter().flat_map(|row| [row.from, row.at]).flatten().collect();
+    let columns: Map<usize, usize> = nodes.into_iter().zip((MARGIN..).step_by(WIDTH)).collect();
     let mut heading = TextRow::new("", &[], WIDTH);
     for (node, column) in &columns {
         heading.put(*column, &format!("{:.NAME$}", world.name(NodeId::new(*node))));

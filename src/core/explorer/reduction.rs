@@ -18,6 +18,7 @@
 use super::Rules;
 use super::catalogue::Catalogue;
 use super::successors::{StepKind, Successor};
+use crate::base::sort::ColdSort;
 
 /// A set of nodes, one bit each.
 pub(super) type NodeSet = u64;
@@ -42,7 +43,7 @@ pub(super) fn persistent_sets(
     sets.retain(|set| active & !set != 0);
     sets.sort_unstable();
     sets.dedup();
-    sets.sort_by_key(|set| nodes.iter().filter(|node| *node & set != 0).count());
+    sets.cold_sort_by_key(|set| nodes.iter().filter(|node| *node & set != 0).count());
     sets
 }
 

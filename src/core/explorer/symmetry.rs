@@ -11,6 +11,7 @@ use super::successors::{HISTORY, Initial, StateSpace, Successor};
 use super::table::PairMap;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::base::sorted::Set;
 use crate::protocol::process::{AnyValue, Process, Value};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
@@ -252,8 +253,7 @@ impl<'s> Orbits<'s> {
 
     /// Whether the set of initial states stays the same if two members are swapped.
     pub(super) fn are_symmetric(&mut self, space: &StateSpace<'_>, initial: &[Initial]) -> bool {
-        let unchanged: BTreeSet<u128> =
-            initial.iter().map(|(state, _)| self.renamed(space, state, 0)).collect();
+        let unchanged: Set<u128> = initial.iter().map(|(state, _)| self.renamed(space, state, 0)).collect();
         let count = self.group.len();
         (1..count).all(|member| {
             let swap = number(&swapped(count, member - 1, member));

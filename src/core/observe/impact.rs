@@ -19,6 +19,7 @@
 //! Repairs, such as heal and restart, do not count as faults.
 
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce, ThreadFault};
 use crate::faults::nemesis::Origin;
@@ -26,7 +27,6 @@ use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What};
 use crate::protocol::disk::DiskEvent;
 use crate::protocol::value::AnyValue;
-use std::collections::BTreeMap;
 
 /// A fault that happened. Faults that changed nothing at their time, such as a crash of a crashed node, are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ pub struct Hit(pub Fault);
 pub struct Impact {
     applied: Vec<Applied>,
     /// Indices in `applied`, by time and node. Faults of links are under `None`.
-    places: BTreeMap<(Time, Option<NodeId>), Vec<usize>>,
+    places: Map<(Time, Option<NodeId>), Vec<usize>>,
     /// The faults in force, with their indices in `applied`.
     in_force: InForce<usize>,
     /// Whether a reset or a throttle has happened. Only then do sent messages matter.

@@ -1,7 +1,8 @@
 //! The state of a node as text, and how an event changed it.
 
 use super::fields::{Fields, elements, fields, tuple};
-use std::collections::BTreeMap;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 
 /// The longest value and the longest element of a list that are shown, and the longest line, in characters.
 const LONGEST: usize = 80;
@@ -26,7 +27,7 @@ pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str
     let is_compared = |field: &(String, String)| {
         after != initial && others.iter().any(|[first, now]| first.contains(field) && !now.contains(field))
     };
-    let old: BTreeMap<&str, &str> = before.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let old: Map<&str, &str> = before.iter().map(|(name, value)| (&**name, &**value)).collect();
     let (mut new, mut rest, mut compared) = (Vec::new(), Vec::new(), Vec::new());
     for field in &after {
         let (name, value) = field;
@@ -86,7 +87,7 @@ pub(crate) fn summary(
     };
     state.retain(|(name, value)| matters(name, value) && !is_blank(name, value));
     let mut state: Vec<String> = state.iter().map(shown).collect();
-    state.sort_by_key(|field| field.len() > LONGEST);
+    state.cold_sort_by_key(|field| field.len() > LONGEST);
     fitting(&state, LINE)
 }
 

@@ -2,12 +2,13 @@
 
 use super::recording::Recording;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, What};
 use crate::protocol::process::{AnyValue, Status};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
@@ -22,12 +23,12 @@ pub struct Excerpts {
     waiting: Vec<(usize, Range<Time>)>,
     /// The index, the end and the recording of those that have.
     open: Vec<(usize, Time, Recording)>,
-    closed: BTreeMap<usize, Recording>,
+    closed: Map<usize, Recording>,
     max_rows: usize,
     /// A recording that has only the nodes.
     blank: Recording,
     /// The earlier events, each with its number and its time.
-    past: BTreeMap<Topic, (u64, Time, Detail)>,
+    past: Map<Topic, (u64, Time, Detail)>,
     records: u64,
 }
 
@@ -66,9 +67,9 @@ impl Excerpts {
     /// Creates an observer whose excerpts end early after `max_rows`. They include both ends of their intervals.
     pub fn new(intervals: impl Iterator<Item = Range<Time>>, max_rows: usize) -> Excerpts {
         let mut waiting = Vec::from_iter(intervals.enumerate());
-        waiting.sort_by_key(|(_, interval)| std::cmp::Reverse(interval.start));
-        let (closed, blank) = (BTreeMap::new(), Recording::without_states());
-        Excerpts { waiting, open: Vec::new(), closed, max_rows, blank, past: BTreeMap::new(), records: 0 }
+        waiting.cold_sort_by_key(|(_, interval)| std::cmp::Reverse(interval.start));
+        let (closed, blank) = (Map::new(), Recording::without_states());
+        Excerpts { waiting, open: Vec::new(), closed, max_rows, blank, past: Map::new(), records: 0 }
     }
 
     /// Returns the excerpt at `index` of a run that has ended at `end`, or `None` if the earlier events alone would fill it.
@@ -85,7 +86,7 @@ impl Excerpts {
             return None;
         }
         let mut past = Vec::from_iter(&self.past);
-        past.sort_by_key(|(_, (number, ..))| *number);
+        past.cold_sort_by_key(|(_, (number, ..))| *number);
 
         let (mut recording, unknown) = (self.blank.clone(), Printed(UNKNOWN.to_string()));
         let is_in_flight = |address| self.past.contains_key(&Topic::Message { address, copy: false });

@@ -5,7 +5,7 @@ use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::{Caption, TaskControls};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::Map;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
 use crate::network::Address;
@@ -17,7 +17,7 @@ use crate::protocol::client::RequestId;
 use crate::protocol::effect::QueueCapacity;
 use crate::protocol::process::{AnyValue, Mark, Outcome, Status};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Write};
 use std::sync::{Arc, OnceLock};
 
@@ -32,7 +32,7 @@ pub struct Recording {
     pub(super) rows: Vec<Row>,
     pub(super) texts: Texts,
     /// The texts of messages and timers, with ids for names. The steps of scenarios are written so.
-    pub(super) with_ids: BTreeMap<u32, String>,
+    pub(super) with_ids: Map<u32, String>,
     pub(super) captions: Vec<Caption>,
     pub(super) task_controls: Vec<Option<TaskControls>>,
     pub(super) account: Vec<Entry>,
@@ -42,7 +42,7 @@ pub struct Recording {
     pub(super) inconclusive: Vec<Option<String>>,
     pub(super) hides_ids: bool,
     /// The texts of [minor](is_minor) messages and timers.
-    pub(super) minor: BTreeSet<u32>,
+    pub(super) minor: Set<u32>,
     /// The rows of messages that were sent.
     pub(super) sent: BTreeMap<Address, usize>,
     /// The rows of operations that were invoked.
@@ -51,7 +51,7 @@ pub struct Recording {
     /// When it reached its bounds. Nothing later is recorded.
     full: Option<Time>,
     /// The faults and repairs, by their rows.
-    pub(super) faults: BTreeMap<usize, RecordedFault>,
+    pub(super) faults: Map<usize, RecordedFault>,
     /// The faults in force, with their rows.
     in_force: InForce<usize>,
     /// A buffer for formatting.

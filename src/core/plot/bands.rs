@@ -4,7 +4,8 @@
 //! together share a label. If that takes too many rows, bands are labelled only by the kind of fault.
 
 use super::text::{shorten, text_width};
-use std::collections::BTreeMap;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 
 /// With more rows than this, bands are labelled by kind.
 const ROWS: usize = 6;
@@ -50,7 +51,7 @@ pub(super) fn kind(label: &str) -> &str {
 /// Joins the labels of nodes that have the same fault at the same time, if their names differ only in their numbers:
 /// `crash replica-0 … replica-4`.
 fn joined(bands: &[(&str, Span)]) -> Vec<(String, Span)> {
-    let mut groups: BTreeMap<(&str, Span), Vec<(u64, &str)>> = BTreeMap::new();
+    let mut groups: Map<(&str, Span), Vec<(u64, &str)>> = Map::new();
     let mut alone = Vec::new();
     for &(label, span) in bands {
         match label.rsplit_once('-').map(|(stem, number)| (stem, number.parse())) {
@@ -61,7 +62,7 @@ fn joined(bands: &[(&str, Span)]) -> Vec<(String, Span)> {
         }
     }
     for ((_, span), mut labels) in groups {
-        labels.sort_unstable();
+        labels.cold_sort();
         labels.dedup();
         match labels[..] {
             [(_, first), .., (_, last)] => {
@@ -91,10 +92,10 @@ pub(super) fn uncovered(lanes: &[Lane]) -> Vec<(&Lane, Span)> {
 }
 
 fn lanes(mut bands: Vec<(&str, Span)>, room: Span) -> Vec<Lane> {
-    bands.sort_unstable();
+    bands.cold_sort();
     let mut lanes: Vec<Lane> =
         bands.chunk_by(|one, other| one.0 == other.0).map(|bands| Lane::new(bands, room)).collect();
-    lanes.sort_by_key(|lane| lane.extent().0);
+    lanes.cold_sort_by_key(|lane| lane.extent().0);
     place(&mut lanes);
     lanes
 }

@@ -7,6 +7,7 @@ use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
 use super::labels::{self, Rect};
 use super::spot::Spot;
 use super::text::{EM, shorten, text_width};
+use crate::base::sort::ColdSort;
 use std::collections::BTreeMap;
 
 /// The opacity of confidence bands.
@@ -74,7 +75,7 @@ impl Area<'_> {
                 let mut ways =
                     [0.0, 1.0].map(|edge| [(edge - a.0) / (b.0 - a.0), (edge - a.1) / (b.1 - a.1)]).concat();
                 ways.retain(|way| *way > 0.0 && *way < 1.0);
-                ways.sort_by(f64::total_cmp);
+                ways.cold_sort_by(f64::total_cmp);
                 path.extend(ways.iter().map(|way| (a.0 + way * (b.0 - a.0), a.1 + way * (b.1 - a.1))));
             }
             path.push(b);

@@ -1,16 +1,16 @@
 //! Writes a canvas as PDF. Texts become outlines, so the file needs no font.
 
 use super::canvas::{Canvas, Shape};
+use crate::base::sorted::Map;
 use ab_glyph::{OutlineCurve, Point, point};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use pdf_writer::types::LineJoinStyle;
 use pdf_writer::{Content, Filter, Finish, Name, Pdf, Rect, Ref};
-use std::collections::BTreeMap;
 
 /// Returns a PDF file of one page.
 pub(super) fn pdf(canvas: &Canvas) -> Vec<u8> {
     let (width, height) = (canvas.points.0 as f32, canvas.points.1 as f32);
-    let (mut content, mut opacities) = (Content::new(), BTreeMap::new());
+    let (mut content, mut opacities) = (Content::new(), Map::new());
     content.transform([width / canvas.size.0 as f32, 0.0, 0.0, -height / canvas.size.1 as f32, 0.0, height]);
     content.set_line_join(LineJoinStyle::RoundJoin);
     content.set_fill_gray(1.0).rect(0.0, 0.0, canvas.size.0 as f32, canvas.size.1 as f32).fill_nonzero();

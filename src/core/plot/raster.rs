@@ -4,9 +4,9 @@
 
 use super::canvas::Canvas;
 use super::colour::{Colour, WHITE};
+use crate::base::sorted::Set;
 use ab_glyph::{OutlineCurve, Point, point};
 use ab_glyph_rasterizer::Rasterizer;
-use std::collections::BTreeSet;
 
 /// The length of the longer side in pixels: sharp on a projector, and 600 dpi in the column of a paper.
 const LENGTH: f32 = 2000.0;
@@ -23,7 +23,7 @@ pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
     }
     // Equal neighbours are grouped first: most pixels equal the one before.
     let areas: Vec<&[Colour]> = rgb.chunk_by(|one, next| one == next).collect();
-    let palette = Vec::from_iter(areas.iter().map(|area| area[0]).collect::<BTreeSet<_>>());
+    let palette = Vec::from_iter(areas.iter().map(|area| area[0]).collect::<Set<_>>());
     let (mut bytes, mut indices) = (Vec::new(), Vec::new());
     let mut encoder = png::Encoder::new(&mut bytes, width as u32, height as u32);
     encoder.set_compression(png::Compression::High);

@@ -2,6 +2,7 @@
 
 use super::formula::evaluate;
 use super::values::Parse;
+use crate::base::sort::ColdSort;
 use crate::base::table::rows_and_separator;
 
 /// A dashed curve to compare with, in the units of the axes.
@@ -66,7 +67,7 @@ impl Reference {
         if points.len() < 2 {
             return Err(format!("{file}: expected at least two rows of x and y"));
         }
-        points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        points.cold_sort_by(|a, b| a.0.total_cmp(&b.0));
         self.source = Source::Points(points);
         Ok(())
     }

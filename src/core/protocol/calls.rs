@@ -11,6 +11,7 @@ use super::timers::{Alarm, Timers};
 use super::value::{AnyMessage, AnyValue};
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::seconds;
 use std::any::TypeId;
 use std::collections::BTreeMap;
@@ -32,7 +33,7 @@ struct Active {
     open: BTreeMap<u64, Open>,
     timers: Timers<CallTimer>,
     /// The server to ask next in each list of several servers.
-    preferred: BTreeMap<Vec<NodeId>, usize>,
+    preferred: Map<Vec<NodeId>, usize>,
     is_routed: bool,
 }
 
@@ -108,7 +109,7 @@ impl Calls {
             Box::new(Active {
                 open: BTreeMap::new(),
                 timers: Timers::new(),
-                preferred: BTreeMap::new(),
+                preferred: Map::new(),
                 is_routed: false,
             })
         };
@@ -203,8 +204,7 @@ impl Calls {
     pub(crate) fn fingerprint(&self) -> u128 {
         let active = self.0.as_ref().filter(|active| !active.open.is_empty() || !active.preferred.is_empty());
         active.map_or(0, |active| {
-            let timers = active.timers.iter().map(|(_, timer)| fingerprint(timer));
-            timers.fold(fingerprint(&(&active.open, &active.preferred)), u128::wrapping_add)
+            fingerprint(&(&active.open, &active.preferred)).wrapping_add(active.timers.fingerprint())
         })
     }
 
@@ -214,7 +214,7 @@ impl Calls {
 
     /// Returns the slots of the timers that are set.
     pub(crate) fn slots(&self) -> Vec<usize> {
-        self.0.iter().flat_map(|active| active.timers.iter()).map(|(slot, _)| slot + FIRST_SLOT).collect()
+        self.0.iter().flat_map(|active| active.timers.slots()).map(|slot| slot + FIRST_SLOT).collect()
     }
 
     pub(crate) fn alarm(&mut self, slot: usize) -> &mut Option<Alarm> {

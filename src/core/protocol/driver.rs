@@ -148,8 +148,7 @@ impl<P: Process> Driver<P> {
 
     /// Returns the time and the slot of the timer that expires first.
     fn next_timer(&mut self) -> Option<(Time, usize)> {
-        let alarms = self.timers.alarms().enumerate();
-        alarms.filter_map(|(slot, alarm)| Some((alarm.as_ref()?.due, slot))).min()
+        (0..self.timers.count()).filter_map(|slot| Some((self.timers.alarm(slot).as_ref()?.due, slot))).min()
     }
 
     /// Handles an event. `now` is the time on the node's clock, which must not go back.

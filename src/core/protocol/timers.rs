@@ -1,6 +1,6 @@
 //! The timers of a node.
 
-use crate::base::fingerprint::Fingerprinter;
+use crate::base::fingerprint::{Fingerprinter, fingerprint};
 use crate::base::time::Time;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
@@ -38,6 +38,28 @@ struct Index {
     free: BTreeSet<usize>,
 }
 
+/// These are not generic, so that the B-trees are compiled once.
+impl Index {
+    fn insert(&mut self, hash: u64, slot: usize) {
+        self.free.remove(&slot);
+        self.taken.insert((hash, slot));
+    }
+
+    fn remove(&mut self, hash: u64, slot: usize) {
+        self.taken.remove(&(hash, slot));
+        self.free.insert(slot);
+    }
+
+    fn first_free(&self) -> Option<usize> {
+        self.free.first().copied()
+    }
+
+    fn find(&self, hash: u64, is_timer: &dyn Fn(&usize) -> bool) -> Option<usize> {
+        self.taken.range((hash, 0)..=(hash, usize::MAX)).map(|(_, slot)| *slot).find(is_timer)
+    }
+}
+
+/// These are compiled for each type of timer, and loops make less code than iterator adapters.
 impl<T: Eq + Hash> Timers<T> {
     pub(crate) fn new() -> Self {
         Timers { slots: Vec::new(), index: None }
@@ -58,9 +80,7 @@ impl<T: Eq + Hash> Timers<T> {
             }
         }
         if slot == FEW {
-            let taken = self.slots.iter().enumerate();
-            let taken = taken.filter_map(|(slot, (timer, _))| Some((hash(timer.as_ref()?), slot))).collect();
-            self.index = Some(Box::new(Index { taken, free: BTreeSet::new() }));
+            self.build_index();
             return self.set_indexed(timer);
         }
         if slot == self.slots.len() {
@@ -71,13 +91,21 @@ impl<T: Eq + Hash> Timers<T> {
     }
 
     #[cold]
+    fn build_index(&mut self) {
+        let index = self.index.get_or_insert_default();
+        for (slot, (timer, _)) in self.slots.iter().enumerate() {
+            index.insert(hash(timer.as_ref().expect("all slots are taken")), slot);
+        }
+    }
+
+    #[cold]
     fn set_indexed(&mut self, timer: T) -> usize {
         if let Some(slot) = self.find(&timer) {
             return slot;
         }
         let index = self.index.get_or_insert_default();
-        let slot = index.free.pop_first().unwrap_or(self.slots.len());
-        index.taken.insert((hash(&timer), slot));
+        let slot = index.first_free().unwrap_or(self.slots.len());
+        index.insert(hash(&timer), slot);
         if slot == self.slots.len() {
             self.slots.push((None, None));
         }
@@ -89,10 +117,7 @@ impl<T: Eq + Hash> Timers<T> {
         let is_timer = |slot: &usize| self.slots[*slot].0.as_ref() == Some(timer);
         match &self.index {
             None => (0..self.slots.len()).find(is_timer),
-            Some(index) => {
-                let hash = hash(timer);
-                index.taken.range((hash, 0)..=(hash, usize::MAX)).map(|(_, slot)| *slot).find(is_timer)
-            }
+            Some(index) => index.find(hash(timer), &is_timer),
         }
     }
 
@@ -105,8 +130,7 @@ impl<T: Eq + Hash> Timers<T> {
     pub(crate) fn take(&mut self, slot: usize) -> Option<T> {
         let timer = self.slots.get_mut(slot)?.0.take();
         if let (Some(index), Some(timer)) = (&mut self.index, &timer) {
-            index.taken.remove(&(hash(timer), slot));
-            index.free.insert(slot);
+            index.remove(hash(timer), slot);
         }
         timer
     }
@@ -115,8 +139,24 @@ impl<T: Eq + Hash> Timers<T> {
         self.slots.get(slot)?.0.as_ref()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &T)> {
-        self.slots.iter().enumerate().filter_map(|(slot, (timer, _))| Some((slot, timer.as_ref()?)))
+    /// Returns the slots of the timers that are set.
+    pub(crate) fn slots(&self) -> Vec<usize> {
+        let mut slots = Vec::new();
+        for slot in 0..self.slots.len() {
+            if self.get(slot).is_some() {
+                slots.push(slot);
+            }
+        }
+        slots
+    }
+
+    /// Returns a fingerprint that does not depend on the order of the timers.
+    pub(crate) fn fingerprint(&self) -> u128 {
+        let mut sum = 0u128;
+        for (timer, _) in &self.slots {
+            sum = sum.wrapping_add(timer.as_ref().map_or(0, fingerprint));
+        }
+        sum
     }
 
     /// Returns the number of slots.
@@ -133,8 +173,8 @@ impl<T: Eq + Hash> Timers<T> {
         &mut self.slots[slot].1
     }
 
-    pub(crate) fn alarms(&mut self) -> impl Iterator<Item = &mut Option<Alarm>> {
-        self.slots.iter_mut().map(|(_, alarm)| alarm)
+    pub(crate) fn alarms(&mut self) -> Vec<&mut Option<Alarm>> {
+        self.slots.iter_mut().map(|(_, alarm)| alarm).collect()
     }
 }
 
@@ -159,6 +199,6 @@ mod tests {
         assert_eq!([timers.cancel(&7), timers.cancel(&7), timers.cancel(&70)], [Some(7), None, Some(70)]);
         assert_eq!((timers.take(50), timers.get(50)), (Some(50), None));
         assert_eq!([200, 201, 202, 203].map(|timer| timers.set(timer)), [7, 50, 70, 100]);
-        assert_eq!(timers.iter().count(), 101);
+        assert_eq!(timers.slots().len(), 101);
     }
 }

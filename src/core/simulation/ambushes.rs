@@ -3,14 +3,14 @@
 use super::Engine;
 use super::pending::Pending;
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
 use crate::faults::nemesis::{Ambush, Drawn, Moment, Seen, Sighting};
-use std::collections::BTreeMap;
 
 /// The ambushes of a run.
 #[derive(Clone, Default)]
 pub(super) struct Ambushes {
-    waiting: BTreeMap<usize, Ambush>,
+    waiting: Map<usize, Ambush>,
     seen: Seen,
     /// The faults of those that have struck, at their times in the run.
     struck: Drawn,

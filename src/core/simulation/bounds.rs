@@ -3,6 +3,7 @@
 use super::Engine;
 use super::pending::Pending;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::observe::record::kind_of;
 use crate::protocol::process::AnyValue;
@@ -97,7 +98,7 @@ impl Engine {
             *counts.entry(self.describe(pending)).or_default() += 1;
         }
         let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
-        counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        counts.cold_sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         let others: u64 = counts.iter().skip(LISTED).map(|(_, count)| count).sum();
         let listed = counts.iter().take(LISTED).map(|(kind, count)| format!("{kind}: {count}"));
         let others = (others > 0).then(|| format!("others: {others}"));

@@ -6,6 +6,7 @@ use super::pending::Pending;
 use crate::base::clock::Clock;
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
+use crate::base::sort::ColdSort;
 use crate::faults::event::Verb;
 use crate::faults::nemesis::Moment;
 use crate::observe::record::{Record, What};
@@ -212,7 +213,7 @@ impl Engine {
         let mut running: Vec<&mut Alarm> =
             self.world.alarms(node).into_iter().filter_map(Option::as_mut).collect();
         // Timers that expire at the same instant stay in the order in which they were set.
-        running.sort_by_key(|alarm| alarm.order);
+        running.cold_sort_by_key(|alarm| alarm.order);
         let mut misled = false;
         for alarm in running {
             alarm.due = self.now + (alarm.due - before.monotonic(self.now));

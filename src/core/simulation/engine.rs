@@ -17,6 +17,8 @@ use super::transmission::Filter;
 use crate::base::distribution::Distribution;
 use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::random::Random;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault, Nesting};
 use crate::faults::nemesis::Mishaps;
@@ -68,7 +70,7 @@ pub struct Engine {
     /// Whether some links keep order, or a fault alters their messages.
     pub(super) has_unusual_links: bool,
     /// The end of the latest grace period of each node.
-    pub(super) graces: BTreeMap<NodeId, Time>,
+    pub(super) graces: Map<NodeId, Time>,
     pub(super) failing: Failing,
     /// See [`lose_messages_if`](Self::lose_messages_if).
     pub(super) filter: Option<Filter>,
@@ -80,7 +82,7 @@ pub struct Engine {
     pub(super) start_up: StartUp,
     pub(super) parts: Vec<CheckedPart>,
     /// The processing times of roles, for nodes that are added later.
-    pub(super) processing: BTreeMap<String, Distribution>,
+    pub(super) processing: Map<String, Distribution>,
     /// Copies of the messages that were sent before the first step.
     pub(super) sent_before: Vec<(NodeId, NodeId, Letter)>,
     pub(super) now: Time,
@@ -146,7 +148,7 @@ impl Engine {
             replayed: Vec::new(),
             order: Order::default(),
             has_unusual_links: false,
-            graces: BTreeMap::new(),
+            graces: Map::new(),
             failing: Failing::default(),
             filter: None,
             quorums: Vec::new(),
@@ -154,7 +156,7 @@ impl Engine {
             last_fault_change: Time::ZERO,
             start_up: StartUp::default(),
             parts: Vec::new(),
-            processing: BTreeMap::new(),
+            processing: Map::new(),
             sent_before: Vec::new(),
             now: Time::ZERO,
             events_now: 0,
@@ -248,7 +250,7 @@ impl Engine {
                 |server| [self.network.distance(client, server), self.network.distance(server, client)];
             let servers = self.world.servers_to_ask(client);
             applies |= servers.iter().any(|&server| delays(server) != [None, None]);
-            servers.sort_by_key(|&server| {
+            servers.cold_sort_by_key(|&server| {
                 let [there, back] = delays(server).map(|delay| delay.unwrap_or(default));
                 there.saturating_add(back)
             });

@@ -2,6 +2,7 @@
 
 use super::Engine;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::observe::record::{What, is_minor};
@@ -28,7 +29,7 @@ impl Engine {
         for (slot, name) in self.named_timers(node) {
             timers.extend(self.world.alarm(node, slot).map(|alarm| (clock.instant(alarm.due), name)));
         }
-        timers.sort();
+        timers.cold_sort();
         timers
     }
 

@@ -54,6 +54,7 @@ mod observers;
 pub(crate) mod operations;
 mod order;
 mod overtime;
+mod owned;
 mod parts;
 mod pending;
 #[doc(hidden)]
@@ -85,6 +86,7 @@ pub(crate) use search_start::SearchStart;
 use crate::protocol::mail::Mail;
 use crate::protocol::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
+use owned::OwnedEngine;
 use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
@@ -98,13 +100,13 @@ use std::ops::{Deref, DerefMut};
 /// `Simulation` dereferences to [`Engine`], which has the methods that [run](Engine::run) the simulation,
 /// configure its network, inject [faults](Engine::crash) and attach [observers](Engine::observe).
 pub struct Simulation<M: Value = AnyMessage> {
-    engine: Engine,
+    engine: OwnedEngine,
     messages: PhantomData<fn(M) -> M>,
 }
 
 impl<M: Value> fmt::Debug for Simulation<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.engine.debug_as("Simulation", f)
+        self.debug_as("Simulation", f)
     }
 }
 
@@ -132,7 +134,7 @@ impl<M: Value> Process for Mailbox<M> {
 impl<M: Value> Simulation<M> {
     /// Creates a simulation without nodes. All random numbers of the run are derived from `seed`.
     pub fn new(seed: u64) -> Self {
-        Simulation { engine: Engine::new(seed, Box::new(Mail::<M>::new())), messages: PhantomData }
+        Simulation { engine: OwnedEngine::new(seed, Box::new(Mail::<M>::new())), messages: PhantomData }
     }
 
     /// Adds a node called `name` that runs `process`. The node starts when the simulation next runs.
@@ -225,18 +227,18 @@ impl<M: Value> Simulation<M> {
 impl<M: Value> Deref for Simulation<M> {
     type Target = Engine;
     fn deref(&self) -> &Engine {
-        &self.engine
+        self.engine.get()
     }
 }
 
 impl<M: Value> DerefMut for Simulation<M> {
     fn deref_mut(&mut self) -> &mut Engine {
-        &mut self.engine
+        self.engine.get_mut()
     }
 }
 
 impl<M: Value> From<Simulation<M>> for Engine {
     fn from(sim: Simulation<M>) -> Engine {
-        sim.engine
+        sim.engine.into_inner()
     }
 }

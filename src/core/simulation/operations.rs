@@ -1,6 +1,7 @@
 //! The operations of a run, as far as liveness properties need them. It is no observer, so that copies of a simulation have it.
 
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::observe::record::{is_name, kind_of};
 use crate::protocol::process::{AnyValue, Outcome};
@@ -17,7 +18,7 @@ pub(crate) struct Operations {
     /// The last outcome of each client.
     pub(crate) last: BTreeMap<NodeId, (Time, Step)>,
     /// The kinds whose last operation has failed or timed out, each with its client.
-    pub(crate) failing: BTreeMap<String, NodeId>,
+    pub(crate) failing: Map<String, NodeId>,
     /// The steps that the reader has not taken yet. `None` until there is a reader.
     news: Option<Vec<(Step, Operation)>>,
 }

@@ -1,5 +1,6 @@
 //! Simulations that are made of parts with message types of their own, and async clients of tests.
 
+use super::owned::OwnedEngine;
 use super::{Engine, Simulation, Target};
 use crate::base::node::{NodeId, Nodes};
 use crate::judging::promise::Promise;
@@ -71,10 +72,10 @@ impl Engine {
     /// that receives a message of another type panics. Messages of the simulation's own type are the fastest.
     pub fn add_part<M: Value, T>(&mut self, add: impl FnOnce(&mut Simulation<M>) -> T) -> T {
         let mut sim =
-            Simulation { engine: Engine::new(0, Box::new(Mail::<()>::new())), messages: PhantomData };
-        std::mem::swap(self, &mut sim.engine);
+            Simulation { engine: OwnedEngine::new(0, Box::new(Mail::<()>::new())), messages: PhantomData };
+        std::mem::swap(self, &mut *sim);
         let added = add(&mut sim);
-        std::mem::swap(self, &mut sim.engine);
+        std::mem::swap(self, &mut *sim);
         added
     }
 

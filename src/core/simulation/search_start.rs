@@ -4,6 +4,7 @@ use super::Engine;
 use super::pending::{Message, Pending};
 use super::scheduler::Scheduler;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::world::World;
 
@@ -69,7 +70,7 @@ impl Engine {
             }
         }
         // Links that deliver in order do so in the order of sending.
-        in_flight.sort_by_key(|message| (message.address, message.is_copy));
+        in_flight.cold_sort_by_key(|message| (message.address, message.is_copy));
         let envelope = |Message { address, letter, .. }: Message| (address.from, address.to, letter);
         self.sent_before = in_flight.into_iter().map(envelope).collect();
         self.scheduler = Scheduler::new();

@@ -107,9 +107,11 @@ impl World {
     ) -> impl Iterator<Item = Handle<P>> + use<'_, P> {
         let known = self.changes.since(since.0);
         since.0 = self.changes.count;
-        let all = known.is_none().then(|| self.nodes_of::<P>());
+        let mut all = known.is_none().then(|| self.nodes_of::<P>());
         let (nodes, count) = known.unwrap_or(([NodeId::new(0); RECENT], 0));
         let nodes = nodes.into_iter().take(count).filter(move |node| self.roster.runs::<P>(node.index()));
-        nodes.map(Handle::new).chain(all.into_iter().flatten())
+
+        // With `flatten`, the iterator is so large that moving it shows in the time of a sweep.
+        nodes.map(Handle::new).chain(std::iter::from_fn(move || all.as_mut()?.next()))
     }
 }

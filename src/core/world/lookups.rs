@@ -1,6 +1,7 @@
 //! Which types of processes a property looks for. A property that finds none of them checks nothing.
 
 use super::World;
+use super::roster::Running;
 use crate::base::sorted::Set;
 use crate::protocol::process::Process;
 use std::any::type_name;
@@ -41,13 +42,14 @@ impl World {
     #[inline(always)]
     pub(super) fn look_up<P: Process>(&self) {
         if IS_RECORDING.get() {
-            record(type_name::<P>(), self.roster.running::<P>().next().is_some());
+            record(type_name::<P>(), self.roster.running::<P>());
         }
     }
 }
 
 #[cold]
-fn record(name: &'static str, is_found: bool) {
+fn record(name: &'static str, mut nodes: Running<'_>) {
+    let is_found = nodes.next().is_some();
     RECORDED.with_borrow_mut(|lookups| {
         let lookups = lookups.get_or_insert_default();
         lookups.found |= is_found;

@@ -156,8 +156,7 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
 
     /// Returns fingerprints of the process and of its timers and calls. The second does not depend on the order of the timers.
     fn fingerprint(&self) -> (u128, u128) {
-        let timers = self.timers.iter().map(|(_, timer)| fingerprint(timer));
-        (fingerprint(&self.process), timers.fold(self.calls.fingerprint(), u128::wrapping_add))
+        (fingerprint(&self.process), self.timers.fingerprint().wrapping_add(self.calls.fingerprint()))
     }
 
     fn timer(&self, slot: usize) -> Option<&dyn AnyValue> {
@@ -169,7 +168,9 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
     }
 
     fn timers(&self) -> Vec<usize> {
-        self.timers.iter().map(|(slot, _)| slot).chain(self.calls.slots()).collect()
+        let mut slots = self.timers.slots();
+        slots.append(&mut self.calls.slots());
+        slots
     }
 
     fn status(&self) -> Option<Status> {
@@ -204,7 +205,9 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
     }
 
     fn alarms(&mut self) -> Vec<&mut Option<Alarm>> {
-        self.timers.alarms().chain(self.calls.alarms()).collect()
+        let mut alarms = self.timers.alarms();
+        alarms.append(&mut self.calls.alarms());
+        alarms
     }
 
     fn touch(&self) -> usize {

@@ -115,6 +115,26 @@ struct Placed {
     group: Arc<Group>,
 }
 
+/// The nodes that run one type of process. With `flat_map`, each property would compile to several times as much code.
+pub(super) struct Running<'r> {
+    groups: std::slice::Iter<'r, Placed>,
+    runs: TypeId,
+    /// The rest of the current group.
+    nodes: Range<usize>,
+}
+
+impl Iterator for Running<'_> {
+    type Item = usize;
+
+    #[inline]
+    fn next(&mut self) -> Option<usize> {
+        while self.nodes.is_empty() {
+            self.nodes = self.groups.find(|placed| placed.runs == self.runs)?.nodes.clone();
+        }
+        self.nodes.next()
+    }
+}
+
 impl Directory for Roster {
     fn name_at(&self, index: usize) -> Option<&str> {
         (index < self.count).then(|| self.name(index))
@@ -226,9 +246,8 @@ impl Roster {
     }
 
     /// Returns the nodes that run processes of type `P`. Compares types once per group, not per node.
-    pub(super) fn running<P: Process>(&self) -> impl Iterator<Item = usize> {
-        let groups = self.groups.iter().filter(|placed| placed.runs == TypeId::of::<P>());
-        groups.flat_map(|placed| placed.nodes.clone())
+    pub(super) fn running<P: Process>(&self) -> Running<'_> {
+        Running { groups: self.groups.iter(), runs: TypeId::of::<P>(), nodes: 0..0 }
     }
 
     pub(super) fn type_of(&self, node: usize) -> &'static str {

@@ -6,9 +6,10 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
+use netsplit::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// An injected bug, for `netsplit zoo`.
@@ -79,9 +80,9 @@ pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<
         acceptors: acceptors.clone(),
         inquiry_interval: parameters.inquiry_interval,
         ledger: Ledger::default(),
-        asked: BTreeSet::new(),
+        asked: Set::new(),
         inquiries: 0,
-        unanswered: BTreeMap::new(),
+        unanswered: Map::new(),
     });
     resources
 }
@@ -99,7 +100,7 @@ fn begun(world: &World) -> Vec<TransactionId> {
 
 /// Returns those of them that no resource manager is in doubt about.
 fn ended(world: &World) -> Vec<TransactionId> {
-    let open = BTreeSet::from_iter(world.each::<ResourceManager>().flat_map(|it| it.ledger.in_doubt()));
+    let open = Set::from_iter(world.each::<ResourceManager>().flat_map(|it| it.ledger.in_doubt()));
     begun(world).into_iter().filter(|transaction| !open.contains(transaction)).collect()
 }
 

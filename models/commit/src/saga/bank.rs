@@ -3,7 +3,8 @@
 use super::{Entry, Event, Message, Mistake, Outbox, Parameters, Payment, Step};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::Set;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The gauge with the money that a bank has debited, and of which it does not know whether it was credited.
@@ -18,7 +19,7 @@ pub struct Bank {
     /// The last step of each transfer that this bank has stored.
     transfers: BTreeMap<RequestId, Event>,
     /// The transfers that this bank has debited, and of which it knows no more.
-    under_way: BTreeSet<RequestId>,
+    under_way: Set<RequestId>,
     /// The sum of these transfers.
     money_under_way: i64,
     outbox: Outbox,
@@ -32,7 +33,7 @@ impl Bank {
             balance: options.balance,
             options,
             transfers: BTreeMap::new(),
-            under_way: BTreeSet::new(),
+            under_way: Set::new(),
             money_under_way: 0,
             outbox: Outbox::default(),
         }

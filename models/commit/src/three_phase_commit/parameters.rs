@@ -6,8 +6,9 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
+use netsplit::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -52,8 +53,8 @@ impl Site {
             quorum: if parameters.quorum { sites.len() / 2 + 1 } else { 1 },
             ledger: Ledger::default(),
             states: BTreeMap::new(),
-            leads: BTreeMap::new(),
-            asked: BTreeSet::new(),
+            leads: Map::new(),
+            asked: Set::new(),
         }
     }
 

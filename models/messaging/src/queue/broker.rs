@@ -13,6 +13,7 @@ use super::{Confirm, Durability, Guarantee, Known, Message, MessageId, Tag, Wind
 pub(super) use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
+use netsplit::sorted::Map;
 use netsplit_models_common::part::Relay;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -78,9 +79,9 @@ pub struct Broker {
     tags: u64,
     line: VecDeque<Item>,
     handed_out: BTreeMap<Tag, Delivery>,
-    consumers: BTreeMap<NodeId, Subscription>,
+    consumers: Map<NodeId, Subscription>,
     last_served: Option<NodeId>,
-    publications: BTreeMap<NodeId, Window<u64, Status>>,
+    publications: Map<NodeId, Window<u64, Status>>,
     /// Publications that are answered after the next sync.
     unanswered: Vec<(MessageId, Status)>,
     /// Whether [`BrokerTimer::Sync`] is set.
@@ -98,9 +99,9 @@ impl Broker {
             tags: 0,
             line: VecDeque::new(),
             handed_out: BTreeMap::new(),
-            consumers: BTreeMap::new(),
+            consumers: Map::new(),
             last_served: None,
-            publications: BTreeMap::new(),
+            publications: Map::new(),
             unanswered: Vec::new(),
             syncs_soon: false,
             repeated: 0,

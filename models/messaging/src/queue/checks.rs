@@ -4,6 +4,7 @@ use super::broker::LogEntry;
 use super::consumer::Effect;
 use super::{Broker, Consumer, Durability, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
+use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,7 +102,7 @@ pub(super) fn count_processed(world: &World) -> u64 {
 pub struct Due {
     processed: Processed,
     /// How many messages each producer had published at the first call.
-    published: BTreeMap<NodeId, u64>,
+    published: Map<NodeId, u64>,
     /// One that was not processed at the last call.
     missing: Option<MessageId>,
 }

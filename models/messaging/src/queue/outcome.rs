@@ -5,6 +5,7 @@ use super::{Broker, Consumer, MessageId, Processed};
 use netsplit::metrics::Operation;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
+use netsplit::sorted::Map;
 use netsplit_models_common::words::{counted, counted_are, halted};
 use netsplit_scenario::model::Ended;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,7 +51,7 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let (world, metrics) = (run.world(), run.metrics());
     let (held, logged) = (held(world), Processed::so_far(world));
 
-    let (mut processed, mut repeated, mut fates) = (0, 0, BTreeMap::<Fate, usize>::new());
+    let (mut processed, mut repeated, mut fates) = (0, 0, Map::<Fate, usize>::new());
     for (id, publication, marked) in metrics.queued() {
         // Without `audit` nothing is logged, and a crash during a sync can keep an effect that was never marked.
         let times = logged.times(id).max(marked.into());

@@ -4,6 +4,7 @@ use super::{Consumer, DeliveryTag, Node, Publisher, VirtualHost};
 use crate::raft::leader_of;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +19,7 @@ pub struct Confirmed {
     /// How much of the log of each consumer was read.
     read: Vec<usize>,
     /// The last message of each publisher that was confirmed.
-    latest: BTreeMap<NodeId, RequestId>,
+    latest: Map<NodeId, RequestId>,
     /// The messages that are confirmed, but not processed.
     waiting: BTreeSet<InQueue>,
     /// The term and the commit index of the leader at the last comparison.

@@ -6,7 +6,7 @@ use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// What clients were told, and therefore must stay stored.
 #[derive(Clone, Debug, Default, Hash)]
@@ -16,7 +16,7 @@ pub(super) struct Told {
     /// The replicas that are down.
     down: Set<NodeId>,
     /// What the latest answer to each client tells it, by client and by key and value.
-    answers: BTreeMap<NodeId, (u64, RequestId)>,
+    answers: Map<NodeId, (u64, RequestId)>,
     clients: BTreeSet<(u64, RequestId, NodeId)>,
     /// Up to where replicas and clients were followed.
     seen: [Checkpoint; 2],

@@ -2,12 +2,12 @@
 
 use super::pace::Pace;
 use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
+use crate::base::sorted::Map;
 use crate::check::experiment::Trial;
 use crate::check::search::Watchdog;
 use crate::check::seeds::in_parallel;
 use crate::check::tally::Tally;
 use crate::judging::property::When;
-use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -101,7 +101,7 @@ impl<'t> Turns<'t> {
         let end = ends.filter(|end| *end > first).fold(self.end, u64::min);
 
         // Runs that finish before an earlier one wait in the map. A run that was cut off ends the reports.
-        let queue = Mutex::new((Ok(first), BTreeMap::new(), report));
+        let queue = Mutex::new((Ok(first), Map::new(), report));
         let is_over = AtomicBool::new(false);
         let goes_on = |task: u64| !is_over.load(SeqCst) && self.ending_before(first + task).is_none();
         in_parallel(end - first, self.driver.threads, &goes_on, &|task| {

@@ -2,6 +2,7 @@
 //! copy of the simulation.
 
 use super::{Alteration, Effort};
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::{Case, Drawn, Redraw};
@@ -35,7 +36,7 @@ impl Experiment<'_> {
         outcome: &(dyn Fn(&[Checked]) -> T + Sync),
     ) -> Vec<Option<T>> {
         let mut order: Vec<usize> = (0..branches.len()).collect();
-        order.sort_by_key(|place| branches[*place].0);
+        order.cold_sort_by_key(|place| branches[*place].0);
         let chunks: Vec<&[usize]> = order.chunks(SHARING).collect();
         let run = |chunk: &&[usize]| {
             let mut trunk = None;

@@ -3,6 +3,8 @@
 use super::branches::Branch;
 use super::{Alteration, Effort, readable};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::check::experiment::Experiment;
 use crate::check::shrink::{Case, Drawn, Failure, Heard, Message, Redraw, Spell};
@@ -10,7 +12,6 @@ use crate::faults::fault::{Change, Edit};
 use crate::judging::judge::Checked;
 use crate::judging::property::When;
 use crate::network::Fate;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -104,7 +105,7 @@ impl Experiment<'_> {
             });
         }
         // Of equal causes, the one closest to the failure comes first.
-        causes.sort_by(|one, other| {
+        causes.cold_sort_by(|one, other| {
             let (more, fewer) = (other.passed * one.runs, one.passed * other.runs);
             more.cmp(&fewer).then(other.what.time().cmp(&one.what.time()))
         });
@@ -125,7 +126,7 @@ impl Experiment<'_> {
             }
         }
         let messages = heard.messages.iter().filter(|message| message.sent <= end);
-        let mut fates: BTreeMap<usize, Vec<Change>> = BTreeMap::new();
+        let mut fates: Map<usize, Vec<Change>> = Map::new();
         for &seed in &seeds {
             let sim = (self.scenario)(seed);
             for (place, Message { address, .. }) in messages.clone().enumerate() {

@@ -5,6 +5,7 @@
 use super::log::{Event, Key, Log};
 use super::readable;
 use crate::base::node::Names;
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Run, Stop, Trial};
 use crate::check::shrink::Case;
@@ -61,7 +62,7 @@ impl Comparison {
                 rows.push(Row { one: None, other: Some(event.clone()), led_to_end: false });
             }
         }
-        rows.sort_by_key(Row::time);
+        rows.cold_sort_by_key(Row::time);
         let first = rows.first().map_or(end, Row::time);
         let same_before = same.iter().filter(|time| **time < first).count();
         Comparison { rows, same_before, same_after: same.len() - same_before }
@@ -110,7 +111,7 @@ impl fmt::Display for Comparison {
         )?;
         // The first difference and what leads to the end, and the others if there is room.
         let mut order: Vec<usize> = (0..rows.len()).collect();
-        order.sort_by_key(|place| (*place > 0, !rows[*place].led_to_end));
+        order.cold_sort_by_key(|place| (*place > 0, !rows[*place].led_to_end));
         let mut shown = order[..rows.len().min(SHOWN)].to_vec();
         shown.sort_unstable();
         let mut next = 0;

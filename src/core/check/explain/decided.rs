@@ -1,6 +1,7 @@
 //! When a failure was decided: how likely it is if everything after a moment is drawn again, over all moments.
 
 use super::{Effort, Event, readable};
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::shrink::{Case, Drawn, Failure, Redraw};
@@ -51,7 +52,7 @@ impl Experiment<'_> {
                 break;
             }
             moments.extend(self.moments(case, violated, vec![middle], effort));
-            moments.sort_by_key(|moment| moment.at);
+            moments.cold_sort_by_key(|moment| moment.at);
         }
         let log = self.log(&Trial::case(case)).ok()?;
         let mut decided = Decided { failure, moments, events: Vec::new() };

@@ -33,7 +33,7 @@ pub(super) struct Log {
     /// The number of events when each message was sent.
     sent: BTreeMap<Address, usize>,
     /// For each event that handled a message, the number of events when the message was sent.
-    causes: BTreeMap<usize, (NodeId, usize)>,
+    causes: Map<usize, (NodeId, usize)>,
     /// The latest state of each process.
     states: Map<NodeId, Fields>,
 }

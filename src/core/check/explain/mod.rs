@@ -23,9 +23,9 @@ pub use single::{SingleFault, SingleFaults, Weakness};
 
 use super::seeds::in_parallel;
 use super::shrink::{Case, Redraw, Spell};
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::Edit;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
@@ -53,7 +53,7 @@ impl Effort<'_> {
     /// Calls `task` for each item, on all threads, and returns the results in order. After an early end, the last ones are
     /// missing.
     fn map<I: Sync, T: Send>(&self, items: &[I], task: impl Fn(&I) -> T + Sync) -> Vec<T> {
-        let results = Mutex::new(BTreeMap::new());
+        let results = Mutex::new(Map::new());
         in_parallel(items.len() as u64, self.threads, &|_| (self.goes_on)(), &|number| {
             let result = task(&items[number as usize]);
             results.lock().unwrap_or_else(PoisonError::into_inner).insert(number, result);

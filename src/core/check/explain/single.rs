@@ -4,6 +4,7 @@
 use super::branches::Branch;
 use super::{Alteration, Effort, readable};
 use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time, milliseconds};
 use crate::check::Sweep;
 use crate::check::experiment::{Experiment, Stop, Trial};
@@ -11,7 +12,7 @@ use crate::check::shrink::{Case, Failure, Heard, Listener, Message, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::judge::{Checked, first_violated};
 use crate::simulation::Engine;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// A fault that concerns one message.
@@ -81,7 +82,7 @@ impl Experiment<'_> {
         effort: &Effort<'_>,
     ) -> Result<SingleFaults, Failure> {
         let heard = self.passes(case).map_err(|check| Failure::of(&check))?;
-        let arrivals: BTreeSet<(NodeId, Time)> = heard
+        let arrivals: Set<(NodeId, Time)> = heard
             .messages
             .iter()
             .filter_map(|message| Some((message.address.to, message.arrived?)))
@@ -150,7 +151,7 @@ impl SingleFault {
         [SingleFault::Lost, SingleFault::Late, SingleFault::Doubled, SingleFault::Crash];
 
     /// Returns this fault of a message, or `None` if it is not possible. `arrivals` are those of all messages.
-    pub(super) fn of(self, message: &Message, arrivals: &BTreeSet<(NodeId, Time)>) -> Option<Alteration> {
+    pub(super) fn of(self, message: &Message, arrivals: &Set<(NodeId, Time)>) -> Option<Alteration> {
         let Message { address, kind, sent, arrived } = message;
         let arrived = (*arrived)?;
         let change = match self {
@@ -204,7 +205,7 @@ impl fmt::Display for SingleFaults {
                 0 => write!(f, "\n  {fault}: survives all {tried}")?,
                 count => write!(f, "\n  {fault}: does not survive {count} of {tried}")?,
             }
-            let mut groups: BTreeMap<(&str, &str), Vec<&Weakness>> = BTreeMap::new();
+            let mut groups: Map<(&str, &str), Vec<&Weakness>> = Map::new();
             for weakness in fatal {
                 let key = (weakness.message.kind.as_str(), weakness.failure.property.as_str());
                 groups.entry(key).or_default().push(weakness);

@@ -1,16 +1,16 @@
 //! The nodes whose operations count in a stage of overtime.
 
 use crate::base::node::NodeId;
+use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::simulation::Engine;
 use crate::simulation::operations::{Operation, Operations, Step};
-use std::collections::BTreeSet;
 
 pub(super) struct Clients {
     /// The clients that reach the core. Other nodes count if no client has invoked anything.
-    counted: BTreeSet<NodeId>,
+    counted: Set<NodeId>,
     /// The nodes that have invoked something.
-    callers: BTreeSet<NodeId>,
+    callers: Set<NodeId>,
     /// The steps of the last event.
     pub(super) news: Vec<(Step, Operation)>,
 }
@@ -19,7 +19,7 @@ impl Clients {
     pub(super) fn new(sim: &mut Engine, core: &[NodeId]) -> Self {
         let operations = sim.operations.get_or_insert_default();
         operations.take_news();
-        let callers: BTreeSet<NodeId> = operations.callers().collect();
+        let callers: Set<NodeId> = operations.callers().collect();
 
         let world = sim.world();
         let has_clients = callers.iter().any(|node| world.is_client(*node));

@@ -7,6 +7,7 @@ use super::ties::{Occurrence, Tie, Timeline};
 use super::{Kept, SAMPLES};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
@@ -236,7 +237,7 @@ impl<'k> Neighbour<'k> {
     fn bounded(&self, mut faults: Vec<Option<Spell>>) -> Vec<Spell> {
         let (recorded, end) = (&self.kept.case.faults, self.bounds.end);
         let mut order: Vec<usize> = (0..faults.len()).collect();
-        order.sort_by_key(|index| recorded[*index].at);
+        order.cold_sort_by_key(|index| recorded[*index].at);
         for (place, &index) in order.iter().enumerate() {
             let is_before =
                 |other: &&usize| recorded[**other].until.is_some_and(|until| until <= recorded[index].at);

@@ -9,6 +9,7 @@ use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_about};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sort::ColdSort;
 use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
@@ -163,7 +164,7 @@ impl<'e> Spread<'e> {
             true => case.faults.extend(self.slow_links(stream)),
             false => case.edits = self.late_messages(seed, stream),
         }
-        case.faults.sort_by_key(|spell| spell.at);
+        case.faults.cold_sort_by_key(|spell| spell.at);
         case
     }
 

@@ -3,6 +3,7 @@
 use super::runs::{GoesOn, Seen, Watchdog, is_flaky};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::faults::servers;
@@ -12,7 +13,6 @@ use crate::faults::nemesis::LONGEST_TIMEOUT;
 use crate::judging::judge::Checked;
 use crate::observe::record::{Observer, Record, What};
 use crate::simulation::Engine;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The observations of one run.
@@ -25,7 +25,7 @@ pub(crate) struct Habits {
     /// The longest timer of these nodes.
     pub(crate) timeout: Option<Duration>,
     /// The longest timer of each order of magnitude, with those of clients, in nanoseconds.
-    pub(crate) timers: BTreeMap<u32, u64>,
+    pub(crate) timers: Map<u32, u64>,
     /// The most messages on one link.
     pub(crate) messages: u64,
     pub(crate) reads_clock: bool,

@@ -1,13 +1,13 @@
 //! The timed runs of the strategies: how they are interrupted, and what becomes of a violation that one of them shows.
 
 use super::remark::Remark;
+use crate::base::sorted::Map;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use crate::check::seeds::first_failing;
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
 use crate::judging::property::When;
 use crate::simulation::Engine;
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -86,7 +86,7 @@ pub(super) trait Sampler: Sync {
         goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<Seen> {
-        let violations = Mutex::new(BTreeMap::new());
+        let violations = Mutex::new(Map::new());
         let lock = || violations.lock().expect("nothing panics while it is locked");
         loop {
             let fails = |task| {

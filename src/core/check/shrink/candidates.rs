@@ -2,6 +2,7 @@
 
 use super::{Case, Spell};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit, Fault};
@@ -17,7 +18,7 @@ pub(super) fn median_delay(delays: &[Edit]) -> u64 {
             spans.push(span);
         }
     }
-    spans.sort_unstable();
+    spans.cold_sort();
     let middle = spans.get(spans.len() / 2).map_or(1_000_000, |span| nanoseconds_of(*span));
     let unit = 10u64.pow(middle.max(1).ilog10());
     ((middle + unit / 2) / unit * unit).max(1)

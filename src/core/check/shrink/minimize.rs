@@ -10,7 +10,7 @@ use super::candidates::{
 use super::retime::retimed;
 use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::property::Phase;
@@ -106,7 +106,7 @@ pub(crate) fn shrink(
         Some(_) => case.operations.clone(),
     };
     let kept = &case.edits;
-    let known: BTreeSet<Address> = kept.iter().map(|edit| edit.address).collect();
+    let known: Set<Address> = kept.iter().map(|edit| edit.address).collect();
     let new = |edits: &[Edit]| edits.iter().filter(|edit| !known.contains(&edit.address)).cloned().collect();
     let (unusual, delays): (Vec<Edit>, Vec<Edit>) = (new(&heard.unusual), new(&heard.delays));
 

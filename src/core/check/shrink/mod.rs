@@ -35,6 +35,7 @@ pub(super) use text::read_line;
 
 use crate::base::distribution::constant;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault, FaultPlan};
@@ -225,7 +226,7 @@ impl Case {
 
     /// Returns the case with its faults sorted by when they begin.
     fn in_order(mut self) -> Case {
-        self.faults.sort_by_key(|spell| spell.at);
+        self.faults.cold_sort_by_key(|spell| spell.at);
         self
     }
 

@@ -4,6 +4,7 @@
 //! moves the window away. Removing items one by one cannot get past this.
 
 use super::{Base, Case, Heard, Message, Spell};
+use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time};
 
 /// The number of faults that are tried, the latest first.
@@ -24,7 +25,7 @@ pub(super) fn retimed(case: &Case, bases: &[Base], listen: &mut dyn FnMut(&Case)
     times.sort_unstable();
     let messages = listen(case).messages;
     let mut faults: Vec<&Spell> = case.faults.iter().collect();
-    faults.sort_by_key(|spell| spell.at);
+    faults.cold_sort_by_key(|spell| spell.at);
     // No fault is moved past this, where everything may be repaired.
     let end = faults.iter().map(|spell| spell.until.unwrap_or(spell.at)).max().unwrap_or_default();
     let (mut alone, mut together) = (Vec::new(), Vec::new());

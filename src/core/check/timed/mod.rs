@@ -15,12 +15,12 @@ mod times;
 mod walk;
 
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::check::shrink::{Base, Case, Spell};
 use crate::explorer::Counterexample;
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::simulation::Engine;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 use times::{SLOWER, StepOrder};
@@ -159,7 +159,7 @@ fn to_case(walk: &Walk, times: &[i64], delay: Option<i64>) -> Case {
     let span = |nanoseconds: i64| Duration::from_nanos(nanoseconds.unsigned_abs());
     let at = |step: usize| Time::ZERO + span(times[step]);
     let delay_of = |message: &Sent| Some(times[*message.arrivals.first()?] - times[message.sent]);
-    let mut counts: BTreeMap<i64, usize> = BTreeMap::new();
+    let mut counts: Map<i64, usize> = Map::new();
     walk.messages.iter().filter_map(delay_of).for_each(|delay| *counts.entry(delay).or_default() += 1);
     let most_frequent = counts.iter().max_by_key(|(delay, count)| (**count, -**delay));
     let usual = delay.or(most_frequent.map(|(delay, _)| *delay)).unwrap_or(GAPS[0]);

@@ -6,7 +6,7 @@ use super::object::{Interval, Object, Typed};
 use super::specification::{HistoryOf, Specification};
 use super::verdict::{Budget, Decision, Explained, Progress, Spent, Verdict};
 use super::{search, sequential};
-use crate::consistency::ranks::order;
+use crate::base::sort::order;
 use std::collections::VecDeque;
 
 /// The step limit for the first attempt at each key, if there are several.

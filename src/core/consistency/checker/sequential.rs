@@ -7,7 +7,7 @@ use super::intern::Visited;
 use super::object::{IMPOSSIBLE, Interval, Object};
 use super::transitions::Transitions;
 use super::verdict::{Budget, Decision, Explained, Progress};
-use crate::consistency::ranks::ranks;
+use crate::base::sort::ranks;
 
 const NONE: u32 = u32::MAX;
 

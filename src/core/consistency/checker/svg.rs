@@ -2,6 +2,7 @@
 
 use super::text::{Layout, by_client, shortened};
 use super::witness::{Bar, Witness};
+use crate::base::sort::ColdSort;
 use std::fmt::Write;
 
 /// The width of a character in pixels, rounded up because fonts differ.
@@ -71,7 +72,7 @@ impl Witness {
     fn points(&self, layout: &Layout) -> Vec<f64> {
         let (mut points, mut at) = (Vec::new(), 0.0_f64);
         let mut placed: Vec<&Bar> = self.bars.iter().filter(|bar| bar.place.is_some()).collect();
-        placed.sort_by_key(|bar| bar.place);
+        placed.cold_sort_by_key(|bar| bar.place);
         for bar in placed {
             let (from, to) = layout.span(bar);
             // A disc is almost three characters wide.

@@ -1,8 +1,9 @@
 //! Draws a witness as text: a line for each client, a bar for each operation.
 
 use super::witness::{Bar, Witness};
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::consistency::history::{ClientId, Moment};
-use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 /// The maximum width of a drawing and of a label, in characters.
@@ -20,12 +21,12 @@ impl Layout {
     pub fn new(bars: &[Bar], label_width: &dyn Fn(&Bar) -> usize) -> Layout {
         let mut moments: Vec<Moment> = bars.iter().map(|bar| bar.invoked).collect();
         moments.extend(bars.iter().filter_map(|bar| bar.responded));
-        moments.sort_unstable();
+        moments.cold_sort();
         moments.dedup();
         let mut layout =
             Layout { columns: moments.into_iter().map(|moment| (moment, 0)).collect(), width: 0 };
         let mut by_end: Vec<&Bar> = bars.iter().filter(|bar| bar.responded.is_some()).collect();
-        by_end.sort_by_key(|bar| bar.responded);
+        by_end.cold_sort_by_key(|bar| bar.responded);
         let (mut column, mut ends) = (0, by_end.into_iter().peekable());
         for place in 0..layout.columns.len() {
             let moment = layout.columns[place].0;
@@ -79,7 +80,7 @@ fn distinct_label(bar: &Bar, all: &[Bar]) -> String {
 
 /// Returns the bars of each client, in the order of clients.
 pub(super) fn by_client(bars: &[Bar]) -> Vec<(ClientId, Vec<&Bar>)> {
-    let mut clients: BTreeMap<ClientId, Vec<&Bar>> = BTreeMap::new();
+    let mut clients: Map<ClientId, Vec<&Bar>> = Map::new();
     for bar in bars {
         clients.entry(bar.client).or_default().push(bar);
     }

@@ -5,7 +5,7 @@
 
 use super::Datum;
 use super::event::{HistoryError, Kind, Recorded};
-use std::collections::BTreeMap;
+use crate::base::sorted::Map;
 
 /// Operations whose argument can be nil.
 const WRITES: [&str; 8] = ["write", "put", "add", "append", "enqueue", "insert", "push", "cas"];
@@ -47,7 +47,7 @@ pub(super) fn take_keys(events: &mut [Recorded]) -> Result<Vec<HistoryError>, Hi
         return Ok(warnings);
     }
     // The key and the invocation of the open operation of each process.
-    let mut open: BTreeMap<u64, (Option<Datum>, usize)> = BTreeMap::new();
+    let mut open: Map<u64, (Option<Datum>, usize)> = Map::new();
     for event in &mut *events {
         let own = pair(event);
         if event.kind == Kind::Invoke {

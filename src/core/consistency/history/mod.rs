@@ -23,11 +23,12 @@ pub use recorded::{Kind, Recorded, RecordedHistory};
 
 use crate::base::names;
 use crate::base::node::NodeId;
+use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::observe::record::{ClientNumbers, Observer, Record, What};
 use crate::protocol::process::{AnyMessage, AnyValue, Outcome};
 use std::any::{Any, TypeId};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// A client, which does one operation at a time.
@@ -120,7 +121,7 @@ pub struct History<O, R> {
     open: BTreeMap<(NodeId, u64), usize>,
     numbers: ClientNumbers,
     /// The nodes of a run that are not clients.
-    servers: BTreeSet<NodeId>,
+    servers: Set<NodeId>,
     has_clients: bool,
     keeps_server_calls: bool,
 }
@@ -132,7 +133,7 @@ impl<O, R> Default for History<O, R> {
             events: 0,
             open: BTreeMap::new(),
             numbers: ClientNumbers::default(),
-            servers: BTreeSet::new(),
+            servers: Set::new(),
             has_clients: false,
             keeps_server_calls: false,
         }

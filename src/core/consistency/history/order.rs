@@ -1,8 +1,8 @@
 //! Puts the events of a file in order.
 
 use super::event::{HistoryError, Kind, Parsed, Recorded};
+use crate::base::sorted::Map;
 use crate::base::time::Time;
-use std::collections::BTreeMap;
 
 /// Sorts events by `:index` if all have one, or else by `:time`. Files of several clients can then be joined in any order.
 ///
@@ -63,7 +63,7 @@ fn tie(first: &Recorded, second: &Recorded) -> Option<HistoryError> {
 /// some do not, because a client has both a response and its next invocation at this time.
 fn order_tied(tied: &mut [Parsed]) -> bool {
     // For each process, the number of its next operations at this time.
-    let mut next: BTreeMap<u64, (usize, Kind)> = BTreeMap::new();
+    let mut next: Map<u64, (usize, Kind)> = Map::new();
     let mut ranks = Vec::new();
     for Parsed { event, .. } in &*tied {
         let (rank, last) = next.entry(event.process).or_insert((0, Kind::Invoke));
@@ -99,7 +99,7 @@ pub(super) fn with_invocations(responses: Vec<Parsed>) -> Vec<Parsed> {
     };
     let mut next: Vec<Option<Parsed>> = responses.iter().map(invocation).map(Some).collect();
     // The next response of the same process.
-    let mut later: BTreeMap<u64, usize> = BTreeMap::new();
+    let mut later: Map<u64, usize> = Map::new();
     let mut following = vec![None; responses.len()];
     for (index, response) in responses.iter().enumerate().rev() {
         following[index] = later.insert(response.event.process, index);

@@ -22,7 +22,7 @@ pub use super::event::{HistoryError, Kind, Recorded};
 
 use super::notation::Reader;
 use super::{ClientId, Datum, keys, maps, order, text_log};
-use crate::consistency::ranks::ranks;
+use crate::base::sort::ranks;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 

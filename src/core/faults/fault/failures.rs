@@ -4,10 +4,11 @@ use super::{Fault, FaultPlan, PlannedFault};
 use crate::base::distribution::exponential;
 use crate::base::node::{NodeId, NodeKey, Nodes};
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, LONGEST, Time, format_span, nanoseconds_of};
 use crate::network::Probability;
 use crate::network::links::Links;
-use std::collections::BTreeMap;
 
 /// The max expected number of failures in a run. All are sampled before it begins.
 const MAX_FAILURES: f64 = 100_000.0;
@@ -24,7 +25,7 @@ pub struct Failures {
     mttr: Duration,
     down: Probability,
     /// The fault of each link by its ends, the lower one first. A node is both ends of its own entry.
-    faults: BTreeMap<[NodeId; 2], Fault>,
+    faults: Map<[NodeId; 2], Fault>,
 }
 
 impl Failures {
@@ -50,7 +51,7 @@ impl Failures {
         };
         // Basic arithmetic rounds alike on all platforms, and the cast saturates.
         let mttf = (nanoseconds_of(mttr) as f64 * (1.0 - probability) / probability).round() as u64;
-        Failures { mttf: Duration::from_nanos(mttf), mttr, down, faults: BTreeMap::new() }
+        Failures { mttf: Duration::from_nanos(mttf), mttr, down, faults: Map::new() }
     }
 
     /// Makes each of `nodes` fail by a [crash](Fault::Crash).
@@ -142,7 +143,7 @@ impl Failures {
                 at = after(at, self.mttf);
             }
         }
-        faults.sort_by_key(|planned| planned.at);
+        faults.cold_sort_by_key(|planned| planned.at);
         FaultPlan { faults }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::FaultKind;
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::network::links::Links;
 
 /// A fault that is in force: its kind and its nodes. Of links, only the smaller side counts.
@@ -17,7 +18,7 @@ pub(crate) fn smaller_side(Links { from, to, .. }: &Links) -> Vec<NodeId> {
 
 /// Returns `crash of replica-2 lasts to the end`, or `None` if there are no faults.
 pub(crate) fn describe(mut faults: Vec<Lasting>, name: &dyn Fn(NodeId) -> String) -> Option<String> {
-    faults.sort();
+    faults.cold_sort();
     faults.dedup();
     let named = |(kind, nodes): &Lasting| {
         let kind = match kind {

@@ -22,6 +22,7 @@ pub use threads::{Stall, ThreadFault};
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::time::{Time, format_span};
 use crate::network::Address;
 use crate::network::links::Links;
@@ -432,7 +433,7 @@ impl FaultPlan {
     /// Adds all faults of `other`.
     pub fn extend(&mut self, other: &FaultPlan) {
         self.faults.extend_from_slice(&other.faults);
-        self.faults.sort_by_key(|planned| planned.at);
+        self.faults.cold_sort_by_key(|planned| planned.at);
     }
 
     /// Returns the plan with each time replaced.

@@ -2,11 +2,11 @@
 
 use super::{Fault, FaultPlan, PlannedFault};
 use crate::base::node::NodeId;
-use std::collections::BTreeMap;
+use crate::base::sorted::Map;
 
 /// The number of faults that keep each node down or paused.
 #[derive(Clone, Default)]
-pub(crate) struct Nesting(BTreeMap<NodeId, Depths>);
+pub(crate) struct Nesting(Map<NodeId, Depths>);
 
 #[derive(Clone, Default)]
 struct Depths {

@@ -8,9 +8,9 @@ use super::kind::{AnyKind, magnitude, one_of};
 use super::{Action, Drawn};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
-use std::collections::BTreeMap;
 
 /// The moments of a request and its response: each is sent and received.
 const EXCHANGE: u64 = 4;
@@ -54,7 +54,7 @@ impl Sighting {
 }
 
 /// The last time of each moment of each node.
-pub(crate) type Seen = BTreeMap<(NodeId, Moment), Time>;
+pub(crate) type Seen = Map<(NodeId, Moment), Time>;
 
 /// Faults that begin and end together.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,6 +5,7 @@ use super::kind::{AnyKind, Kind, magnitude, one_of};
 use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind};
 
@@ -47,7 +48,7 @@ const KINDS: [(AnyKind, u64, bool); 12] = [
 /// cannot affect a node yields to another.
 pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
     let mut all = [servers, clients].concat();
-    all.sort();
+    all.cold_sort();
     let of = |(kind, weight, hits_clients): (AnyKind, u64, bool)| {
         let mut nemesis = Nemesis::of_any(kind).among("", if hits_clients { &all } else { servers }, &all);
         nemesis.actions[0].weight = Some(weight);

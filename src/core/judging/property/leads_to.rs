@@ -2,11 +2,12 @@
 
 use super::liveness::{Kind, LeadsTo, Outstanding};
 use super::{Memory, Property, When};
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::protocol::process::Value;
 use crate::world::World;
 use std::any::type_name_of_val;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The memory of such a property.
@@ -26,9 +27,10 @@ impl<K: Value + Ord> Items<K> {
         let front = self.listed.iter().zip(&listed).take_while(|(old, new)| old == new).count();
         let (old, new) = (&self.listed[front..], &listed[front..]);
         let back = old.iter().rev().zip(new.iter().rev()).take_while(|(old, new)| old == new).count();
-        let known = BTreeSet::from_iter(&old[..old.len() - back]);
+        let mut known = Vec::from_iter(&old[..old.len() - back]);
+        known.cold_sort();
 
-        for item in new[..new.len() - back].iter().filter(|item| !known.contains(item)) {
+        for item in new[..new.len() - back].iter().filter(|item| known.binary_search(item).is_err()) {
             self.outstanding.entry(item.clone()).or_insert(world.time().unwrap_or(Time::ZERO));
             self.has_any = true;
         }

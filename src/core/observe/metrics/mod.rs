@@ -117,9 +117,9 @@ pub struct Metrics {
     pub(crate) drain: Option<Drain>,
     names: Map<NodeId, String>,
     clients: Vec<NodeId>,
-    pub(crate) regions: BTreeMap<NodeId, String>,
+    pub(crate) regions: Map<NodeId, String>,
     /// When each node has crashed or paused.
-    halts: BTreeMap<NodeId, Vec<Time>>,
+    halts: Map<NodeId, Vec<Time>>,
     operations: Vec<Operation>,
     /// One for each operation.
     details: Vec<Details>,

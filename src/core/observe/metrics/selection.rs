@@ -1,9 +1,9 @@
 //! Selects the operations that a figure shows, and the limits that it draws.
 
 use super::{Metrics, Operation};
+use crate::base::sorted::Map;
 use crate::observe::record::write_kind;
 use crate::protocol::process::AnyValue;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A limit that figures of a run draw as a dashed line. It judges nothing.
@@ -23,7 +23,7 @@ pub enum Limit {
 /// The types of operations, each with a number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Types {
-    numbers: BTreeMap<String, usize>,
+    numbers: Map<String, usize>,
     /// The types that were selected.
     selected: Option<Vec<String>>,
     /// A buffer for the name of a type.

@@ -2,6 +2,7 @@
 
 use super::{Band, Metrics, Operation, Outcomes};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 
 /// One side of a partition: its clients, and the outcomes of the operations that they invoked during the partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ impl Metrics {
                 operation.invoked >= from && to.is_none_or(|to| operation.invoked < to)
             };
             let mut groups = [&links.from, &links.to];
-            groups.sort_by_key(|group| group.len());
+            groups.cold_sort_by_key(|group| group.len());
             let sides = groups.map(|group| {
                 let clients: Vec<NodeId> =
                     self.clients.iter().filter(|client| group.contains(client)).copied().collect();

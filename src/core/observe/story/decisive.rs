@@ -5,10 +5,10 @@
 
 use super::subject::{Topic, mentions};
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::{Map, Set};
 use crate::observe::state::{Change, Trend};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A value that occurs in more events tells nothing about one of them.
 const MOST_MENTIONS: usize = 16;
@@ -26,18 +26,18 @@ pub(super) struct Decisive<'c> {
     topic: &'c Topic<'c>,
     changes: Map<usize, &'c [Change]>,
     /// The lines that change each field of each node, in order.
-    writes: BTreeMap<(&'c str, NodeId), Vec<usize>>,
+    writes: Map<(&'c str, NodeId), Vec<usize>>,
     /// The values that the violation names, each with the lines that change it, the latest first.
     mentions: Vec<(&'c str, Vec<usize>)>,
     /// The lines with each kind of change, in order. A change that repeats that of another node is not among them.
-    kinds: BTreeMap<(&'c str, Trend), Vec<usize>>,
+    kinds: Map<(&'c str, Trend), Vec<usize>>,
 }
 
 impl<'c> Decisive<'c> {
     /// `lines` has each line with its node and its changes, in order.
     pub(super) fn new(lines: &[(usize, NodeId, &'c [Change])], topic: &'c Topic<'c>) -> Self {
-        let (mut writes, mut kinds) = (BTreeMap::<_, Vec<usize>>::new(), BTreeMap::<_, Vec<usize>>::new());
-        let mut first: BTreeMap<&str, NodeId> = BTreeMap::new();
+        let (mut writes, mut kinds) = (Map::<_, Vec<usize>>::new(), Map::<_, Vec<usize>>::new());
+        let mut first: Map<&str, NodeId> = Map::new();
         for &(line, node, changes) in lines {
             for Change { field, trend, text, .. } in changes {
                 writes.entry((&**field, node)).or_default().push(line);
@@ -65,7 +65,7 @@ impl<'c> Decisive<'c> {
     pub(super) fn rare(&self) -> Vec<usize> {
         let mut kinds: Vec<_> = self.kinds.iter().filter(|((field, _), _)| self.varies(field)).collect();
         kinds.retain(|(_, lines)| lines.len() * RARE <= self.changes.len());
-        kinds.sort_by_key(|(_, lines)| (lines.len(), Reverse(lines.last())));
+        kinds.cold_sort_by_key(|(_, lines)| (lines.len(), Reverse(lines.last())));
         kinds.into_iter().flat_map(|(_, lines)| lines.iter().rev().take(MOST_ALIKE)).copied().collect()
     }
 
@@ -75,7 +75,7 @@ impl<'c> Decisive<'c> {
         let count = |field| self.writes_of(field).map(Vec::len).sum::<usize>();
         let mut last: Vec<_> =
             writes.map(|((field, _), lines)| (count(field), lines[lines.len() - 1])).collect();
-        last.sort_by_key(|&(count, line)| (count, Reverse(line)));
+        last.cold_sort_by_key(|&(count, line)| (count, Reverse(line)));
         last.into_iter().map(|(_, line)| line).collect()
     }
 
@@ -100,7 +100,7 @@ impl<'c> Decisive<'c> {
     /// Describes the changes of a line: those of named values and fields first, and then the rare ones.
     pub(super) fn describe(&self, line: usize) -> Vec<String> {
         let mut changes: Vec<&Change> = self.changes.get(&line).copied().unwrap_or_default().iter().collect();
-        changes.sort_by_key(|change| {
+        changes.cold_sort_by_key(|change| {
             let is_named = self.mentions.iter().any(|(value, _)| mentions(&change.text, value));
             (
                 change.text.len() > LONG_CHANGE,
@@ -127,7 +127,7 @@ impl<'c> Decisive<'c> {
 /// Merges rankings: each in turn adds its best line that is not yet taken.
 pub(super) fn in_turns(rankings: Vec<Vec<usize>>) -> Vec<usize> {
     let mut rankings: Vec<_> = rankings.into_iter().map(Vec::into_iter).collect();
-    let (mut taken, mut merged) = (BTreeSet::new(), Vec::new());
+    let (mut taken, mut merged) = (Set::new(), Vec::new());
     while !rankings.is_empty() {
         rankings.retain_mut(|ranking| {
             let next = ranking.find(|line| taken.insert(*line));

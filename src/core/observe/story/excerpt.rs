@@ -3,6 +3,7 @@
 use super::drawing::lanes;
 use super::{Story, StoryEvent, StoryLine};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
@@ -116,7 +117,7 @@ impl Story {
         let mut delays: Vec<Duration> = delivered
             .filter_map(|line| Some(line.time.since(*self.sent_at.get(&line.address()?)?)))
             .collect();
-        delays.sort();
+        delays.cold_sort();
         delays.get(delays.len() / 2).copied().unwrap_or_default()
     }
 

@@ -4,6 +4,7 @@ use super::decisive::{Decisive, in_turns};
 use super::subject::Topic;
 use super::{Story, StoryEvent, StoryLine};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
@@ -11,7 +12,6 @@ use crate::network::Address;
 use crate::observe::diagram::Diagram;
 use crate::observe::record::{DropReason, text_up_to};
 use crate::observe::state::Change;
-use std::collections::BTreeSet;
 
 /// The most lines with faults.
 pub(super) const FAULTS: usize = 4;
@@ -121,7 +121,7 @@ impl Story {
     fn nearest_notes(&self, notes: &[usize], moment: &Moment<'_>) -> Vec<usize> {
         let chain =
             |line: &usize| std::iter::successors(Some(*line), |line| self.cause(*line)).take(COMPARED);
-        let chains: BTreeSet<usize> = moment.lines.iter().flat_map(chain).collect();
+        let chains: Set<usize> = moment.lines.iter().flat_map(chain).collect();
 
         let mut ranked = Vec::new();
         for &place in notes.iter().take(COMPARED) {
@@ -134,7 +134,7 @@ impl Story {
                 ));
             }
         }
-        ranked.sort_unstable();
+        ranked.cold_sort();
         ranked.into_iter().rev().take(NOTES).map(|(_, place)| place).collect()
     }
 
@@ -208,7 +208,7 @@ impl Story {
             weighted.extend(weight.filter(|_| !self.lines[place].is_minor).map(|weight| (weight, place)));
         }
         // The sort is stable, so the latest lines of a weight stay in front.
-        weighted.sort_by_key(|&(weight, _)| weight);
+        weighted.cold_sort_by_key(|&(weight, _)| weight);
         weighted
     }
 
@@ -230,7 +230,7 @@ impl Story {
 
     /// Returns these lines without repetitions of a message on the same link.
     fn distinct(&self, places: impl Iterator<Item = usize>) -> Vec<usize> {
-        let mut seen = BTreeSet::new();
+        let mut seen = Set::new();
         let is_new = |place: &usize| match &self.lines[*place].event {
             StoryEvent::Arrow { address, message, .. } => {
                 seen.insert((address.from, address.to, message.fingerprint()))

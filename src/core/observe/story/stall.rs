@@ -8,12 +8,12 @@ use super::past::{COMPARED, FAULTS, Moment, SEARCHED};
 use super::subject::Subject;
 use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
-use crate::base::sorted::Set;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::observe::diagram::Diagram;
 use crate::observe::record::{kind_of, text_up_to};
 use crate::observe::state::Change;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The max number of silent nodes whose last event is drawn.
@@ -32,9 +32,9 @@ struct Stall<'s> {
     /// The first line of the idle end.
     idle: usize,
     /// The kinds of events in the idle end, each with its last line.
-    repeating: BTreeMap<Kind, usize>,
+    repeating: Map<Kind, usize>,
     /// The changes of some lines.
-    changes: BTreeMap<usize, Vec<Change>>,
+    changes: Map<usize, Vec<Change>>,
 }
 
 impl Story {
@@ -55,7 +55,7 @@ impl Story {
         let last_events: Vec<usize> = last_events.flatten().collect();
         let focus = *named.first().or(unusual.last()).unwrap_or(&stall.idle);
         let mut faults: Vec<usize> = (0..self.len()).filter(|line| stall.is_fault(*line)).collect();
-        faults.sort_by_key(|line| (*line > focus, line.abs_diff(focus)));
+        faults.cold_sort_by_key(|line| (*line > focus, line.abs_diff(focus)));
         faults.truncate(FAULTS);
         let is_at_client =
             |line: usize| self.lines[line].handler().is_some_and(|node| self.clients.contains(&node));
@@ -68,7 +68,7 @@ impl Story {
         // Nodes that keep each other busy, such as duelling proposers, show only in what repeats.
         let busy =
             stall.repeating.iter().filter(|(_, line)| named.is_empty() && moment.changed.contains_key(line));
-        let busy: BTreeMap<&str, usize> = busy.map(|((_, _, kind, _), line)| (&**kind, *line)).collect();
+        let busy: Map<&str, usize> = busy.map(|((_, _, kind, _), line)| (&**kind, *line)).collect();
         let with_causes = |lines: &[usize]| -> Vec<usize> {
             let cause = |line: usize| self.cause(line).filter(|cause| !is_at_client(*cause));
             lines.iter().take(rows).flat_map(|line| [Some(*line), cause(*line)]).flatten().collect()
@@ -82,7 +82,7 @@ impl Story {
         let describe = |line: usize| {
             let mut changes =
                 self.lines[line].handler().map(|node| (moment.changes)(node, line)).unwrap_or_default();
-            changes.sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(it, false)));
+            changes.cold_sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(it, false)));
             let last =
                 silent.iter().find(|(_, last)| *last == line).map(|(node, _)| format!("{node} falls silent"));
             last.into_iter().chain(moment.lost(line)).chain(changes.into_iter().map(|it| it.text)).collect()
@@ -96,7 +96,7 @@ impl<'s> Stall<'s> {
     fn new(story: &'s Story, moment: &Moment<'_>, waiting: Range<Time>) -> Self {
         let healed = story.lines_until(waiting.start);
         let idle = story.lines_until(waiting.start + waiting.end.since(waiting.start) / 2);
-        let mut stall = Stall { story, idle, repeating: BTreeMap::new(), changes: BTreeMap::new() };
+        let mut stall = Stall { story, idle, repeating: Map::new(), changes: Map::new() };
         stall.repeating = (idle..story.len()).filter_map(|line| Some((stall.kind(line)?, line))).collect();
         let changed = moment.changed.keys().copied().filter(|line| *line < story.len());
         let (mut early, late): (Vec<usize>, Vec<usize>) = changed.partition(|line| *line < idle);
@@ -134,7 +134,7 @@ impl<'s> Stall<'s> {
         let faults =
             Vec::from_iter((0..self.story.len()).rev().filter(|line| self.is_fault(*line)).take(FAULTS));
 
-        let (mut seen, mut names, mut ranked) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        let (mut seen, mut names, mut ranked) = (Set::new(), Set::new(), Vec::new());
         for line in faults.first().copied().unwrap_or(0)..self.story.len() {
             let is_new = |kind: &Kind| self.repeating.contains_key(kind) && seen.insert(kind.clone());
             if let Some((to, from, name, is_lost)) = self.kind(line).filter(is_new) {
@@ -143,14 +143,14 @@ impl<'s> Stall<'s> {
             }
         }
 
-        ranked.sort_unstable();
+        ranked.cold_sort();
         faults.into_iter().chain(ranked.into_iter().map(|(.., line)| line)).collect()
     }
 
     /// Returns the lines before the idle end that do what it does not: another kind of event, or a change of another field.
     fn unusual(&self) -> Vec<usize> {
         let fields = |line: usize| self.changes.get(&line).into_iter().flatten().map(|change| &*change.field);
-        let usual: BTreeSet<&str> = (self.idle..self.story.len()).flat_map(fields).collect();
+        let usual: Set<&str> = (self.idle..self.story.len()).flat_map(fields).collect();
         let is_unusual = |line: &usize| match self.story.lines[*line].event {
             _ if self.story.lines[*line].is_minor => false,
             StoryEvent::Note { .. } => *line < self.idle,
@@ -168,7 +168,7 @@ impl<'s> Stall<'s> {
             StoryEvent::Note { text, .. } => text.clone(),
             _ => String::new(),
         };
-        let mut kinds: BTreeMap<Option<Kind>, BTreeSet<usize>> = BTreeMap::new();
+        let mut kinds: Map<Option<Kind>, Set<usize>> = Map::new();
         for subject in subjects {
             let is_strict = (0..self.idle).any(|line| subject.is_in(&text(line), true));
             for line in 0..self.story.len() {
@@ -189,7 +189,7 @@ impl<'s> Stall<'s> {
         }
         [ending, endless]
             .into_iter()
-            .flat_map(|lines| BTreeSet::<usize>::from_iter(lines).into_iter().rev())
+            .flat_map(|lines| Set::<usize>::from_iter(lines).into_iter().rev())
             .collect()
     }
 
@@ -197,7 +197,7 @@ impl<'s> Stall<'s> {
     /// something if it still handles events. `named` nodes come first, and then those that fell silent first.
     fn silent(&self, named: &Set<NodeId>) -> Vec<(NodeId, usize)> {
         let Stall { story, idle, .. } = *self;
-        let mut last_sent: BTreeMap<NodeId, usize> = named.iter().map(|node| (*node, 0)).collect();
+        let mut last_sent: Map<NodeId, usize> = named.iter().map(|node| (*node, 0)).collect();
         for (address, line) in &story.sent {
             let last = last_sent.entry(address.from).or_default();
             *last = *line.max(last);
@@ -209,7 +209,7 @@ impl<'s> Stall<'s> {
             Some((node, last.or_else(|| story.handled_before(node, sent))?))
         };
         let mut silent: Vec<_> = last_sent.into_iter().filter_map(last_event).collect();
-        silent.sort_by_key(|(node, line)| (!named.contains(node), *line));
+        silent.cold_sort_by_key(|(node, line)| (!named.contains(node), *line));
         silent.truncate(SILENT);
         silent
     }
@@ -224,7 +224,7 @@ impl<'s> Stall<'s> {
 
     /// Returns the last row, for so many events that are not drawn.
     fn left_out(&self, events: usize) -> Option<String> {
-        let kinds: BTreeSet<&str> = self.repeating.keys().map(|(_, _, kind, _)| &**kind).collect();
+        let kinds: Set<&str> = self.repeating.keys().map(|(_, _, kind, _)| &**kind).collect();
         let more = (kinds.len() > NAMED_KINDS).then_some("...");
         let kinds: Vec<&str> = kinds.into_iter().take(NAMED_KINDS).chain(more).collect();
         let end = if kinds.is_empty() {

@@ -2,11 +2,11 @@
 
 use super::super::recording::{Kind, Recording, Row};
 use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
 use crate::protocol::process::Status;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 
 /// An interval of a run.
@@ -14,11 +14,11 @@ use std::ops::{Range, RangeInclusive};
 pub(crate) struct Sequence<'r> {
     pub names: Vec<&'r str>,
     /// The clients, and other nodes that invoke operations.
-    pub clients: BTreeSet<NodeId>,
+    pub clients: Set<NodeId>,
     pub events: Vec<(When, Event)>,
     pub messages: Vec<Message<'r>>,
     /// By the rows that begin them.
-    pub periods: BTreeMap<usize, Period<'r>>,
+    pub periods: Map<usize, Period<'r>>,
     /// The number of [minor](crate::record::is_minor) messages that are left out.
     pub folded: usize,
 }
@@ -113,7 +113,7 @@ impl Recording {
             recording: self,
             sequence,
             dropped: dropped.filter_map(|row| row.of).collect(),
-            in_flight: BTreeMap::new(),
+            in_flight: Map::new(),
         };
 
         for row in self.lasting_at(rows.start) {
@@ -133,8 +133,8 @@ impl Recording {
     }
 
     /// Returns the rows of the messages in flight, the open operations, the faults in force and the statuses before a row.
-    fn lasting_at(&self, first: usize) -> BTreeSet<usize> {
-        let (mut lasting, mut messages, mut statuses) = (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
+    fn lasting_at(&self, first: usize) -> Set<usize> {
+        let (mut lasting, mut messages, mut statuses) = (Set::new(), Map::new(), Map::new());
         for (index, row) in self.rows[..first].iter().enumerate() {
             match (row.kind, row.of) {
                 (Kind::Sent, _) => _ = messages.insert((index, false), index),
@@ -151,7 +151,7 @@ impl Recording {
         }
 
         let faults = self.faults.range(..first).filter(|(_, it)| it.fault.kind().is_some());
-        lasting.extend(faults.filter(|(_, it)| it.end.is_none_or(|end| end >= first)).map(|(row, _)| row));
+        lasting.extend(faults.filter(|(_, it)| it.end.is_none_or(|end| end >= first)).map(|(row, _)| *row));
         lasting.extend(messages.into_values().chain(statuses.into_values()));
         lasting
     }
@@ -162,9 +162,9 @@ struct Reader<'r> {
     recording: &'r Recording,
     sequence: Sequence<'r>,
     /// The rows that sent the messages which are lost in the interval.
-    dropped: BTreeSet<usize>,
+    dropped: Set<usize>,
     /// The indices of messages, by the row that sent them and whether they are its copy.
-    in_flight: BTreeMap<(usize, bool), usize>,
+    in_flight: Map<(usize, bool), usize>,
 }
 
 impl Reader<'_> {

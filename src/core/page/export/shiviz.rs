@@ -2,7 +2,7 @@
 
 use super::super::json::Json;
 use super::super::recording::{Kind, Recording};
-use std::collections::BTreeMap;
+use crate::base::sorted::Map;
 use std::fmt::Write;
 
 /// The first line of the log: how to read the rest.
@@ -10,8 +10,8 @@ const PATTERN: &str = r#"(?<event>.*)\n(?<host>.*?) (?<clock>{".*})"#;
 
 pub(super) fn write(recording: &Recording) -> String {
     let mut out = format!("{PATTERN}\n\n");
-    let mut clocks: Vec<BTreeMap<usize, u64>> = vec![BTreeMap::new(); recording.nodes.len()];
-    let mut sent: BTreeMap<usize, BTreeMap<usize, u64>> = BTreeMap::new();
+    let mut clocks: Vec<Map<usize, u64>> = vec![Map::new(); recording.nodes.len()];
+    let mut sent: Map<usize, Map<usize, u64>> = Map::new();
     for (place, row) in recording.rows.iter().enumerate() {
         let node = row.node.index();
         let text = recording.text_of(row);

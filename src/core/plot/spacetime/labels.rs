@@ -4,6 +4,7 @@ use super::geometry::{Quad, Segment};
 use super::lanes::LOOP;
 use super::layout::{Card, Layout, TOP};
 use super::words::{LINE, Wording};
+use crate::base::sort::ColdSort;
 use crate::page::sequence::Fate;
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
@@ -41,13 +42,14 @@ pub(super) fn place<'t>(layout: &Layout<'_>, texts: &'t [Wording]) -> Vec<Option
 
     // Short arrows have the fewest positions, so they choose first.
     let mut order = Vec::from_iter(0..texts.len());
-    order.sort_by_key(|message| layout.arrows[*message].length() - text_width(&texts[*message].long, EM));
+    let room = |message: &usize| layout.arrows[*message].length() - text_width(&texts[*message].long, EM);
+    order.cold_sort_by_key(room);
 
     let mut labels: Vec<Option<Label<'t>>> = Vec::from_iter(texts.iter().map(|_| None));
     for message in order {
         let mut free = positions(layout, message, &texts[message].long, 0);
         free.extend(positions(layout, message, &texts[message].short, SHORTENED));
-        free.sort_by_key(|label| label.cost);
+        free.cold_sort_by_key(|label| label.cost);
 
         let obstacles = obstacles(layout, message);
         let mut limit = SHORTENED + 2 * HIDES_ARROW;

@@ -2,10 +2,11 @@
 
 use super::words::{self, LARGE, SMALL, Wording};
 use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Set;
 use crate::network::links::Links;
 use crate::page::sequence::{Event, Sequence, When};
 use crate::plot::text::{EM, shorten, text_width};
-use std::collections::BTreeSet;
 
 const MAX_LANES: usize = 12;
 /// The least distance between lanes.
@@ -75,8 +76,8 @@ impl Lanes {
 }
 
 /// Returns the nodes that take part in the interval, and the other servers if they are few.
-fn shown(sequence: &Sequence<'_>) -> Option<BTreeSet<NodeId>> {
-    let mut active = BTreeSet::from_iter(sequence.messages.iter().flat_map(|it| [it.from, it.to]));
+fn shown(sequence: &Sequence<'_>) -> Option<Set<NodeId>> {
+    let mut active = Set::from_iter(sequence.messages.iter().flat_map(|it| [it.from, it.to]));
     active.extend(sequence.events.iter().filter_map(|event| match event {
         (When::At(_), Event::Note(note)) => note.node,
         (_, Event::Synced(node)) => Some(*node),
@@ -84,15 +85,15 @@ fn shown(sequence: &Sequence<'_>) -> Option<BTreeSet<NodeId>> {
     }));
 
     let nodes = (0..sequence.names.len()).map(NodeId::new);
-    let more = BTreeSet::from_iter(nodes.filter(|it| active.contains(it) || !sequence.clients.contains(it)));
+    let more = Set::from_iter(nodes.filter(|it| active.contains(it) || !sequence.clients.contains(it)));
     [more, active].into_iter().find(|nodes| nodes.len() <= MAX_LANES)
 }
 
 /// Puts half of the clients on each side of the servers. The order is the same in all intervals of a run.
-fn ordered(sequence: &Sequence<'_>, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
+fn ordered(sequence: &Sequence<'_>, nodes: &Set<NodeId>) -> Vec<NodeId> {
     let first_on_right = sequence.clients.iter().nth(sequence.clients.len().div_ceil(2));
     let mut nodes = Vec::from_iter(nodes.iter().copied());
-    nodes.sort_by_key(|node| match sequence.clients.contains(node) {
+    nodes.cold_sort_by_key(|node| match sequence.clients.contains(node) {
         true if first_on_right.is_none_or(|first| node < first) => -1,
         true => 1,
         false => 0,

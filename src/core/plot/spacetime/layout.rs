@@ -4,10 +4,10 @@ use super::geometry::{Quad, Segment};
 use super::lanes::{GAP, LOOP, Lane, Lanes, MARGIN};
 use super::words::{self, LINE, SMALL};
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::page::sequence::{Condition, Event, Fate, Message, Note, Sequence, When};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
-use std::collections::BTreeMap;
 
 /// The upper end of the lanes.
 pub(super) const TOP: i32 = 52;
@@ -29,7 +29,7 @@ pub(super) struct Layout<'s> {
     pub syncs: Vec<Pixel>,
     pub bottom: i32,
     /// The height from which the lane at each `x` is free.
-    free: BTreeMap<i32, i32>,
+    free: Map<i32, i32>,
     /// For each message, the additional room around its end.
     room: &'s [i32],
 }

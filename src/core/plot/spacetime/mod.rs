@@ -12,6 +12,7 @@ mod words;
 use super::canvas::{Canvas, Shape};
 use super::drawing::Drawing;
 use super::text::missing;
+use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::page::Recording;
 use crate::page::sequence::{Event, Note, Sequence, Topic, When};
@@ -89,7 +90,7 @@ impl<'r> SpaceTime<'r> {
         let violated = self.violation.map(|(time, _)| time).filter(|time| interval.contains(time));
         let mut times = self.recording.times(interval);
         times.extend(violated);
-        times.sort();
+        times.cold_sort();
         times.dedup();
 
         let counts = || successors(Some(times.len().min(MAX_INSTANTS)), |count| Some(count * 4 / 5));

@@ -3,6 +3,7 @@
 use super::counts::estimate_cells;
 use super::data::SweepData;
 use super::runs::Runs;
+use crate::base::sort::ColdSort;
 use crate::base::time::Duration;
 use crate::plot::axis::{Keys, number};
 use crate::plot::chart::{
@@ -81,7 +82,7 @@ fn ordered<'a>(
     let mut settings = sweep.settings.clone();
     let Some(key) = along else { return settings };
     let (_, numbers) = sweep.keys[key].numbers().unwrap_or_else(|| sweep.keys[key].categories());
-    settings.sort_by(|a, b| numbers[sweep.place(a, key)].total_cmp(&numbers[sweep.place(b, key)]));
+    settings.cold_sort_by(|a, b| numbers[sweep.place(a, key)].total_cmp(&numbers[sweep.place(b, key)]));
 
     let mut of_first_line = settings
         .iter()

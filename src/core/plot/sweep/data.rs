@@ -3,6 +3,7 @@
 use super::groups::MAX_GROUPS;
 use super::runs::Runs;
 use crate::base::number::percentage;
+use crate::base::sorted::Set;
 use crate::base::time::parse_span;
 use crate::plot::chart::{Form, Quantity};
 use crate::plot::drawing::{PlotError, csv_cell};
@@ -10,7 +11,6 @@ use crate::plot::grouping::Grouping;
 use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
 use crate::plot::values::{Names, Unit};
-use std::collections::BTreeSet;
 
 /// A parameter that a sweep varies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl Key {
 
     /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
     pub(super) fn numbers(&self) -> Option<(Quantity, Vec<f64>)> {
-        let (mut forms, mut numbers) = (BTreeSet::new(), Vec::new());
+        let (mut forms, mut numbers) = (Set::new(), Vec::new());
         for value in &self.values {
             let value = plain(&value.replace('_', "").replace('µ', "u"));
             let (form, last) = value.rsplit_once(' ').unwrap_or(("", &value));
@@ -131,8 +131,7 @@ impl SweepData<'_> {
         let divided: Option<Vec<Vec<Runs>>> =
             self.settings.iter().map(|runs| runs.groups(grouping)).collect();
         let divided = divided.ok_or_else(|| invalid(&format!("at most {MAX_GROUPS} of them")))?;
-        let known =
-            BTreeSet::from_iter(divided.iter().flatten().filter_map(|runs| runs.values.last().cloned()));
+        let known = Set::from_iter(divided.iter().flatten().filter_map(|runs| runs.values.last().cloned()));
         if known.is_empty() {
             return Err(invalid(grouping.needs()));
         }
@@ -166,7 +165,7 @@ impl SweepData<'_> {
     pub(super) fn names(&self, quantity: &str) -> Vec<&str> {
         let gauges = self.settings.iter().flat_map(|runs| runs.gauges()).map(|(name, _)| name);
         let counts = self.settings.iter().flat_map(|runs| &runs.counted).map(|(name, _)| &**name);
-        Vec::from_iter(if quantity == "gauge" { BTreeSet::from_iter(gauges) } else { counts.collect() })
+        Vec::from_iter(if quantity == "gauge" { Set::from_iter(gauges) } else { counts.collect() })
     }
 
     /// Returns the single measures that `measures` stand for, and their axis.

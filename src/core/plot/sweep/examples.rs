@@ -5,6 +5,7 @@
 
 use super::counts::coarse;
 use super::groups::{MAX_GROUPS, SIDES, STAGES};
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
@@ -144,7 +145,7 @@ impl Examples {
         let partition =
             partition.map(|Band { from, to, .. }| *from..to.unwrap_or(Time::MAX)).unwrap_or_default();
 
-        let mut kinds: BTreeMap<_, Vec<(Slot, Sample)>> = BTreeMap::new();
+        let mut kinds: Map<_, Vec<(Slot, Sample)>> = Map::new();
         for probe in &timeline.probes {
             let Some(ending) = ending(probe) else { continue };
             let (client, invoked, waited) =

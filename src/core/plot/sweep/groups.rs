@@ -1,6 +1,7 @@
 //! Divides the operations of runs into groups, which figures show like the values of a varied key.
 
 use super::pool::Pool;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::observe::metrics::{Details, Metrics, Operation, Timeline};
 use crate::plot::grouping::Grouping;
@@ -41,7 +42,7 @@ impl Groups {
         pool: &dyn Fn(&Timeline, Range<Time>) -> Pool,
     ) -> Groups {
         let (end, mut interval) = (measured.end, measured);
-        let mut members: BTreeMap<&str, Vec<(Operation, Details)>> = BTreeMap::new();
+        let mut members: Map<&str, Vec<(Operation, Details)>> = Map::new();
         match grouping {
             Grouping::Region => {
                 for member in metrics.detailed().filter(|_| !metrics.regions.is_empty()) {
@@ -77,7 +78,7 @@ impl Groups {
         }
 
         match members.len() {
-            1 => Groups::One(members.into_keys().collect()),
+            1 => Groups::One(members.keys().copied().collect()),
             ..=MAX_GROUPS => {
                 let group = |(name, own): (&str, _)| {
                     (name.to_string(), pool(&metrics.timeline_of(own, end), interval.clone()))

@@ -7,6 +7,7 @@ use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::trend::Warning;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Band, Metrics, percentile};
@@ -190,7 +191,7 @@ impl Runs {
 
     fn add_bands(&mut self, others: &[Band]) {
         let mut bands = self.bands.as_ref().map_or_else(|| others.to_vec(), |bands| shared(bands, others));
-        bands.sort();
+        bands.cold_sort();
         bands.dedup();
         self.bands = Some(bands);
     }

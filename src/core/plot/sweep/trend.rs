@@ -2,9 +2,9 @@
 
 use super::ratio::Ratio;
 use crate::base::node::NodeId;
+use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::observe::metrics::{Answer, Gauge, Probe, Timeline};
-use std::collections::BTreeSet;
 use std::fmt;
 
 /// A reason to distrust the measures of a setting.
@@ -214,7 +214,7 @@ impl Trend {
 /// operations, of undelivered messages or in one of the `queues`, whichever is largest: work piles up even if clients give up.
 fn backlog(timeline: &Timeline, queues: &[Gauge]) -> [f64; 4] {
     // An operation without an outcome is lost rather than waiting if a later one of its client has overtaken it.
-    let mut answered: BTreeSet<NodeId> = BTreeSet::new();
+    let mut answered: Set<NodeId> = Set::new();
     let mut waiting: Vec<&Probe> = Vec::new();
     for probe in timeline.probes.iter().rev() {
         if probe.operation.responded.is_some() {

@@ -6,6 +6,7 @@
 use super::inbox::{Inbox, Waiter};
 use super::slab::Slab;
 use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
 use crate::protocol::calls::{CallResult, Open};
 use crate::protocol::effect::{Nameless, Names, Other};
 use crate::protocol::forecast::Forecast;
@@ -14,7 +15,7 @@ use crate::protocol::storage::Storage;
 use crate::protocol::value::{AnyMessage, AnyValue, without_modules};
 use std::any::{Any, TypeId};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::mem::ManuallyDrop;
@@ -385,8 +386,8 @@ impl Runtime {
 
     /// Describes where tasks wait and what for, and the messages that none of them has received.
     pub(super) fn describe(&self) -> Vec<String> {
-        let mut lines: BTreeMap<(bool, Option<Place>, String), usize> = BTreeMap::new();
-        let mut known = BTreeSet::new();
+        let mut lines: Map<(bool, Option<Place>, String), usize> = Map::new();
+        let mut known = Set::new();
         let receivers = self.inbox.receivers.iter();
         let receivers =
             receivers.map(|it| (&it.waiter, format!("recv {}", without_modules((it.wanted.name)()))));

@@ -2,9 +2,9 @@
 //! return every acknowledged change.
 
 use super::names::{CannotCheck, CheckedFile, Consistency};
+use crate::base::sorted::Map;
 use crate::consistency::checker::{Budget, Verdict};
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
-use std::collections::BTreeMap;
 
 /// Operations that change nothing.
 const READS: [&str; 3] = ["read", "get", "contains"];
@@ -43,8 +43,8 @@ fn only_final_reads(file: &RecordedHistory) -> Option<RecordedHistory> {
     let is_read = |place: &usize| READS.contains(&&*events[*place].f);
     let last_change = (0..events.len()).rfind(|place| !is_read(place));
     // The places of the last read of each process.
-    let mut reads: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
-    let (mut open, mut marked) = (BTreeMap::new(), Vec::new());
+    let mut reads: Map<u64, (usize, usize)> = Map::new();
+    let (mut open, mut marked) = (Map::new(), Vec::new());
     for place in (0..events.len()).filter(is_read) {
         let event = &events[place];
         match event.kind {

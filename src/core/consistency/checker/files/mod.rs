@@ -52,11 +52,11 @@ pub use names::{CannotCheck, CheckedFile, Consistency, SPECIFICATIONS};
 #[cfg(feature = "files")]
 pub use proposals::proposals;
 
+use crate::base::sort::ranks;
 use crate::consistency::checker::Specification;
 use crate::consistency::checker::specifications::{Keyed, OnKey};
 use crate::consistency::history::recorded::{HistoryError, Kind, Recorded, RecordedHistory};
 use crate::consistency::history::{ClientId, Datum, History};
-use crate::consistency::ranks::ranks;
 use crate::protocol::process::Outcome;
 
 /// The meaning of `:fail` in a file.

@@ -1,9 +1,9 @@
 //! One key of a key-value store: get, put and append.
 
 use super::placed::{Judgement, Placed, judge_values};
+use crate::base::sort::order;
 use crate::consistency::checker::{Entry, EntryOf, Specification};
 use crate::consistency::history::Datum;
-use crate::consistency::ranks::order;
 use std::collections::BTreeMap;
 
 /// How many gets are searched for a written value.

@@ -4,8 +4,8 @@ use super::Content;
 use super::placed::Judgement;
 use super::queue_operation::{QueueOperation, QueueResponse, describe, explain, put, take, taken_at};
 use super::taken::{Takes, find_excess};
+use crate::base::sort::ranks;
 use crate::consistency::checker::{EntryOf, Specification};
-use crate::consistency::ranks::ranks;
 use QueueOperation::{Put, Take};
 use std::marker::PhantomData;
 

@@ -2,6 +2,7 @@
 
 use super::placed::{Judgement, Placed, judge_order};
 use super::{Content, at, by, listed, tree_bytes};
+use crate::base::sort::ColdSort;
 use crate::consistency::checker::{EntryOf, Specification};
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
@@ -125,7 +126,7 @@ impl<V: Content + Ord> Specification for Set<V> {
         if !history.iter().all(is_simple) {
             return None;
         }
-        reads.sort_by_key(|(elements, ..)| elements.len());
+        reads.cold_sort_by_key(|(elements, ..)| elements.len());
         for pair in reads.windows(2) {
             if let Some(missing) = pair[0].0.difference(pair[1].0).next() {
                 let other = pair[1].0.difference(pair[0].0).next().map(|element| added[element].1);

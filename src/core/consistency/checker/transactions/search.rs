@@ -6,6 +6,7 @@ use super::numbered::Numbered;
 use super::order::Order;
 use super::polygraph::{Chain, Polygraph};
 use super::{Action, Isolation};
+use crate::base::sort::ColdSort;
 
 /// A step of the budget covers so many positions of the order.
 const POSITIONS_PER_STEP: u64 = 32;
@@ -28,7 +29,7 @@ fn likely_order(numbered: &Numbered<'_>, edges: &Edges, level: Isolation) -> Vec
                 *moment = written[*transaction as usize].min(*moment);
             }
         }
-        moments.sort_by_key(|(moment, _)| *moment);
+        moments.cold_sort_by_key(|(moment, _)| *moment);
     }
     moments.into_iter().map(|(_, transaction)| transaction).collect()
 }
@@ -75,7 +76,7 @@ impl<'p> Search<'p> {
         self.work += POSITIONS_PER_STEP;
         let Some(choice) = self.choices.next_to_apply() else {
             let Some(mut chains) = self.next_overlap() else { return Some(true) };
-            chains.sort_by_key(|chain| self.middles[*chain as usize]);
+            chains.cold_sort_by_key(|chain| self.middles[*chain as usize]);
             self.choices.guess(chains[0], chains[1]);
             return None;
         };
