@@ -256,7 +256,7 @@ fn main() -> io::Result<()> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "waits for 20 s of real time; `.ci/long protocols` runs it")]
+#[ignore = "waits for 20 s of real time; `.ci/long protocols` runs it"]
 fn no_acknowledged_write_is_lost_when_replicas_are_killed() -> io::Result<()> {
     main()
 }

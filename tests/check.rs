@@ -120,7 +120,7 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
         "crash server (lost 1 write)".to_string(),
         "restart server  => lost count: ".to_string(),
         format!(
-            "replay  NETSPLIT_SEED={seed} cargo test -p netsplit -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it"
+            "replay  NETSPLIT_SEED={seed} cargo test -p netsplit-tests -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it"
         ),
     ] {
         assert!(text.contains(&part), "expected {part:?} in\n{text}");

@@ -1,14 +1,14 @@
 //! The growth curve in `reports/`. The figure is drawn from measurements in a file next to it. To update it:
-//! `NETSPLIT_REGENERATE=1 cargo test --test growth`.
-#![cfg(feature = "plot")]
+//! `NETSPLIT_REGENERATE=1 cargo test --release --test growth`.
 
 use netsplit::plot::{self, Figure};
 use netsplit::time::Duration;
+use netsplit_tests::root;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 fn beside(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("reports").join(name)
+    root().join("reports").join(name)
 }
 
 /// Draws a figure from lines of `nodes,netsplit_ns,floor_ns`.

@@ -1,5 +1,6 @@
 //! The architecture of `src/`, as `lib.rs` describes it, held against the code.
 
+use netsplit_tests::root;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,7 +25,7 @@ const LAYERS: [&str; 14] = [
 
 /// The modules of `src/core` by their path, such as `network::topology`, each with its source but without its unit tests.
 fn modules() -> BTreeMap<String, String> {
-    modules_of(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/core"))
+    modules_of(&root().join("src/core"))
 }
 
 fn modules_of(src: &Path) -> BTreeMap<String, String> {
@@ -149,9 +150,9 @@ fn neighbours(module: &str, import: &str) -> Option<[String; 2]> {
 
 #[test]
 fn no_neighbours_import_each_other_in_a_circle() {
-    let crates = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).expect("the crates");
+    let crates = fs::read_dir(root().join("src")).expect("the crates");
     crates.for_each(|entry| assert_no_circle(&modules_of(&entry.expect("a readable directory").path())));
-    let models = Path::new(env!("CARGO_MANIFEST_DIR")).join("models");
+    let models = root().join("models");
     let families = fs::read_dir(models).expect("the families of models");
     let sources = families.map(|family| family.expect("a readable folder").path().join("src"));
     sources.filter(|src| src.exists()).for_each(|src| assert_no_circle(&modules_of(&src)));
@@ -188,8 +189,7 @@ fn the_world_draws_nothing_and_schedules_nothing() {
 
 #[test]
 fn each_file_says_what_it_is() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    for file in ["src", "models", "tests", "examples"].iter().flat_map(|folder| files(&root.join(folder))) {
+    for file in ["src", "models", "tests", "examples"].iter().flat_map(|folder| files(&root().join(folder))) {
         let text = fs::read_to_string(&file).expect("a readable file");
         assert!(text.starts_with("//!"), "{} does not say what it is", file.display());
     }
@@ -198,7 +198,7 @@ fn each_file_says_what_it_is() {
 /// A page joins its modules to one script, which does not start if a name is there twice.
 #[test]
 fn no_two_modules_of_the_page_define_the_same_name() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/core/page");
+    let page = root().join("src/core/page");
     let list = fs::read_to_string(page.join("mod.rs")).expect("a readable file");
     let modules = list.split("include_str!(\"").filter_map(|rest| rest.split('"').next());
     let mut names = BTreeMap::new();
@@ -217,7 +217,7 @@ fn no_two_modules_of_the_page_define_the_same_name() {
 /// Exported tests name a model by the path at which it is defined.
 #[test]
 fn models_are_defined_in_public_modules() {
-    let families = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("models")).expect("the families");
+    let families = fs::read_dir(root().join("models")).expect("the families");
     let sources = families.map(|family| family.expect("a readable folder").path().join("src"));
     for all in sources.filter(|src| src.exists()).map(|src| modules_of(&src)) {
         for (module, _) in all.iter().filter(|(_, source)| source.contains("\nimpl Model for ")) {

@@ -3,13 +3,10 @@
 #[path = "../src/host/tests/skip/mod.rs"]
 mod skip;
 
+use netsplit_tests::root;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
 
 fn read(path: impl AsRef<Path>) -> String {
     let path = root().join(path);

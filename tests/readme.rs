@@ -56,7 +56,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     let printed = violation
         .to_string()
         .replace("the_readme_shows_these_programs_and_what_they_print", "a_request_is_counted_once")
-        .replace("-p netsplit", "-p counter")
+        .replace("-p netsplit-tests", "-p counter")
         .replace("nextest run", "test");
     for line in blocks("text")[0].lines().filter(|line| *line != "  ...") {
         assert!(printed.contains(line), "this line is not printed any more:\n{line}\n{printed}");

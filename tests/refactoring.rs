@@ -6,8 +6,9 @@
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::prelude::*;
 use netsplit::time::Time;
+use netsplit_tests::root;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
@@ -167,7 +168,7 @@ fn run_it(model: &str) -> (bool, String) {
 
 /// Returns the saved failures of the test above.
 fn kept() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/regressions");
+    let folder = root().join("tests/regressions");
     let Ok(entries) = fs::read_dir(folder) else { return Vec::new() };
     let paths = entries.map(|entry| entry.expect("a file").path());
     paths.filter(|path| path.to_string_lossy().contains("a_backup_that_takes_over")).collect()

@@ -5,8 +5,8 @@ use netsplit::client::{Client, ClientOptions, Protocol, Reply, RequestId};
 use netsplit::history::History;
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
+use netsplit_tests::root;
 use std::fs;
-use std::path::Path;
 
 #[derive(Clone, Debug, Hash)]
 enum Message {
@@ -52,7 +52,7 @@ type User = Client<Requests>;
 /// The case leaves out a client. It restarts when everything heals, and never finishes its operations.
 #[test]
 fn a_saved_failure_passes_when_the_bug_is_gone_though_it_leaves_out_a_client() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/regressions");
+    let folder = root().join("tests/regressions");
     let file = folder.join("a_client_is_left_out.case");
     fs::create_dir_all(&folder).expect("a folder beside this test");
     let name = std::thread::current().name().expect("a test has a name").to_string();

@@ -1,6 +1,6 @@
 //! Published results on quorums and staleness, checked against closed forms and tables of papers.
 //!
-//! By default there are few enough trials for a debug build. For more: `NETSPLIT_TRIALS=1000000 cargo test
+//! By default there are few trials. For more: `NETSPLIT_TRIALS=1000000 cargo test
 //! --release --test bounded_staleness`. `cargo run --release --example bounded_staleness` prints the figures.
 
 #[path = "bounded_staleness/measure.rs"]

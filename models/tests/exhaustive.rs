@@ -20,7 +20,7 @@ fn listed() -> Vec<&'static str> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "visits millions of states; `.ci/long protocols` runs it")]
+#[ignore = "visits millions of states; `.ci/long protocols` runs it"]
 fn exhaustive_search_finds_every_known_bug_that_is_a_state_without_clocks() {
     println!("| bug | bounds | steps | states | ms |\n|---|---|--:|--:|--:|");
     let (mut found, mut only_untimed, mut missed) = (Vec::new(), Vec::new(), Vec::new());
@@ -58,7 +58,7 @@ fn exhaustive_search_finds_every_known_bug_that_is_a_state_without_clocks() {
 
 /// The same searches without the injected bugs. Large ones end at the limit on states.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "visits millions of states; `.ci/long protocols` runs it")]
+#[ignore = "visits millions of states; `.ci/long protocols` runs it"]
 fn exhaustive_search_finds_nothing_in_the_correct_models() {
     // A line of `arq` keeps the order of its frames, nodes of `bully` answer in time, and a lease ends in time. The search
     // knows no such limits.

@@ -1,6 +1,6 @@
 //! Published results on queues and retries, checked against closed forms.
 //!
-//! By default there are few enough customers for a debug build. The confidence intervals in the literature need
+//! By default there are few customers. The confidence intervals in the literature need
 //! a million or more: `NETSPLIT_CUSTOMERS=1000000 cargo test --release --test queues`. `cargo run --release
 //! --example queue_rows` prints the figures.
 
@@ -19,6 +19,7 @@ use netsplit::process::Outcome;
 use netsplit::record::{Observer, Record, What};
 use netsplit::time::{Duration, Time};
 use netsplit_models::queue::{Durability, HANDED_OUT, LINE, Message, Parameters, add_cluster};
+use netsplit_tests::sample;
 use std::collections::BTreeMap;
 use theory::{Retries, deviation_of_mean_sojourn, erlang_c};
 
@@ -76,7 +77,9 @@ fn one_server_at_load_nine_tenths_is_as_in_the_textbook() {
 
 #[test]
 fn several_servers_wait_as_erlang_computed() {
-    for (consumers, percent, expected) in [(2, 80, 0.711_111), (4, 80, 0.596_432), (10, 90, 0.668_732)] {
+    for (consumers, percent, expected) in
+        sample(1, [(2, 80, 0.711_111), (4, 80, 0.596_432), (10, 90, 0.668_732)])
+    {
         let load = percent as f64 / 100.0;
         let waiting = erlang_c(consumers, load);
         assert!((waiting - expected).abs() < 1e-6, "{waiting}");

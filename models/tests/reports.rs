@@ -1,5 +1,5 @@
 //! The pages under `reports/` are up to date: running the commands on a page gives the figures that it shows. A command writes its
-//! directory below `reports/`. Debug builds skip the sweeps and the zoo. To regenerate everything:
+//! directory below `reports/`. Without `NETSPLIT_FULL`, only one command runs. To regenerate everything:
 //! `NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports`. With another value, only the
 //! directories are regenerated whose names contain it.
 //!
@@ -7,10 +7,11 @@
 
 mod support;
 
+use netsplit_tests::{is_full, root, sample};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use support::{Capture, command, empty_directory, root};
+use support::{Capture, command, empty_directory};
 
 const HASHES: &str = "reports/hashes.txt";
 const REGENERATE: &str = "NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports";
@@ -126,26 +127,25 @@ fn the_reports_are_what_their_commands_write() {
     let regenerate = chosen.is_some();
     let is_chosen = |written: &Written| match chosen.as_deref() {
         None if std::env::var("SKIPPED_REPORT").is_ok_and(|skipped| skipped == written.directory) => false,
-        None => !(cfg!(debug_assertions) && ["sweep", "zoo"].contains(&&*written.arguments[0])),
+        None => is_full() || !["sweep", "zoo"].contains(&&*written.arguments[0]),
         Some(part) => part == "1" || written.directory.contains(part),
     };
     let linked: BTreeSet<String> = pages().iter().flat_map(|(_, page)| links(page)).collect();
+    let all = Vec::from_iter(pages().iter().flat_map(|(_, page)| commands(page)).filter(is_chosen));
     let mut stale = BTreeSet::new();
-    for (_, page) in pages() {
-        for written in commands(&page).into_iter().filter(is_chosen) {
-            let (directory, fresh) = (&written.directory, run(&written));
-            let (kept, rest): (Files<_>, Files<_>) =
-                fresh.into_iter().partition(|(file, _)| linked.contains(file));
-            let hashes = rest.into_iter().map(|(file, content)| (file, hash(&content))).collect();
-            if regenerate {
-                replace_files(directory, &kept);
-                replace_hashes(|other| other == directory, &hashes);
-            }
-            let mut pinned = read_hashes();
-            pinned.retain(|file, _| parent(file) == directory);
-            stale.extend(differing(&files(root(), directory), &kept));
-            stale.extend(differing(&pinned, &hashes).iter().map(|file| format!("{file} in {HASHES}")));
+    for written in if regenerate { all } else { sample(1, all) } {
+        let (directory, fresh) = (&written.directory, run(&written));
+        let (kept, rest): (Files<_>, Files<_>) =
+            fresh.into_iter().partition(|(file, _)| linked.contains(file));
+        let hashes = rest.into_iter().map(|(file, content)| (file, hash(&content))).collect();
+        if regenerate {
+            replace_files(directory, &kept);
+            replace_hashes(|other| other == directory, &hashes);
         }
+        let mut pinned = read_hashes();
+        pinned.retain(|file, _| parent(file) == directory);
+        stale.extend(differing(&files(root(), directory), &kept));
+        stale.extend(differing(&pinned, &hashes).iter().map(|file| format!("{file} in {HASHES}")));
     }
     let named: Vec<String> =
         pages().iter().flat_map(|(_, page)| commands(page)).map(|written| written.directory).collect();
@@ -194,7 +194,7 @@ fn every_figure_of_a_page_is_there() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "searches for dozens of bugs")]
+#[ignore = "searches for dozens of bugs; `.ci/run reports` runs it"]
 fn each_command_for_a_known_bug_finds_it() {
     let pages = pages().into_iter().filter(|(path, _)| !path.ends_with("zoo.md"));
     let quoted = |page: &str| page.split('`').skip(1).step_by(2).map(words).collect::<Vec<_>>();

@@ -5,13 +5,13 @@
 use crate::packet::{Packet, Purpose};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::net::SocketAddrV4;
 
 #[derive(Clone, Default)]
 pub(crate) struct Firewall {
     /// The number of silences of its nodes before each connection's last SYN, unless it is zero.
-    opened_after: BTreeMap<[SocketAddrV4; 2], usize>,
+    opened_after: Map<[SocketAddrV4; 2], usize>,
 }
 
 impl Firewall {

@@ -2,8 +2,8 @@
 
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
+use netsplit::process::sorted::Map;
 use netsplit_linux::internal::Hosts;
-use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The address of the first node.
@@ -39,7 +39,7 @@ pub struct Identity {
 pub struct AddressBook {
     identities: Vec<Identity>,
     /// The index of the node at each address. Empty if all nodes have their usual one.
-    owners: BTreeMap<Ipv4Addr, usize>,
+    owners: Map<Ipv4Addr, usize>,
     /// The indices of the nodes with a fixed address.
     fixed: Vec<usize>,
 }
@@ -50,7 +50,7 @@ impl AddressBook {
     /// # Errors
     /// Returns the index of a node whose address or name is invalid, and the reason.
     pub fn new(mut identities: Vec<Identity>) -> Result<AddressBook, (usize, String)> {
-        let mut owners = BTreeMap::new();
+        let mut owners = Map::new();
         for (index, identity) in identities.iter().enumerate() {
             identity.check().map_err(|problem| (index, problem))?;
             if let Some(address) = identity.address.filter(|it| owners.insert(*it, index).is_some()) {

@@ -3,8 +3,9 @@
 use crate::packet::{Content, Packet};
 use crate::wire::Label;
 use netsplit::node::NodeId;
+use netsplit::process::sorted::Map;
 use netsplit::time::{Time, nanoseconds};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::num::NonZeroU32;
 
 /// The bytes of the Ethernet, IP and TCP headers.
@@ -17,9 +18,9 @@ type Labelled = (Packet, Option<Label>);
 
 #[derive(Default)]
 pub(crate) struct Shaper {
-    limits: BTreeMap<NodeId, NonZeroU32>,
+    limits: Map<NodeId, NonZeroU32>,
     /// Each packet has the time at which its last byte is sent, on the monotonic clock.
-    queues: BTreeMap<NodeId, VecDeque<(Time, Labelled)>>,
+    queues: Map<NodeId, VecDeque<(Time, Labelled)>>,
 }
 
 impl Shaper {

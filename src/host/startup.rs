@@ -5,10 +5,10 @@ use crate::memo::Running;
 use crate::notes::Note;
 use crate::signal::Signal;
 use netsplit::node::NodeId;
+use netsplit::process::sorted::Set;
 use netsplit::process::{Context, Process};
 use netsplit::time::{Time, milliseconds, seconds};
 use netsplit_linux::internal::{Event, Turn};
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -46,7 +46,7 @@ pub(crate) enum Health {
 
 /// The stages that the nodes of one run have reached. Hosts share it outside the network, as containers share their daemon.
 #[derive(Clone, Debug, Default)]
-pub struct Startup(Arc<Mutex<BTreeSet<(NodeId, Stage)>>>);
+pub struct Startup(Arc<Mutex<Set<(NodeId, Stage)>>>);
 
 impl Startup {
     /// Returns whether a node has neither become ready nor exited.

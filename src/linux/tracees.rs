@@ -5,7 +5,7 @@ use crate::errno::{EBADF, ESRCH, Errno, Result};
 use crate::kernel::{Fd, INIT, Pid, Tid};
 use crate::sys::fs::{stat, stat_at};
 use crate::sys::ptrace::{RealThread, Status, duplicate_fd, wait};
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
@@ -13,12 +13,12 @@ use std::path::{Path, PathBuf};
 
 /// Dropping this kills and reaps all processes.
 pub(crate) struct Tracees {
-    threads: BTreeMap<Tid, RealThread>,
+    threads: Map<Tid, RealThread>,
     /// Statuses that were reported while the tracer waited for another thread.
-    early: BTreeMap<RealThread, Status>,
-    pidfds: BTreeMap<Pid, File>,
+    early: Map<RealThread, Status>,
+    pidfds: Map<Pid, File>,
     /// The working directories that are known.
-    directories: BTreeMap<Pid, File>,
+    directories: Map<Pid, File>,
     /// The node's `/`, with its mounts.
     pub(crate) root: File,
     pub(crate) proc_device: u64,
@@ -47,15 +47,9 @@ impl RealThread {
 impl Tracees {
     pub(crate) fn new(first: RealThread) -> io::Result<Tracees> {
         let root = handle(&first.proc("root")).inspect_err(|_| kill(first))?;
-        let (threads, early) = (BTreeMap::from([(INIT, first)]), BTreeMap::new());
-        let mut tracees = Tracees {
-            threads,
-            early,
-            pidfds: BTreeMap::new(),
-            directories: BTreeMap::new(),
-            root,
-            proc_device: 0,
-        };
+        let (threads, early) = (Map::from([(INIT, first)]), Map::new());
+        let mut tracees =
+            Tracees { threads, early, pidfds: Map::new(), directories: Map::new(), root, proc_device: 0 };
         tracees.proc_device =
             stat_at(&tracees.root, Path::new("proc")).or_else(|_| stat(&tracees.root))?.st_dev;
         Ok(tracees)

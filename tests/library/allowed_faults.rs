@@ -9,6 +9,7 @@ use netsplit::property::Property;
 use netsplit::shrink::{Case, Options};
 use netsplit::simulation::Engine;
 use netsplit::time::Time;
+use netsplit_tests::sized;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use std::collections::BTreeSet;
@@ -123,7 +124,7 @@ fn nemeses() -> impl Strategy<Value = Nemesis> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(32))]
+    #![proptest_config(ProptestConfig::with_cases(sized(6, 32)))]
 
     /// The oracle is the plans of many seeds. The properties are false, so that the strategies return their runs.
     #[test]

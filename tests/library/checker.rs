@@ -323,7 +323,7 @@ fn the_witness_of_a_long_history_is_about_the_first_wrong_response() {
 }
 
 fn verdict(file: &str, specification: &str, initial: Option<Datum>, fail: Fail) -> Verdict {
-    let path = format!("{}/tests/histories/{file}", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/histories/{file}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).expect("a readable file");
     let file = RecordedHistory::parse(&text).expect("a history");
     let consistency = Consistency::Linearizable;

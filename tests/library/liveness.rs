@@ -6,6 +6,7 @@ use netsplit::fault::Fault;
 use netsplit::property::Property;
 use netsplit::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
+use netsplit_tests::sample;
 use proptest::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -230,7 +231,7 @@ fn a_client_that_does_not_stop_is_named_instead_of_the_system() {
 #[test]
 fn reads_do_not_make_up_for_writes_that_hang_late() {
     // Job 22 comes shortly after the end of the run.
-    for hangs_from in [1, 10, 22] {
+    for hangs_from in sample(1, [22, 10, 1]) {
         assert_says(&Shop { hangs_from, ..SHOP }.verdict(progress()), "no `Put` succeeds");
         assert_says(&Shop { hangs_from, ..SHOP }.verdict(grows()), "does not grow");
     }

@@ -1,5 +1,4 @@
 //! Tests of figures: equal data gives equal bytes, the expected texts are there, and labels do not overlap.
-#![cfg(feature = "plot")]
 
 #[path = "plots/described.rs"]
 mod described;
@@ -16,6 +15,7 @@ use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
 use netsplit::record::{Observer, Record, What};
 use netsplit::time::{Duration, Time};
+use netsplit_tests::sized;
 
 const CLIENT: usize = 3;
 
@@ -285,8 +285,8 @@ fn a_hundred_thousand_operations_and_ten_thousand_faults_make_a_figure_below_fiv
         assert!(figure.svg().len() < 5_000_000, "{}: {} bytes", figure.name, figure.svg().len());
         assert_well_formed(&figure.svg());
     }
-    let narrow =
-        preset("availability").draw(&run.metrics, "Title", seconds(100), microseconds(1)).expect("a figure");
+    let window = microseconds(sized(1_000, 1));
+    let narrow = preset("availability").draw(&run.metrics, "Title", seconds(100), window).expect("a figure");
     assert!(narrow.svg().len() < 500_000, "{} bytes", narrow.svg().len());
     assert_eq!(run.figures(seconds(100))[1].csv.lines().count(), 100_001);
 }
@@ -362,7 +362,7 @@ fn the_png_has_two_pixels_for_each_pixel_of_the_svg() {
     }
 }
 
-/// Writes the figures of this file to look at them: `NETSPLIT_FIGURES=folder cargo test --test library plots`.
+/// Writes the figures of this file to look at them: `NETSPLIT_FIGURES=folder cargo test --release --test library plots`.
 #[test]
 fn the_figures_can_be_looked_at() {
     let Some(folder) = std::env::var_os("NETSPLIT_FIGURES") else { return };

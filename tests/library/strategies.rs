@@ -1,6 +1,5 @@
 //! Tests of the proptest strategies: all generated values are valid, remain valid while they shrink, and shrink
 //! to simple ones.
-#![cfg(feature = "proptest")]
 
 #[allow(dead_code, reason = "it has a main function, too")]
 #[path = "../../examples/shrinking_with_proptest.rs"]

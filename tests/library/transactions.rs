@@ -11,6 +11,7 @@ use netsplit::checker::transactions::{Action, Isolation, Step, TransactionHistor
 use netsplit::checker::{Budget, Spent, Verdict};
 use netsplit::history::{ClientId, Datum, History, RecordedHistory};
 use netsplit::process::Outcome;
+use netsplit_tests::sized;
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
@@ -355,7 +356,8 @@ fn ten_thousand_histories_from_stores_of_each_level_agree_with_brute_force() {
     // The number of histories by the number of levels that they keep.
     let mut by_levels = [0; 6];
     let mut searched = 0;
-    for (seed, level) in (0..10_000).zip(Isolation::ALL.into_iter().cycle()) {
+    let thousands = sized(1, 10);
+    for (seed, level) in (0..1_000 * u64::from(thousands)).zip(Isolation::ALL.into_iter().cycle()) {
         let mut below = numbers(seed);
         let store = Store {
             level,
@@ -384,8 +386,8 @@ fn ten_thousand_histories_from_stores_of_each_level_agree_with_brute_force() {
         }
         by_levels[kept] += 1;
     }
-    assert!(by_levels[1..].iter().all(|count| *count >= 50), "{by_levels:?}");
-    assert!(searched >= 100, "only {searched} violations need the search");
+    assert!(by_levels[1..].iter().all(|count| *count >= 5 * thousands), "{by_levels:?}");
+    assert!(searched >= 10 * thousands, "only {searched} violations need the search");
 }
 
 fn check_file(text: &str, consistency: Consistency) -> Result<Verdict, String> {
@@ -524,7 +526,7 @@ fn sees_own_appends(history: &TransactionHistory) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 3_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(500, 3_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn arbitrary_reads_are_judged_as_by_brute_force((drawn, order) in drawn(4)) {

@@ -4,6 +4,7 @@ use netsplit::check::experiment::{Reporting, Trial};
 use netsplit::simulation::Engine;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit_tests::sample;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
@@ -65,8 +66,8 @@ impl Claim {
     }
 }
 
-/// Tests each selected model, and fails with the errors of all.
-pub fn each_model(test: impl Fn(&str, &Claim) -> Result<(), String>) {
+/// Tests each selected model, or else a sample of `count` models, and fails with the errors of all.
+pub fn each_model(count: usize, test: impl Fn(&str, &Claim) -> Result<(), String>) {
     let mut claims: BTreeMap<String, Claim> = BTreeMap::new();
     for family in
         std::fs::read_dir(env!("CARGO_MANIFEST_DIR")).expect("the directory of the models").flatten()
@@ -79,7 +80,7 @@ pub fn each_model(test: impl Fn(&str, &Claim) -> Result<(), String>) {
 
     let selected = match std::env::var("NETSPLIT_MODELS") {
         Ok(list) => list.split(',').map(str::to_string).collect(),
-        Err(_) => Vec::from_iter(netsplit_models::all().iter().map(|model| model.name().to_string())),
+        Err(_) => sample(count, netsplit_models::all().iter().map(|model| model.name().to_string())),
     };
     let mut errors = Vec::new();
     for model in selected {

@@ -14,7 +14,7 @@ use toml::{Table, Value, toml};
 
 #[test]
 fn no_correct_model_is_accused() {
-    each_model(|model, claim| {
+    each_model(6, |model, claim| {
         let config = Config {
             cases: from_environment("NETSPLIT_CASES", 8),
             rng_seed: RngSeed::Fixed(model.bytes().map(u64::from).sum()),

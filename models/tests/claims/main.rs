@@ -11,9 +11,12 @@ use claim::{each_model, from_environment, run, runner};
 use netsplit::check::tally::{Lack, Unjudged, Verdict};
 use netsplit::property::When;
 
+/// A sample that has all models.
+const ALL: usize = 1_000;
+
 #[test]
 fn no_liveness_check_holds_in_a_nanosecond() {
-    each_model(|model, _| {
+    each_model(ALL, |model, _| {
         let runner = runner(&toml::toml! { model = model  duration = "1ns" })?;
         let finished = run(&runner, 1, &|_| {});
 
@@ -27,7 +30,7 @@ fn no_liveness_check_holds_in_a_nanosecond() {
 
 #[test]
 fn models_hold_under_all_faults_that_they_tolerate() {
-    each_model(|_, claim| {
+    each_model(8, |_, claim| {
         let (mut scenario, without) = (claim.scenario(), Vec::from_iter(claim.without.keys().cloned()));
         scenario.insert("nemesis".into(), toml::toml! { kinds = ["all"]  without = without }.into());
         let runner = runner(&scenario)?;

@@ -4,6 +4,7 @@ use crate::claim::{each_model, run, runner};
 use netsplit::check::tally::{Tally, Verdict};
 use netsplit::record::kind_of;
 use netsplit_scenario::runner::Runner;
+use netsplit_tests::is_full;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -13,7 +14,7 @@ const SEEDS: u64 = 10;
 
 #[test]
 fn checks_notice_the_loss_of_each_kind_of_message() {
-    each_model(|_, claim| {
+    each_model(2, |_, claim| {
         let runner = runner(&claim.scenario())?;
         let kinds = Rc::new(RefCell::new(BTreeSet::new()));
         let sent = kinds.clone();
@@ -29,9 +30,9 @@ fn checks_notice_the_loss_of_each_kind_of_message() {
         let unknown = claim.dispensable.keys().filter(|kind| !kinds.contains(*kind));
         let mut errors = Vec::from_iter(unknown.map(|kind| format!("`{kind}` is never sent")));
         for kind in kinds {
-            // A pass takes all seeds, so only release builds test that the list is not too long.
+            // A pass takes all seeds, so only the full size tests that the list is not too long.
             let is_dispensable = claim.dispensable.contains_key(&kind);
-            if is_dispensable && cfg!(debug_assertions) {
+            if is_dispensable && !is_full() {
                 continue;
             }
 

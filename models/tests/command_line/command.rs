@@ -1,7 +1,8 @@
 //! The command line: its output, its files, and its errors on bad input.
 
 use crate::scenario_files;
-use crate::support::{Output, empty_directory, netsplit, root};
+use crate::support::{Output, empty_directory, netsplit};
+use netsplit_tests::{root, sample};
 use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
@@ -13,6 +14,7 @@ fn digest_line(output: &Output) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn list_names_models_parameters_and_scenarios() {
     let output = netsplit(root(), &["list", "--all"]);
     output.assert_code(0);
@@ -38,7 +40,8 @@ fn every_scenario_of_a_family_is_in_the_command_and_holds() {
     assert!(files.len() > 70, "{files:?}");
     // In another folder, the command has only what is inside it.
     let folder = empty_directory("inside");
-    for file in files {
+    files.sort();
+    for file in sample(8, files) {
         let name = file.file_stem().expect("a name").to_string_lossy().into_owned();
         let output = netsplit(&folder, &["run", &name]);
         assert!(output.status.success(), "{name}\n{}", output.text());
@@ -85,6 +88,7 @@ fn json_is_one_object_with_the_same_digest() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
     let (one, two) = (empty_directory("out-one"), empty_directory("out-two"));
     for out in [&one, &two] {
@@ -187,6 +191,7 @@ fn bursts_make_a_longer_line_than_a_steady_stream_of_the_same_rate() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_violated_check_is_said_with_a_story_and_exit_status_one() {
     let duel = "models/scenarios/paxos_duel.toml";
     let setting = r#"checks=["a value is chosen, and every proposer that is up knows it"]"#;
@@ -355,6 +360,7 @@ fn what_a_run_reads_is_not_overwritten_and_a_device_stays_one() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_bad_setting_names_the_flag() {
     for (setting, expected) in [
         ("participants", "expected KEY=VALUE"),

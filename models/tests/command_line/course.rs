@@ -5,6 +5,7 @@
 
 use crate::skip;
 use crate::support::{Capture, Output, command, empty_directory, netsplit};
+use netsplit_tests::sample;
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -49,7 +50,7 @@ pub(crate) fn has(tool: &str) -> bool {
 fn each_test_of_the_basics_passes_a_solution_and_fails_its_mistake() {
     let hidden = examples().join("course/hidden/basics").canonicalize().expect("the hidden tests");
     let hidden = ["--tests", hidden.to_str().expect("a path")];
-    for (test, program, name, mistake) in SOLUTIONS {
+    for (test, program, name, mistake) in sample(1, SOLUTIONS) {
         if !has(if program.ends_with("js") { "node" } else { "python3" }) {
             continue;
         }
@@ -101,13 +102,14 @@ fn check_exercise(exercise: &str, planted: &[[&str; 3]]) {
         netsplit(&folder, &[&["grade", &solutions, "--tests", tests, "--hint", "1"], more].concat())
     };
     grade(&with_one_seed(&hidden, &folder.join("short")), &["--", solution]).assert_code(0);
-    for [test, bug, rule] in planted {
+    for [test, bug, rule] in sample(1, planted) {
         let failed = grade(&public.display().to_string(), &["--only", test, "--", solution, bug]);
         assert!(failed.stdout.contains(&format!("`{rule}` is violated")), "{test} with {bug}: {failed:?}");
     }
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_tests_of_two_phase_commit_find_their_mistakes() {
     let planted = [
         ["1-isolation", "no-locks", SERIALIZABLE],
@@ -118,6 +120,7 @@ fn the_tests_of_two_phase_commit_find_their_mistakes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_tests_of_the_lock_find_their_mistakes() {
     let planted = [
         ["1-leases", "unfenced", "old tokens are refused"],
@@ -128,6 +131,7 @@ fn the_tests_of_the_lock_find_their_mistakes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_tests_of_raft_find_their_mistakes() {
     let planted = [
         ["1-election", "votes-twice", "a term has one leader"],
@@ -139,6 +143,7 @@ fn the_tests_of_raft_find_their_mistakes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_tests_of_the_sharded_store_find_their_mistakes() {
     check_exercise(
         "sharded-kv",
@@ -158,6 +163,7 @@ pub(crate) fn with_files(name: &str, files: &[(&str, &str)]) -> PathBuf {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_class_from_an_archive_is_found_and_each_zero_has_its_reason() {
     if !has("python3") {
         return;
@@ -205,6 +211,7 @@ note: the program of zip/class/=1+1 is in zip/class/=1+1/code/echo
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn autograders_get_points_and_nothing_that_a_program_prints() {
     if !has("python3") {
         return;
@@ -228,6 +235,7 @@ fn autograders_get_points_and_nothing_that_a_program_prints() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_store_whose_cas_stops_succeeding_gets_no_points() {
     if !has("python3") {
         return;
@@ -242,6 +250,7 @@ fn a_store_whose_cas_stops_succeeding_gets_no_points() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
     if !has("python3") {
         return;
@@ -265,6 +274,7 @@ fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_node_that_does_not_answer_in_time_is_drawn_but_not_shrunk() {
     if !has("python3") {
         return;
@@ -306,6 +316,7 @@ fn starter_code_keeps_the_dev_container_of_a_repository() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_class_gets_the_same_points_whole_and_in_parts() {
     if !has("python3") {
         return;
@@ -421,6 +432,7 @@ fn no_first_line_and_no_link_mounts_files_of_the_teacher() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_name_and_no_layout_shows_more_than_the_own_directory() {
     if !has("python3") {
         return;
@@ -451,6 +463,7 @@ fn no_name_and_no_layout_shows_more_than_the_own_directory() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_compiler_reads_neither_files_nor_variables_of_the_teacher() {
     // A process of the teacher, which ends when its stdin is closed.
     let mut cat = Command::new("/bin/cat");
@@ -511,7 +524,9 @@ fn a_wrong_time_to_answer_is_explained() {
 
 #[test]
 fn starter_code_starts_as_it_is_in_each_language() {
-    for (language, tool) in [("go", "go"), ("python", "python3"), ("rust", "rustc"), ("java", "javac")] {
+    for (language, tool) in
+        sample(1, [("python", "python3"), ("go", "go"), ("rust", "rustc"), ("java", "javac")])
+    {
         if !has(tool) {
             continue;
         }
@@ -532,6 +547,7 @@ fn starter_code_starts_as_it_is_in_each_language() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_failure_is_not_replayed_with_a_program_that_is_out_of_date() {
     if !has("rustc") {
         return;
@@ -548,6 +564,7 @@ fn a_failure_is_not_replayed_with_a_program_that_is_out_of_date() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_flood_is_the_only_violation_and_is_not_shrunk() {
     if !has("python3") {
         return;
@@ -564,6 +581,7 @@ fn a_flood_is_the_only_violation_and_is_not_shrunk() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn hints_come_one_after_the_other_and_the_last_one_shows_the_failure() {
     if !has("python3") {
         return;

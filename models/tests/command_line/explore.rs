@@ -1,6 +1,7 @@
 //! `netsplit explore`: its output, its exit status, and its errors on bad input.
 
-use crate::support::{Output, empty_directory, netsplit, root};
+use crate::support::{Output, empty_directory, netsplit};
+use netsplit_tests::root;
 
 fn explore(arguments: &[&str]) -> Output {
     netsplit(root(), &[&["explore"], arguments].concat())

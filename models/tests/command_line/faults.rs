@@ -72,6 +72,7 @@ inert = "allowed"
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fault_that_is_aimed_hits_whoever_leads_and_a_failure_file_says_whom() {
     let folder = empty_directory("aimed");
     let entries = r#"
@@ -109,6 +110,7 @@ clock = { node = "@leader", jump = "5s" }
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_nemesis_takes_every_kind_and_a_sweep_counts_each() {
     let folder = empty_directory("nemesis");
     let entries = r#"

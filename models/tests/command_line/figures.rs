@@ -145,6 +145,7 @@ fn runs_that_an_earlier_version_has_saved_can_be_merged() {
 
 /// Quadratic time would be 16 times as much. The machine may be busy, so the best of several attempts counts.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 #[allow(clippy::disallowed_types, reason = "measures the command")]
 fn four_times_the_backlog_takes_about_four_times_as_long() {
     for (model, overload) in [
@@ -178,6 +179,7 @@ throughput_limit = 100
 "#;
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_scenario_selects_the_operations_of_its_figures_and_their_limits() {
     let folder = folder("selected", WRITES);
     let read = |file: &str| fs::read_to_string(folder.join("out").join(file)).expect("a file");

@@ -4,6 +4,7 @@ use crate::support::{empty_directory, netsplit_line};
 use std::fs;
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_commands_that_netsplit_alone_prints_lead_to_a_figure() {
     let directory = empty_directory("start");
     let (status, start) = netsplit_line(&directory, "").code_and_text();
@@ -42,6 +43,7 @@ fn the_list_fits_on_two_screens_and_begins_with_the_four_subjects() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_first_command_of_the_readme_prints_one_table() {
     let readme = include_str!("../../../README.md").lines();
     let command =
@@ -74,6 +76,7 @@ fn the_guide_prints_pages_and_exports_them() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_empty_figure_is_not_written() {
     let directory = empty_directory("empty-figure");
     for command in ["run", "sweep --seeds 0..2"] {

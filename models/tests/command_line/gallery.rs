@@ -44,6 +44,7 @@ fn succeeds(directory: &Path, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_picture_is_what_the_command_above_it_writes() {
     let ((gallery, directory), mut pictures) = (gallery("pictures"), 0);
     for example in gallery.split("```sh\nnetsplit ").skip(1) {

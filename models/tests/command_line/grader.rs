@@ -33,6 +33,7 @@ fn fake_tool(directory: &Path, name: &str, script: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_broken_toolchain_gives_no_grade_in_any_format() {
     if !has("python3") {
         return;
@@ -89,6 +90,7 @@ fn grades_that_cannot_be_written_are_an_error() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_program_is_compiled_elsewhere_if_its_directory_cannot_be_written() {
     if !has("python3") || !has("rustc") {
         return;
@@ -112,6 +114,7 @@ fn a_program_is_compiled_elsewhere_if_its_directory_cannot_be_written() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_compiler_that_never_ends_does_not_hang_the_class() {
     if !has("python3") || !has("rustc") {
         return;
@@ -126,6 +129,7 @@ fn a_compiler_that_never_ends_does_not_hang_the_class() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_broken_submission_costs_only_its_own_points() {
     if !has("python3") || !has("rustc") {
         return;
@@ -175,6 +179,7 @@ fn a_broken_submission_costs_only_its_own_points() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn names_and_files_from_other_systems_get_their_points() {
     if !has("python3") {
         return;

@@ -73,6 +73,7 @@ fn flags_give_the_run_of_a_file_with_the_same_keys() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fault_is_typed_as_it_is_printed() {
     let directory = empty_directory("fault-lines");
     for fault in [
@@ -252,6 +253,7 @@ fn a_failure_file_keeps_the_plots_that_read_no_file() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_refused_line_prints_one_that_works() {
     let directory = empty_directory("corrections");
     for (typed, meant) in [

@@ -1,12 +1,13 @@
 //! Output that leads a new user to the next step.
 
 use crate::support::{empty_directory, netsplit_line};
+use netsplit_tests::sample;
 use std::fs;
 
 #[test]
 fn the_template_of_each_model_is_short_and_runs() {
     let directory = empty_directory("templates");
-    for name in netsplit_models::all().iter().map(|model| model.name()) {
+    for name in sample(6, netsplit_models::all().iter().map(|model| model.name())) {
         // A shell creates the file before the command starts.
         let file = directory.join(format!("{name}.toml"));
         fs::write(&file, "").expect("a file");

@@ -1,6 +1,7 @@
 //! `netsplit history`: verdicts, exit status, witnesses, and errors on bad input.
 
-use crate::support::{Capture, command, empty_directory, root};
+use crate::support::{Capture, command, empty_directory};
+use netsplit_tests::root;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -106,6 +107,7 @@ fn a_budget_that_is_spent_is_neither_yes_nor_no() {
 
 /// Dependencies are found in one piece, and many writers of a register that all overlap take quadratic time.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_check_that_asks_for_no_time_ends_with_its_budget_too() {
     let events = |kind: &str, round: u32| -> String {
         let event =

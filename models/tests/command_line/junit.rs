@@ -93,6 +93,7 @@ fn a_report_replaces_only_xml() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn grades_are_valid_with_any_text_and_keep_hidden_tests_hidden() {
     let test = "description = \"<a> & \\\"b\\\" ]]> \\u001b\\u0000\\uffff\\nc\"\nmodel = 'maelstrom'\nduration = '2s'\n\
                 [grade]\npoints = 2\n[parameters]\nworkload = 'echo'\ntime_limit = '1s'\nnodes = 1\n";

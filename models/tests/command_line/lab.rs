@@ -2,7 +2,8 @@
 
 mod publishing;
 
-use crate::support::{command, root};
+use crate::support::command;
+use netsplit_tests::root;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};

@@ -3,6 +3,8 @@
 
 use crate::course::{examples, has};
 use crate::support::{Output, empty_directory, netsplit, netsplit_line};
+use netsplit_tests::sample;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -47,11 +49,14 @@ fn lazy_nodes_get_points_only_for_tasks_that_they_solve() {
     if !has("python3") {
         return;
     }
-    for exercise in fs::read_dir(examples().join("course/hidden")).expect("the exercises").flatten() {
-        let exercise = exercise.file_name().into_string().expect("a name");
+    let exercises = fs::read_dir(examples().join("course/hidden")).expect("the exercises").flatten();
+    let exercises =
+        BTreeSet::from_iter(exercises.map(|entry| entry.file_name().into_string().expect("a name")));
+    for exercise in sample(1, exercises) {
         // The other exercises require all answers at some time in each test, which `fails` shows.
         let allows_refusals = ["basics", "two-phase-commit"].contains(&&*exercise);
-        for kind in KINDS.into_iter().chain(SELECTIVE.into_iter().filter(|_| allows_refusals)) {
+        let kinds = KINDS.into_iter().chain(SELECTIVE.into_iter().filter(|_| allows_refusals));
+        for kind in sample(1, kinds) {
             let solved: &[&str] = match (&*exercise, kind) {
                 ("basics", "alone" | "never-reads") => &["Task 1: echo", "Task 2: unique ids"],
                 ("basics", "echoes" | "own-keys" | "first-only") => &["Task 1: echo"],
@@ -63,17 +68,21 @@ fn lazy_nodes_get_points_only_for_tasks_that_they_solve() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn solutions_without_a_disk_fail_each_test_with_crashes() {
     if !has("python3") {
         return;
     }
-    for (exercise, only) in [
-        ("two-phase-commit", "3-"),
-        ("fenced-lock", "2-"),
-        ("raft-kv", "3-"),
-        ("raft-kv", "4-"),
-        ("sharded-kv", "2-"),
-    ] {
+    for (exercise, only) in sample(
+        1,
+        [
+            ("two-phase-commit", "3-"),
+            ("fenced-lock", "2-"),
+            ("raft-kv", "3-"),
+            ("raft-kv", "4-"),
+            ("sharded-kv", "2-"),
+        ],
+    ) {
         let passed = passed("solutions", exercise, only, &[&exercise.replace('-', "_"), "no-disk"]);
         assert!(passed.is_empty(), "{exercise}: {passed:?}");
     }
@@ -101,9 +110,9 @@ fn lazy_nodes_fail_each_workload_that_they_do_not_solve() {
         return;
     }
     let directory = empty_directory("lazy-workloads");
-    for workload in STATELESS.into_iter().chain(STATEFUL) {
+    for workload in sample(1, STATEFUL.into_iter().chain(STATELESS)) {
         // Maelstrom lets a node refuse requests that another node serves.
-        for kind in KINDS.into_iter().chain(["never-reads"]) {
+        for kind in sample(2, KINDS.into_iter().chain(["never-reads"])) {
             let is_solved = match kind {
                 "alone" | "never-reads" => STATELESS.contains(&workload),
                 _ => (workload, kind) == ("echo", "echoes"),
@@ -120,7 +129,7 @@ fn a_single_node_without_a_disk_is_right_until_it_is_killed() {
         return;
     }
     let directory = empty_directory("lazy-single");
-    for workload in STATELESS.into_iter().chain(STATEFUL) {
+    for workload in sample(1, STATEFUL.into_iter().chain(STATELESS)) {
         let whole = run(&directory, workload, "alone", "", "--node-count 1");
         assert!(whole.status.success(), "{workload}: {whole:?}");
 
@@ -140,7 +149,7 @@ fn a_slow_node_is_right() {
         return;
     }
     let directory = empty_directory("lazy-slow");
-    for workload in STATEFUL {
+    for workload in sample(2, STATEFUL) {
         let output = run(
             &directory,
             workload,
@@ -153,6 +162,7 @@ fn a_slow_node_is_right() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_reply_must_fit_its_request() {
     if !has("python3") {
         return;

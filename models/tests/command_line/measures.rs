@@ -13,6 +13,7 @@ fn sweep(arguments: &str) -> Result<Vec<Json>, String> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn only_a_growing_backlog_is_an_overload_and_a_period_is_no_bias() {
     for (arguments, expected) in [
         // The server's queue grows, although each client gives up.
@@ -48,6 +49,7 @@ fn an_outage_lasts_as_long_as_its_crash_although_clients_are_answered_in_the_end
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn keys_vary_together_and_mistakes_are_named() {
     let varied = "store_partition --seeds 0..1 --set no_faults=true --set duration=1s --vary replicas=3,4,5 --vary read_quorum=2,3,3 --vary clients=1,2";
     let rows = sweep(&format!("{varied} --together replicas,read_quorum")).expect("a sweep");

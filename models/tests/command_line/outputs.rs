@@ -67,6 +67,7 @@ fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_tha
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_explanation_logs_its_progress_and_an_interrupt_leaves_the_violation() {
     let folder = folder("explaining");
     fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
@@ -97,6 +98,7 @@ fn an_interrupted_shrink_says_that_the_failure_is_unchanged() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_interrupted_sweep_reports_and_writes_what_is_finished() {
     let folder = folder("sweep");
     let sweep = ["sweep", "holds.toml", "--seeds", "0..100000000", "--out", "out"];
@@ -112,6 +114,7 @@ fn an_interrupted_sweep_reports_and_writes_what_is_finished() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
     let folder = folder("soak");
     let child = command(&folder, &["soak", "holds.toml", "--set", "duration=1000h"]).spawn_piped();
@@ -123,6 +126,7 @@ fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn only_a_named_scenario_without_a_check_for_a_soak_is_undecided() {
     let folder = folder("soak-default");
     for (scenarios, status) in [(&[][..], 0), (&["cache_nemesis"], 3)] {
@@ -157,6 +161,7 @@ fn an_interrupted_run_leaves_no_files_behind() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_verdict_is_printed_even_if_a_file_cannot_be_written() {
     let folder = folder("unwritable");
     for (command, verdict, status) in [

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const HOLDS: &str = "model = \"abd\"\nduration = \"1s\"\nplots = [\"throughput\"]\n";
+const HOLDS: &str = "model = \"abd\"\nduration = \"100ms\"\nplots = [\"throughput\"]\n";
 
 /// A store that answers with old values during a partition.
 const STALE: &str = "model = \"dynamo\"\nduration = \"2s\"\nchecks = [\"no read is stale\"]\n[[faults]]\n\
@@ -89,6 +89,7 @@ fn commands_replace_and_remove_their_own_files_and_no_others() {
 
 /// The first release wrote no list, and `cp out/*` copies none.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn results_without_a_list_move_away_before_others_replace_them() {
     let folder = folder("unlisted");
     for command in [&["run", "holds.toml"][..], &["zoo", "lock_no_fencing"]] {
@@ -173,6 +174,7 @@ fn only_one_command_writes_into_a_folder_until_it_ends_or_is_killed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_under_nohup_goes_on_when_its_terminal_closes() {
     let folder = folder("nohup");
     // The tests themselves may run under `nohup`.

@@ -1,6 +1,7 @@
 //! `netsplit sweep --part`, `--resume` and `netsplit merge`: a sweep in parts ends like one in a piece.
 
 use crate::support::{Capture, Output, command, empty_directory, netsplit, shell};
+use netsplit_tests::sample;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -49,7 +50,7 @@ fn merged_parts_are_the_same_bytes_as_a_sweep_on_one_machine() {
     let whole = result(&one, &netsplit(&one, &[&SWEEP[..], &RESULT].concat()));
     assert_eq!(whole.0, Some(1), "some seed fails: {}", whole.1);
     // With more parts than runs, some are empty.
-    for count in [1, 3, 100] {
+    for count in sample(1, [3, 1, 100]) {
         let many = folder("merged", &count.to_string());
         let parts: Vec<String> = (1..=count).map(|number| part(&many, number, count)).collect();
         assert!(result(&many, &merge(&many, &parts)) == whole, "{count} parts");
@@ -91,6 +92,7 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_interrupted_part_resumes_and_ends_with_the_same_bytes() {
     let here = folder("resumed", "parts");
     let flags =
@@ -112,6 +114,7 @@ fn an_interrupted_part_resumes_and_ends_with_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn parts_share_a_folder_and_find_their_scenario_by_its_content() {
     let here = folder("shared", "parts");
     let sweep = |scenario: &str, part: &str| {

@@ -95,6 +95,7 @@ fn expect((status, said): (i32, String), expected: i32, part: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_time_limit_keeps_the_violation_of_a_program_that_spins_afterwards() {
     let Some(place) = Place::new("spins-afterwards") else { return };
     place.write("s.toml", &shell("echo lost; sleep 1; while :; do :; done", "never_prints = 'lost'"));
@@ -279,6 +280,7 @@ fn the_name_in_a_failure_file_is_no_path() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_policy_restarts_a_program_with_growing_delays_and_its_files() {
     let Some(place) = Place::new("restart") else { return };
     let run = |status: u8, rest: &str| {

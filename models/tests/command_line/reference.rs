@@ -1,7 +1,8 @@
 //! Generates the reference pages of the manual, and checks that they are current. `NETSPLIT_BLESS=1` rewrites them.
 
-use crate::support::{netsplit, root};
+use crate::support::netsplit;
 use netsplit_scenario::file::SECTIONS;
+use netsplit_tests::root;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -12,7 +13,7 @@ fn assert_current(page: &str, text: &str) {
     if std::env::var_os("NETSPLIT_BLESS").is_some() {
         fs::write(&path, &text).expect("the page can be written");
     }
-    let command = "NETSPLIT_BLESS=1 cargo test -p netsplit-models --test command_line reference";
+    let command = "NETSPLIT_BLESS=1 cargo test --release -p netsplit-models --test command_line -- --include-ignored reference";
     assert!(fs::read_to_string(path).ok() == Some(text), "docs/{page}.md is out of date; run `{command}`");
 }
 
@@ -41,6 +42,7 @@ fn commands() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn models() {
     let mut text = "# Models\n\nThe built-in models with their parameters, defaults, nodes and checks, as\n\
                     `netsplit list MODEL` prints them.\n"

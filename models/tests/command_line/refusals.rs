@@ -73,6 +73,7 @@ fn a_small_dev_shm_without_exec_changes_nothing() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_seccomp_filter_is_named_with_the_step_that_it_refuses() {
     let Some(place) = Place::new("seccomp") else { return };
     for (refused, step) in [

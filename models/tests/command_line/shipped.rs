@@ -4,6 +4,7 @@ use crate::support::{empty_directory, netsplit_line};
 use std::fs;
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn scenarios_run_by_name_and_by_path_with_their_tables() {
     let folder = empty_directory("names");
     for name in ["paxos_aws", "paxos_aws.toml", "models/scenarios/paxos_aws.toml"] {
@@ -36,6 +37,7 @@ fn a_copy_of_a_scenario_is_a_file_to_change() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_folder_of_results_does_not_hide_the_scenario_of_its_name() {
     let folder = empty_directory("hidden");
     for _ in 0..2 {

@@ -181,6 +181,7 @@ fn a_long_run_is_drawn_in_part_with_a_warning() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
     let directory = empty_directory("space-time-refused");
     fs::write(directory.join("old.svg"), "old").expect("a file");

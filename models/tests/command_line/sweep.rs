@@ -1,6 +1,7 @@
 //! `netsplit sweep` and `netsplit replay`: output, files, and errors on bad input.
 
 use crate::support::{Capture, Output, command, empty_directory, netsplit};
+use netsplit_tests::sample;
 use serde_json::Value as Json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -67,6 +68,7 @@ place = { acceptor = ["Home", "East", "West"], proposer = ["Home"] }
 type Change<'a> = &'a dyn Fn(&mut Json);
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_prints_and_writes_the_same_bytes_for_any_number_of_jobs() {
     let folder = folder("jobs");
     let sweep = |scenario: &str, jobs: &str| {
@@ -114,6 +116,7 @@ fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     let folder = folder("tampered");
     netsplit(&folder, &["run", "duel.toml", "--seed", "7", "--out", "out", "--no-shrink"]).assert_code(1);
@@ -161,6 +164,7 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_varied_parameter_has_a_row_for_each_value() {
     let folder = folder("vary");
     let flags = ["--vary", "backoff_high=5ms,80ms", "--vary", "acceptors=3,5", "--out", "out"];
@@ -190,6 +194,7 @@ fn of_figures(names: &[&str]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_draws_what_the_scenario_asks_for_and_else_what_suits_it() {
     let folder = folder("figures");
     let over_time = ["availability", "gauges-over-time", "latency-cdf", "latency-over-time", "throughput"];
@@ -254,6 +259,7 @@ fn a_plot_that_there_is_not_or_that_this_sweep_has_not_is_an_error_before_anythi
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_bad_range_flag_or_key_gets_one_error_and_no_output() {
     let folder = folder("bad");
     for (flags, expected) in [
@@ -309,11 +315,12 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
 
 #[cfg(unix)]
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
     let folder = folder("interrupt");
     let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];
     let child = command(&folder, &sweep).arg("--json").spawn_piped();
-    let interrupt = format!("sleep 2; kill -INT {}", child.id());
+    let interrupt = format!("sleep 1; kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
     let output = Output::wait(child);
     output.assert_code(130);
@@ -332,12 +339,13 @@ fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn rows_take_turns_so_that_an_interrupt_leaves_each_with_as_many_seeds() {
     let folder = folder("turns");
     let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];
     let child =
         command(&folder, &sweep).args(["--vary", "clients=1,2,3", "--search-states", "0"]).spawn_piped();
-    let interrupt = format!("sleep 2; kill -INT {}", child.id());
+    let interrupt = format!("sleep 1; kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().expect("a shell").success());
     let output = Output::wait(child);
     output.assert_code(130).assert_contains("no check is violated in any row so far");
@@ -370,7 +378,8 @@ fn every_scenario_with_drawn_faults_holds_and_each_kind_touches_something() {
     let mut drawn = crate::scenario_files();
     drawn.retain(|path| path.to_string_lossy().ends_with("_nemesis.toml"));
     assert!(drawn.len() > 25, "{drawn:?}");
-    for path in drawn {
+    drawn.sort();
+    for path in sample(2, drawn) {
         let path = path.to_string_lossy().into_owned();
         netsplit(&folder("nemesis"), &["sweep", &path, "--seeds", "0..10"]).assert_code(0);
     }

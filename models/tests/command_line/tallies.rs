@@ -7,6 +7,7 @@ use netsplit::prelude::*;
 use netsplit::property::{Property, When};
 use netsplit_command::model::{Model, Setup};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
+use netsplit_tests::sized;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::RngSeed;
@@ -98,7 +99,7 @@ impl Sweep {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 16, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(3, 16), rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() })]
 
     #[test]
     fn all_ways_to_sweep_have_equal_tallies(

@@ -8,6 +8,7 @@ use netsplit_models::counting::register::{Message, linearizable};
 use netsplit_models::counting::{
     abd, alternating_bit, die_hard, register, ring_election, single_decree, termination,
 };
+use netsplit_tests::is_full;
 
 /// Searches with the states and steps of Stateright: a state consists of the servers, the clients, the multiset of
 /// messages in flight, and the history of operations. Each step is a delivery that has an effect.
@@ -133,9 +134,11 @@ fn termination_is_detected_correctly_only_with_colours() {
     assert_eq!(explored.distinct, 302);
     assert!(steps(&search(3, false)).len() > 3);
     // With six, there are 4^6 x 6.
-    let explored = search(6, true);
-    explored.assert_holds();
-    assert_eq!(explored.distinct, 36_990);
+    if is_full() {
+        let explored = search(6, true);
+        explored.assert_holds();
+        assert_eq!(explored.distinct, 36_990);
+    }
 }
 
 /// A bound below the number of initial states is reached, and no property is violated.

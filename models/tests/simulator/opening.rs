@@ -11,6 +11,7 @@ use netsplit::time::{Duration, Time};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_scenario::runner::Runner;
+use netsplit_tests::sized;
 use std::cell::RefCell;
 
 /// Two proposers and a single acceptor, so that few states are enough.
@@ -59,7 +60,7 @@ fn late_messages_find_what_seeds_miss() {
     let found = report(check(Mistake::KeepsOneBallot)).expect("a violation");
     assert!(found.contains("found   by a random walk") && found.contains("delay n"), "{found}");
     assert_eq!(report(check(Mistake::KeepsOneBallot).search_states(0)), None, "the seeds do not find it");
-    assert_eq!(report(check(Mistake::None)), None);
+    assert_eq!(report(check(Mistake::None).seeds(0..sized(200, 2_000))), None);
 }
 
 #[test]

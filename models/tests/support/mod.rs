@@ -10,11 +10,6 @@ use std::process::{self, Child, Command, ExitStatus, Stdio};
 pub const BINARY: &str = env!("CARGO_BIN_EXE_netsplit");
 pub const TEMPORARY: &str = env!("CARGO_TARGET_TMPDIR");
 
-/// Returns the root of the repository.
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("models/ is in the root")
-}
-
 /// Creates an empty directory, and removes the files of an earlier run.
 ///
 /// Tests run in parallel, so no two may use the same `name` through one source file. Each file has its own parent directory:

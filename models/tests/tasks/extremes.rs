@@ -107,7 +107,7 @@ fn solving(scenario: &Portable) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "runs every lesson many times")]
+#[ignore = "runs every lesson many times; `.ci/run reports` runs it"]
 fn only_intended_extremes_solve_a_task() {
     let found = in_parallel(with_section("tasks"), solving);
     let change = |line: &String| line.split(" (").next().unwrap_or_default().to_string();

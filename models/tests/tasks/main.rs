@@ -9,6 +9,7 @@ use netsplit_command::Portable;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Matrix, Scenario};
 use netsplit_scenario::runner::Runner;
+use netsplit_tests::sample;
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -50,12 +51,9 @@ fn wrong(scenario: &Portable) -> Vec<String> {
     tasks.iter().enumerate().filter_map(problem).collect()
 }
 
-/// Debug builds try only a few.
-const MOST: usize = if cfg!(debug_assertions) { 3 } else { usize::MAX };
-
 #[test]
 fn the_solution_of_each_task_solves_it() {
-    let wrong = in_parallel(with_section("tasks").into_iter().take(MOST).collect(), wrong);
+    let wrong = in_parallel(sample(1, with_section("tasks")), wrong);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -99,6 +97,7 @@ fn lesson(name: &str) -> Run {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn a_task_about_transactions_is_not_solved_without_them() {
     let run = solved(&shipped("kafka_exactly_once"), 1, &["processing_guarantee=at_least_once".to_string()]);
     assert_eq!([&run["tasks"][0]["reached"], &run["tasks"][1]["reached"]], [true, false]);

@@ -9,14 +9,15 @@ mod support;
 mod sweep;
 
 use forms::{FORMS, Sampler};
+use netsplit_tests::sample;
 use sweep::Sweep;
 
 #[test]
 fn tables_and_figures_agree_with_closed_forms() {
     let mut sampler = Sampler(1);
     let mut wrong = Vec::new();
-    for (name, seeds, form) in FORMS {
-        let cases = [form(&mut sampler), form(&mut sampler)];
+    let forms = FORMS.map(|(name, seeds, form)| (name, seeds, [form(&mut sampler), form(&mut sampler)]));
+    for (name, seeds, cases) in sample(3, forms) {
         let sweep = Sweep::new(&format!("values of {name}"), &cases);
         let table = sweep.csv(0..seeds);
 

@@ -3,6 +3,7 @@
 use super::naive::count;
 use super::{Bound, Exploration, Messages, Order, Verdict, explore};
 use crate::prelude::*;
+use netsplit_tests::sample;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 enum Message {
@@ -146,7 +147,7 @@ fn the_result_does_not_depend_on_the_number_of_threads() {
     let property = |world: &World| sum(world) < 24 || world.each::<Digits>().any(|d| d.0 < 3);
     let violated = search(1).always("small", property).run();
     assert!(matches!(violated.verdict, Verdict::Violated(_)));
-    for threads in [2, 3, 7] {
+    for threads in sample(1, [2, 3, 7]) {
         assert_eq!(search(threads).run(), one, "{threads} threads");
         assert_eq!(search(threads).always("small", property).run(), violated, "{threads} threads");
     }
@@ -173,7 +174,7 @@ fn messages_and_budgets_give_the_same_result_on_any_number_of_threads() {
             let search = |threads| budget(explore(stage)).messages(messages).threads(threads);
             let (one, violated) = (search(1).run(), search(1).always("not 4", heard).run());
             assert!(matches!(violated.verdict, Verdict::Violated(_)), "{messages:?}, {name}");
-            for threads in [2, 3, 5] {
+            for threads in sample(1, [2, 3, 5]) {
                 assert_eq!(search(threads).run(), one, "{messages:?}, {name}, {threads} threads");
                 let other = search(threads).always("not 4", heard).run();
                 assert_eq!(other, violated, "{messages:?}, {name}, {threads} threads");

@@ -9,10 +9,11 @@ use crate::message::shortened;
 use crate::notes::Note;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
+use netsplit::process::sorted::Map;
 use netsplit::time::Time;
 use netsplit_linux::RECORDS;
 use netsplit_linux::internal::{Event, Program, Turn};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// The number of last lines that the failure of a command quotes, and their max length.
@@ -26,7 +27,7 @@ pub(crate) struct Member {
     templates: Option<String>,
     pub(crate) load: Option<Load>,
     pub(crate) final_check: Option<FinalCheck>,
-    running: BTreeMap<u64, Started>,
+    running: Map<u64, Started>,
     has_ended: bool,
 }
 
@@ -62,14 +63,7 @@ impl Started {
 
 impl Member {
     pub(crate) fn new(harness: Harness, templates: Option<String>) -> Member {
-        Member {
-            harness,
-            templates,
-            load: None,
-            final_check: None,
-            running: BTreeMap::new(),
-            has_ended: false,
-        }
+        Member { harness, templates, load: None, final_check: None, running: Map::new(), has_ended: false }
     }
 
     pub(crate) fn has_templates(&self) -> bool {

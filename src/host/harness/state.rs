@@ -2,10 +2,11 @@
 
 use super::assertion::Kind;
 use netsplit::node::NodeId;
+use netsplit::process::sorted::{Map, Set};
 use netsplit::time::Time;
 use netsplit::world::World;
 use netsplit_linux::internal::Event;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -41,7 +42,7 @@ pub(super) struct State {
     /// The first failure of each assertion and test command, in their order, with its kind and its name.
     failures: Vec<(Kind, String, Failure)>,
     /// The names that have a check of their own.
-    checked: BTreeSet<String>,
+    checked: Set<String>,
     /// When the run's start-up has ended.
     pub(super) ready_at: Option<Time>,
     pub(super) is_set_up: bool,
@@ -54,17 +55,17 @@ pub(super) struct State {
     /// All nodes were found healthy after the faults, so final checks run.
     pub(super) is_checking: bool,
     /// For each node that may have test commands, its paths `TEMPLATE/NAME` once it has looked.
-    pub(super) found: BTreeMap<NodeId, Option<Vec<String>>>,
+    pub(super) found: Map<NodeId, Option<Vec<String>>>,
     /// The commands to start and to kill.
-    pub(super) orders: BTreeMap<NodeId, VecDeque<Order>>,
+    pub(super) orders: Map<NodeId, VecDeque<Order>>,
     /// The commands that were ordered to be killed.
-    pub(super) killed: BTreeSet<u64>,
+    pub(super) killed: Set<u64>,
     /// The commands that have ended, each with its status, or with `None` if it was killed.
     pub(super) ended: Vec<(u64, Option<i32>)>,
     /// The running commands that expect a system without faults, and until when.
-    sheltered: BTreeMap<u64, Time>,
+    sheltered: Map<u64, Time>,
     /// The commands that have met a fault all the same, so their failures prove nothing.
-    pub(super) disturbed: BTreeSet<u64>,
+    pub(super) disturbed: Set<u64>,
 }
 
 /// The node on which an assertion or a test command has failed, and the reason.

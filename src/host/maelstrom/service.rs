@@ -3,6 +3,7 @@
 use crate::message::{Body, line, read};
 use crate::packet::{Content, Packet};
 use netsplit::prelude::*;
+use netsplit::process::sorted::Map;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,7 +27,7 @@ pub(super) enum Service {
         states: VecDeque<Store>,
         before: usize,
         /// The number of the latest state that each client has seen.
-        seen: BTreeMap<NodeId, usize>,
+        seen: Map<NodeId, usize>,
     },
     /// Several replicas, of which the last write wins when they exchange their values, now and then.
     LastWriteWins(Vec<Store>),
@@ -43,7 +44,7 @@ impl Service {
             "seq-kv" => Service::Sequential {
                 states: VecDeque::from([Store::default()]),
                 before: 0,
-                seen: BTreeMap::new(),
+                seen: Map::new(),
             },
             "lww-kv" => Service::LastWriteWins(vec![Store::default(); REPLICAS]),
             "lin-tso" => Service::Timestamps(0),

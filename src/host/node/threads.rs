@@ -5,10 +5,10 @@ use super::checks::hosts;
 use netsplit::fault::{Stall, ThreadFault};
 use netsplit::node::NodeId;
 use netsplit::process::Context;
+use netsplit::process::sorted::Set;
 use netsplit::time::{Duration, Time, nanoseconds_of};
 use netsplit::world::World;
 use netsplit_linux::internal::{self as kernel, Position, Route, ThreadEvent, ThreadFaults};
-use std::collections::BTreeSet;
 
 #[derive(Clone, Default)]
 pub(super) struct Threads {
@@ -22,7 +22,7 @@ pub(super) struct Threads {
     /// The threads that spin, and since when.
     spinners: Vec<(Position, Time)>,
     /// The threads that have left a spin by some other cause than the end of a stall. They poll on purpose.
-    pollers: BTreeSet<i32>,
+    pollers: Set<i32>,
     /// The end of the stall that ends last.
     stalled_until: Time,
 }

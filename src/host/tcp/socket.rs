@@ -4,9 +4,9 @@ use crate::names::{AddressBook, address};
 use crate::packet::Packet;
 use netsplit::prelude::*;
 use netsplit::process::Value;
+use netsplit::process::sorted::Map;
 use netsplit::service::{AnyMessage, Node, select};
 use netsplit_linux::internal::{Event, TcpStack};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,7 +25,7 @@ struct Sockets {
     stack: TcpStack,
     clock: Box<dyn Fn() -> u64 + Send>,
     /// The tasks that wait for each socket.
-    waiters: BTreeMap<u64, Vec<Waker>>,
+    waiters: Map<u64, Vec<Waker>>,
     /// The sockets to close. A destructor cannot do that, since it may run outside the node, where there is no clock.
     dropped: Vec<u64>,
     /// The waker of [`drive`], until it has something to do.
@@ -80,7 +80,7 @@ impl Shared {
         let shared = Shared(Arc::new(Mutex::new(Sockets {
             stack: TcpStack::new(address(node.id()), node.choose(u32::MAX).into()),
             clock: Box::new(move || node.monotonic().as_nanoseconds()),
-            waiters: BTreeMap::new(),
+            waiters: Map::new(),
             dropped: Vec::new(),
             driver: None,
         })));

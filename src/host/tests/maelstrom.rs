@@ -9,6 +9,7 @@ use netsplit::checker::transactions::Isolation;
 use netsplit::prelude::*;
 use netsplit_host::maelstrom::{Test, Topology, Workload};
 use netsplit_host::{Host, Packet};
+use netsplit_tests::{is_full, sample, sized};
 use std::path::PathBuf;
 
 /// Returns a program of `examples/maelstrom`, or the example `store`, which Cargo builds with the tests.
@@ -50,7 +51,7 @@ fn cluster(test: &Test, host: &Host, seed: u64) -> Simulation<Packet> {
 /// Returns what is wrong, or an empty text.
 fn run(test: &Test, host: &Host) -> String {
     let check = netsplit::check(|seed| cluster(test, host, seed))
-        .seeds(1..3)
+        .seeds(1..sized(2, 3))
         .duration(test.duration())
         .shrink_runs(0)
         .allow_inert_faults()
@@ -73,6 +74,7 @@ fn fails(test: &Test, host: &Host, how: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_message_reaches_all_nodes_if_it_is_sent_again() {
     need!("python3");
     holds(&test(Workload::Broadcast), &program("broadcast.py", &[]));
@@ -80,6 +82,7 @@ fn a_message_reaches_all_nodes_if_it_is_sent_again() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_run_ends_although_messages_multiply() {
     need!("python3");
     let test =
@@ -105,14 +108,17 @@ fn identifiers_of_different_nodes_differ_by_their_names() {
 #[test]
 fn sets_and_counters_merge() {
     need!("node");
-    holds(&test(Workload::GSet), &program("merge.js", &["set"]));
-    for workload in [Workload::GCounter, Workload::PnCounter] {
+    if is_full() {
+        holds(&test(Workload::GSet), &program("merge.js", &["set"]));
+    }
+    for workload in sample(1, [Workload::GCounter, Workload::PnCounter]) {
         holds(&test(workload), &program("merge.js", &[]));
         fails(&test(workload), &program("merge.js", &["add"]), "but the accepted additions make");
     }
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn logs_with_one_leader_lose_and_repeat_nothing() {
     need!("python3");
     holds(&test(Workload::Kafka), &program("logs.py", &[]));
@@ -131,7 +137,7 @@ fn a_store_is_as_strong_as_its_service() {
 #[test]
 fn transactions_are_as_isolated_as_their_service_allows() {
     need!("sh");
-    for workload in [Workload::TxnListAppend, Workload::TxnRwRegister] {
+    for workload in sample(1, [Workload::TxnListAppend, Workload::TxnRwRegister]) {
         let strict = test(workload);
         holds(&strict, &program("store", &["lin-kv"]));
         fails(&strict, &program("store", &["lww-kv"]), "transactions are strict-serializable");
@@ -151,7 +157,7 @@ fn a_seed_is_one_run() {
         sim.observer(digest).value()
     };
     let first = digest(1);
-    assert!((0..5).all(|_| digest(1) == first));
+    assert!((0..sized(1, 5)).all(|_| digest(1) == first));
     assert_ne!(digest(2), first);
 }
 

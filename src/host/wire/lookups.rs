@@ -4,22 +4,22 @@
 use super::dialogue::{Derived, Dialogue, Side};
 use super::{Id, Wire};
 use netsplit::process::Mark;
+use netsplit::process::sorted::Map;
 use netsplit::simulation::programs::Reach;
 use netsplit_linux::internal::{Lookup, LookupEvent};
-use std::collections::BTreeMap;
 
 /// The names of the nodes that a lookup can lead to.
 type Servers = Vec<String>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lookups {
-    waiting: BTreeMap<Lookup, Dialogue>,
+    waiting: Map<Lookup, Dialogue>,
     /// Those with an address, which the next SYN to one of their servers takes over.
     resolved: Vec<(Servers, Dialogue)>,
     /// The operations of those that have failed, until a packet shows whether they were meant for TCP.
     failed: Vec<(Servers, Id)>,
     /// For each server that the node has sent to, whether it has opened a connection to it.
-    uses_tcp: BTreeMap<String, bool>,
+    uses_tcp: Map<String, bool>,
 }
 
 impl Wire {

@@ -16,7 +16,7 @@ use crate::internal::{Hosts, Program, Volumes};
 use crate::sys::start::{Mount, ROOT, Start};
 use installation::{OWN, PATH, find_executable, installations, named_interpreters};
 use libraries::Libraries;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::ffi::{CString, OsStr};
 use std::fs;
 use std::io;
@@ -35,7 +35,7 @@ pub(crate) struct Container {
     /// Its targets are canonical.
     pub(crate) volumes: Volumes,
     /// The real files that the node sees, by path.
-    shown: BTreeMap<PathBuf, Shown>,
+    shown: Map<PathBuf, Shown>,
     /// Real files to copy, and their paths in the node.
     copied: Vec<(PathBuf, PathBuf)>,
     /// In an image, the targets of the volumes that stand for such copies.
@@ -63,7 +63,7 @@ impl Container {
             in_image: program.image.clone(),
             mounts: Mounts::standard(),
             volumes: program.volumes.clone(),
-            shown: BTreeMap::new(),
+            shown: Map::new(),
             copied: Vec::new(),
             copied_volumes: copies::targets(program),
             programs: Vec::new(),

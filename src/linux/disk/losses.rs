@@ -3,18 +3,19 @@
 use super::content::Content;
 use super::image::{Image, Kind};
 use super::{Ino, Mounts};
+use netsplit::process::sorted::Map;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// Compares the files that programs saw before a crash with those that they find after it.
 pub(super) struct Losses {
     paths: BTreeMap<PathBuf, Ino>,
-    files: BTreeMap<Ino, String>,
+    files: Map<Ino, String>,
 }
 
 impl Losses {
     pub(super) fn before(image: &Image) -> Losses {
-        Losses { paths: paths(image), files: BTreeMap::new() }
+        Losses { paths: paths(image), files: Map::new() }
     }
 
     pub(super) fn compare(&mut self, ino: Ino, before: &Content, after: &Content) {

@@ -31,6 +31,7 @@ use crate::sys::fs::{path_of, stat, statfs};
 use changes::{Change, Changes};
 use journal::Journal;
 use losses::Losses;
+use netsplit::process::sorted::Map;
 use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -133,7 +134,7 @@ pub(crate) struct Disk {
     next: Ino,
     inodes: BTreeMap<Ino, Tracked>,
     /// A handle for each file that has a shadow.
-    mapped: BTreeMap<Ino, File>,
+    mapped: Map<Ino, File>,
     journal: Journal,
     seq: Seq,
     write_back: WriteBack,
@@ -181,7 +182,7 @@ impl Disk {
             numbers,
             next: image.next,
             inodes,
-            mapped: BTreeMap::new(),
+            mapped: Map::new(),
             journal,
             seq,
             write_back,

@@ -4,7 +4,7 @@
 //! devices and types are simulated.
 
 use crate::sys::fs::{mount_id, open_path};
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
@@ -67,9 +67,9 @@ impl MountPoint {
 #[derive(Clone, Default)]
 pub(crate) struct Mounts {
     /// By canonical path.
-    points: BTreeMap<PathBuf, MountPoint>,
+    points: Map<PathBuf, MountPoint>,
     /// By the id of the real mount in this boot.
-    real: BTreeMap<u64, MountPoint>,
+    real: Map<u64, MountPoint>,
 }
 
 impl Mounts {

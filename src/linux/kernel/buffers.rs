@@ -4,7 +4,7 @@
 //! shows itself by writing the first line with `writev`.
 
 use super::Pid;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::path::Path;
 
 /// Programs that buffer without such a sign.
@@ -18,7 +18,7 @@ const MIN_BUFFER: usize = 1_024;
 
 /// The program of each such process, and the number of its flushes. A process that is killed stays, as its output is lost.
 #[derive(Default)]
-pub(crate) struct Buffers(BTreeMap<Pid, (String, u8)>);
+pub(crate) struct Buffers(Map<Pid, (String, u8)>);
 
 impl Buffers {
     /// Notes that a process executes the program behind the link `exe`.

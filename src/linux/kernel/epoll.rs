@@ -2,7 +2,8 @@
 
 use super::{Fd, FileId, Kernel, Object};
 use crate::errno::{EEXIST, EINVAL, ELOOP, ENOENT, Result, ensure};
-use std::collections::{BTreeMap, VecDeque};
+use netsplit::process::sorted::Map;
+use std::collections::VecDeque;
 
 /// These events are reported without being asked for.
 pub(crate) const ALWAYS: i32 = libc::EPOLLERR | libc::EPOLLHUP;
@@ -15,7 +16,7 @@ type Key = (Fd, FileId);
 
 #[derive(Default)]
 pub(crate) struct Epoll {
-    watched: BTreeMap<Key, Watch>,
+    watched: Map<Key, Watch>,
     /// The files that may be ready, in order.
     queue: VecDeque<Key>,
 }
@@ -71,7 +72,7 @@ impl Kernel {
             self.epoll(epoll).expect("it watches").remove((fd, id));
         }
         let Ok(epoll) = self.epoll(id) else { return };
-        for (fd, watched) in std::mem::take(&mut epoll.watched).into_keys() {
+        for ((fd, watched), _) in std::mem::take(&mut epoll.watched) {
             self.file(watched).watchers.retain(|watcher| *watcher != (id, fd));
         }
     }

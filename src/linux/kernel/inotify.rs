@@ -4,7 +4,8 @@ use super::{FileId, Kernel, Object};
 use crate::arch::layout::bytes;
 use crate::disk::{Ino, NameChange};
 use crate::errno::{EAGAIN, EEXIST, EINVAL, Result, ensure};
-use std::collections::{BTreeMap, VecDeque};
+use netsplit::process::sorted::Map;
+use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
 
 const MAX_QUEUED: usize = 16_384;
@@ -12,7 +13,7 @@ const MAX_QUEUED: usize = 16_384;
 #[derive(Default)]
 pub(crate) struct Inotify {
     /// The watch descriptor and the mask for each inode.
-    watches: BTreeMap<Ino, (i32, u32)>,
+    watches: Map<Ino, (i32, u32)>,
     last_watch: i32,
     /// Each is an `inotify_event`.
     events: VecDeque<Vec<u8>>,

@@ -21,8 +21,8 @@ use crate::random::Random;
 use crate::sys::start::USER;
 use crate::{DiskState, Note};
 use file::File;
+use netsplit::process::sorted::{Map, Set};
 use process::{Process, Thread};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use timer::Timer;
 
@@ -121,24 +121,24 @@ pub(crate) struct Kernel {
     /// As in Linux, [`INIT`] ignores the signals of `kill` that it does not handle.
     pub(crate) protects_init: bool,
 
-    pub(crate) processes: BTreeMap<Pid, Process>,
-    pub(crate) threads: BTreeMap<Tid, Thread>,
+    pub(crate) processes: Map<Pid, Process>,
+    pub(crate) threads: Map<Tid, Thread>,
     /// The threads that can run.
     pub(crate) ready: Vec<Tid>,
     pub(crate) thread_faults: ThreadFaults,
     /// Signals for the tracer to send.
     pub(crate) signals: Vec<Signal>,
     pub(crate) request: Option<Request>,
-    timers: BTreeSet<(u64, Timer)>,
+    timers: Set<(u64, Timer)>,
     /// Counts up, for ids and for the order of waiters.
     counter: u64,
 
-    files: BTreeMap<FileId, File>,
-    pipes: BTreeMap<pipe::PipeId, pipe::Pipe>,
-    fifos: BTreeMap<Ino, pipe::PipeId>,
-    unix_names: BTreeMap<unix::Key, FileId>,
-    socket_files: BTreeMap<SocketId, FileId>,
-    inotifiers: BTreeSet<FileId>,
+    files: Map<FileId, File>,
+    pipes: Map<pipe::PipeId, pipe::Pipe>,
+    fifos: Map<Ino, pipe::PipeId>,
+    unix_names: Map<unix::Key, FileId>,
+    socket_files: Map<SocketId, FileId>,
+    inotifiers: Set<FileId>,
     pub(crate) net: Network,
     /// Whether this boot has taken the other hosts out of `/etc/hosts`.
     is_dns_only: bool,
@@ -148,7 +148,7 @@ pub(crate) struct Kernel {
 
     output: output::Output,
     pub(crate) buffers: buffers::Buffers,
-    noted: BTreeSet<Note>,
+    noted: Set<Note>,
     /// The result of the current turn.
     pub(crate) turn: Turn,
     /// The processes were killed, so the next boot finds the same page cache and TCP stack.
@@ -192,27 +192,27 @@ impl Kernel {
             boot_id: random.bytes(16).try_into().expect("16 bytes"),
             snapshots: Default::default(),
             random,
-            processes: BTreeMap::new(),
-            threads: BTreeMap::new(),
+            processes: Map::new(),
+            threads: Map::new(),
             ready: Vec::new(),
             thread_faults: ThreadFaults::default(),
             signals: Vec::new(),
             request: None,
-            timers: BTreeSet::new(),
+            timers: Set::new(),
             counter: 0,
-            files: BTreeMap::new(),
-            pipes: BTreeMap::new(),
-            fifos: BTreeMap::new(),
-            unix_names: BTreeMap::new(),
-            socket_files: BTreeMap::new(),
-            inotifiers: BTreeSet::new(),
+            files: Map::new(),
+            pipes: Map::new(),
+            fifos: Map::new(),
+            unix_names: Map::new(),
+            socket_files: Map::new(),
+            inotifiers: Set::new(),
             net,
             is_dns_only: false,
             disk,
             disk_state: DiskState::default(),
             output: output::Output::default(),
             buffers: buffers::Buffers::default(),
-            noted: BTreeSet::new(),
+            noted: Set::new(),
             turn: Turn::default(),
             was_killed: false,
         };

@@ -3,7 +3,7 @@
 use super::Kernel;
 use crate::internal::{Line, Turn};
 use crate::limits;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 
 /// Checks see this many of the last bytes of a line that has no newline yet.
 const UNFINISHED: usize = 4_096;
@@ -31,7 +31,7 @@ impl Stream {
 #[derive(Default)]
 pub(super) struct Output {
     /// The bytes after the last newline, for each stream that has any.
-    unfinished: BTreeMap<Stream, Vec<u8>>,
+    unfinished: Map<Stream, Vec<u8>>,
     has_changed: bool,
     has_new_records: bool,
     lines: Vec<Line>,

@@ -5,7 +5,7 @@ use super::timer::{ProcessTimer, Timer, TimerId};
 use super::{Descriptor, Fd, FileId, Kernel, Object, Pid, Signal, Tid};
 use crate::disk::Ino;
 use crate::sys::start::ENFORCED_LIMITS;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 
 /// The soft and the hard limit on a resource.
 pub(crate) type Limit = [u64; 2];
@@ -18,8 +18,8 @@ pub(crate) struct Process {
     /// The id of the further process that it is, or descends from.
     pub(crate) origin: Option<u64>,
     /// The fds whose calls the simulator answers or logs. The real kernel answers those of all others.
-    pub(super) fds: BTreeMap<Fd, Descriptor>,
-    pub(crate) timers: BTreeMap<TimerId, ProcessTimer>,
+    pub(super) fds: Map<Fd, Descriptor>,
+    pub(crate) timers: Map<TimerId, ProcessTimer>,
     pub(crate) next_timer: i32,
     pub(crate) limits: [Limit; 16],
     pub(crate) nice: i32,
@@ -57,8 +57,8 @@ impl Process {
         Process {
             parent: 0,
             origin: None,
-            fds: BTreeMap::new(),
-            timers: BTreeMap::new(),
+            fds: Map::new(),
+            timers: Map::new(),
             next_timer: 0,
             limits,
             nice: 0,

@@ -2,15 +2,15 @@
 
 use super::process::{Thread, Wait};
 use super::{FileId, Kernel, Object};
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::process::sorted::{Map, Set};
 
 impl Kernel {
     /// Returns a sentence for each group of threads with the same wait, those that wait for the network first. The last sentence names
     /// the connections that no thread waits for, if there are any.
     pub(crate) fn describe_waits(&self) -> Vec<String> {
-        let (mut groups, mut watched) = (BTreeMap::<_, (usize, u64)>::new(), BTreeSet::new());
+        let (mut groups, mut watched) = (Map::<_, (usize, u64)>::new(), Set::new());
         for thread in self.threads.values().filter(|thread| thread.wait != Some(Wait::Exited)) {
-            let mut files = BTreeSet::new();
+            let mut files = Set::new();
             if let Some(Wait::Files(ids)) = &thread.wait {
                 ids.iter().for_each(|id| self.expand(*id, &mut files));
             }
@@ -26,7 +26,7 @@ impl Kernel {
         };
         let mut sentences: Vec<String> = groups.into_iter().map(sentence).collect();
         let is_connection = |id: &FileId| matches!(self.object(*id), Object::Inet(socket) if self.net.get(*socket).has_peer());
-        let unwatched: BTreeSet<FileId> = self
+        let unwatched: Set<FileId> = self
             .socket_files
             .values()
             .copied()
@@ -39,7 +39,7 @@ impl Kernel {
     }
 
     /// Adds a file to `files`, or those that it watches if it is an epoll instance.
-    fn expand(&self, id: FileId, files: &mut BTreeSet<FileId>) {
+    fn expand(&self, id: FileId, files: &mut Set<FileId>) {
         match self.files.get(&id).map(|file| &file.object) {
             Some(Object::Epoll(epoll)) => epoll.files().for_each(|id| self.expand(id, files)),
             Some(_) => drop(files.insert(id)),
@@ -47,7 +47,7 @@ impl Kernel {
         }
     }
 
-    fn describe_wait(&self, thread: &Thread, files: &BTreeSet<FileId>) -> String {
+    fn describe_wait(&self, thread: &Thread, files: &Set<FileId>) -> String {
         let cause = match &thread.wait {
             None => return "for the CPU (busy)".to_string(),
             Some(Wait::Files(_)) if files.is_empty() => "in a poll of nothing".to_string(),
@@ -76,8 +76,8 @@ impl Kernel {
     }
 
     /// Lists files, equal ones once: `2 x connection to redis:6379, pipe`.
-    fn describe_files(&self, files: &BTreeSet<FileId>) -> String {
-        let mut counts = BTreeMap::<(bool, String), usize>::new();
+    fn describe_files(&self, files: &Set<FileId>) -> String {
+        let mut counts = Map::<(bool, String), usize>::new();
         for object in files.iter().map(|id| self.object(*id)) {
             let name = match object {
                 Object::Inet(socket) => self.net.describe(*socket),

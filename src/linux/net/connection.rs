@@ -8,7 +8,8 @@ use crate::errno::{ECONNREFUSED, ECONNRESET, EPIPE, ETIMEDOUT, Errno};
 use crate::random::Random;
 use crate::{SECOND, Segment};
 use libc::{IPPROTO_TCP as TCP, SOL_SOCKET};
-use std::collections::{BTreeMap, VecDeque};
+use netsplit::process::sorted::Map;
+use std::collections::VecDeque;
 
 const MILLISECOND: u64 = SECOND / 1_000;
 const MAX_RTO: u64 = 120 * SECOND;
@@ -35,7 +36,7 @@ pub(super) struct Connection {
 
     pub(super) incoming: VecDeque<u8>,
     pub(super) fin_received: bool,
-    out_of_order: BTreeMap<u64, Segment>,
+    out_of_order: Map<u64, Segment>,
     rcv_nxt: u64,
     /// The right edge of the window that the peer knows.
     advertised: u64,
@@ -78,7 +79,7 @@ impl Connection {
             tuning,
             incoming: VecDeque::new(),
             fin_received: false,
-            out_of_order: BTreeMap::new(),
+            out_of_order: Map::new(),
             rcv_nxt: syn.map_or(0, |syn| syn.seq.saturating_add(1)),
             advertised: 0,
             acks: Acks::default(),
@@ -447,8 +448,8 @@ impl Connection {
         if fits && self.out_of_order.get(&segment.seq).is_none_or(|known| known.end() < segment.end()) {
             self.out_of_order.insert(segment.seq, segment.clone());
         }
-        while let Some(entry) = self.out_of_order.first_entry().filter(|entry| *entry.key() <= self.rcv_nxt) {
-            let segment = entry.remove();
+        while self.out_of_order.keys().next().is_some_and(|seq| *seq <= self.rcv_nxt) {
+            let (_, segment) = self.out_of_order.pop_first().expect("there is a first one");
             if segment.end() > self.rcv_nxt && !self.fin_received {
                 self.incoming.extend(&segment.data[(self.rcv_nxt - segment.seq) as usize..]);
                 (self.rcv_nxt, self.fin_received) = (segment.end(), segment.fin);

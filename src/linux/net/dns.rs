@@ -3,7 +3,8 @@
 use super::Network;
 use crate::internal::{DnsEntry, Lookup, LookupEvent};
 use crate::{Packet, Payload, Random};
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::process::sorted::{Map, Set};
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
 /// The address that Docker's name server has, too.
@@ -21,11 +22,11 @@ pub(crate) struct NameServer {
     /// See [`Input::dns`](crate::internal::Input::dns).
     entries: Vec<DnsEntry>,
     /// Slow responses, by the time at which they are due.
-    pending: BTreeMap<u64, Vec<Response>>,
+    pending: Map<u64, Vec<Response>>,
     /// For [`Turn::lookups`](crate::internal::Turn::lookups).
     pub(crate) lookups: BTreeSet<usize>,
     /// The lookups that have met a fault, and have no answer yet.
-    waiting: BTreeSet<Lookup>,
+    waiting: Set<Lookup>,
     /// For [`Turn::faulty_lookups`](crate::internal::Turn::faulty_lookups).
     pub(crate) events: Vec<(Lookup, LookupEvent)>,
 }
@@ -42,7 +43,8 @@ impl NameServer {
     }
 
     pub(super) fn take_due(&mut self, now: u64) -> Option<Vec<Packet>> {
-        let due = self.pending.first_entry().filter(|first| *first.key() <= now)?.remove();
+        let time = self.pending.keys().next().copied().filter(|time| *time <= now)?;
+        let due = self.pending.remove(&time)?;
         Some(due.into_iter().map(|response| self.send(response)).collect())
     }
 

@@ -19,8 +19,9 @@ use crate::random::Random;
 use crate::{Closed, Packet, Payload};
 use connection::Connection;
 use libc::SOL_SOCKET;
+use netsplit::process::sorted::{Map, Set};
 use options::Options;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::{Range, RangeInclusive};
 
@@ -71,14 +72,14 @@ pub(crate) struct Network {
     sockets: BTreeMap<SocketId, Socket>,
     next_id: u64,
     /// All sockets that have a port.
-    bound: BTreeSet<(u16, SocketId)>,
+    bound: Set<(u16, SocketId)>,
     /// Listeners and UDP sockets, by port.
-    receivers: BTreeSet<(u16, SocketId)>,
+    receivers: Set<(u16, SocketId)>,
     /// By local and remote address.
-    connections: BTreeMap<(SocketAddr, SocketAddr), SocketId>,
-    timers: BTreeSet<(u64, SocketId)>,
+    connections: Map<(SocketAddr, SocketAddr), SocketId>,
+    timers: Set<(u64, SocketId)>,
     /// Connections that may have something to send at the end of the turn.
-    delayed: BTreeSet<SocketId>,
+    delayed: Set<SocketId>,
     loopback: VecDeque<Packet>,
     outbox: Vec<Packet>,
     /// Sockets whose waiters must be woken, with the `EPOLL*` events concerned.
@@ -186,7 +187,7 @@ pub(crate) fn bytes_of(queue: &VecDeque<u8>, range: Range<usize>) -> Vec<u8> {
     [&front[within(range.start)..within(range.end)], &back[beyond(range.start)..beyond(range.end)]].concat()
 }
 
-fn on_port(sockets: &BTreeSet<(u16, SocketId)>, port: u16) -> impl Iterator<Item = SocketId> {
+fn on_port(sockets: &Set<(u16, SocketId)>, port: u16) -> impl Iterator<Item = SocketId> {
     sockets.range((port, SocketId(0))..=(port, SocketId(u64::MAX))).map(|(_, id)| *id)
 }
 
@@ -199,11 +200,11 @@ impl Network {
             random,
             sockets: BTreeMap::new(),
             next_id: 0,
-            bound: BTreeSet::new(),
-            receivers: BTreeSet::new(),
-            connections: BTreeMap::new(),
-            timers: BTreeSet::new(),
-            delayed: BTreeSet::new(),
+            bound: Set::new(),
+            receivers: Set::new(),
+            connections: Map::new(),
+            timers: Set::new(),
+            delayed: Set::new(),
             loopback: VecDeque::new(),
             outbox: Vec::new(),
             changed: Vec::new(),

@@ -3,7 +3,7 @@
 use libc::{
     IPPROTO_IP as IP, IPPROTO_IPV6 as IPV6, IPPROTO_TCP as TCP, SOL_NETLINK as NETLINK, SOL_SOCKET as SOCKET,
 };
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 
 /// The level and the name of an option.
 pub(crate) type Key = (i32, i32);
@@ -129,7 +129,7 @@ pub(crate) fn find(key: Key) -> Option<&'static Known> {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
-    values: BTreeMap<Key, i32>,
+    values: Map<Key, i32>,
     /// `SO_RCVTIMEO` and `SO_SNDTIMEO`, in nanoseconds.
     pub(crate) receive_timeout: Option<u64>,
     pub(crate) send_timeout: Option<u64>,

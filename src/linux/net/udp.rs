@@ -7,7 +7,8 @@ use crate::errno::{
 };
 use crate::{Packet, Payload};
 use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP};
-use std::collections::{BTreeSet, VecDeque};
+use netsplit::process::sorted::Set;
+use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 
 /// What a datagram takes of `SO_RCVBUF` in addition to its data.
@@ -19,7 +20,7 @@ pub(super) struct Udp {
     weight: usize,
     pub(super) error: Option<Errno>,
     is_write_shut: bool,
-    groups: BTreeSet<IpAddr>,
+    groups: Set<IpAddr>,
 }
 
 #[derive(Clone, Debug)]

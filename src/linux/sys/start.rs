@@ -5,7 +5,7 @@ use super::refusal::Step;
 use crate::arch::layout::Pod;
 use crate::limits;
 use libc::{c_char, c_int, c_ulong};
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::ffi::{CStr, CString, OsStr};
 use std::fs::File;
 use std::io;
@@ -50,7 +50,7 @@ pub(crate) struct Mount {
 }
 
 /// Mounts that are not attached yet, by target. Each takes the place of the source of a [`Mount`].
-pub(crate) type Detached = BTreeMap<CString, File>;
+pub(crate) type Detached = Map<CString, File>;
 
 /// A program to start.
 #[derive(Debug, Default)]

@@ -50,5 +50,8 @@ fn the_page_of_syscalls_is_current() {
     if std::env::var_os("NETSPLIT_BLESS").is_some() {
         return std::fs::write(path, [written, MARKER, &tables()].concat()).expect("the page can be written");
     }
-    assert!(generated == tables(), "run `NETSPLIT_BLESS=1 cargo test -p netsplit-linux` to update {path}");
+    assert!(
+        generated == tables(),
+        "run `NETSPLIT_BLESS=1 cargo test --release -p netsplit-linux` to update {path}"
+    );
 }

@@ -7,7 +7,7 @@ use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::RealThread;
 use crate::{Note, limits};
-use std::collections::BTreeSet;
+use netsplit::process::sorted::Set;
 
 /// After this many seconds of computing without a syscall, simulated time passes.
 const ENDLESS: u32 = 10;
@@ -21,7 +21,7 @@ pub(super) struct Busy {
     /// The seconds for which threads have computed since the last syscall.
     seconds: u32,
     /// The threads that are reported as spinning.
-    spinners: BTreeSet<Tid>,
+    spinners: Set<Tid>,
     /// The number of such reports.
     spins: u32,
 }

@@ -24,7 +24,7 @@ use crate::random::Random;
 use crate::sys::processor::Processor;
 use crate::tracees::Tracees;
 use crate::{Snapshot, limits, sys, syscall};
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::fs::{self, File};
 use std::io::{self, BufWriter};
 use std::path::Path;
@@ -136,9 +136,9 @@ enum Schedule {
 struct Tracer {
     tracees: Tracees,
     /// Where each thread has stopped.
-    stops: BTreeMap<Tid, run::Stop>,
+    stops: Map<Tid, run::Stop>,
     /// For threads that have spun on the clock, how often they did so in a row.
-    spins: BTreeMap<Tid, u32>,
+    spins: Map<Tid, u32>,
     page: ClockPage,
     watch: Arc<Watch>,
     call_time: u64,
@@ -184,8 +184,8 @@ impl Tracer {
             })?;
         let mut tracer = Tracer {
             tracees: Tracees::new(first)?,
-            stops: BTreeMap::new(),
-            spins: BTreeMap::new(),
+            stops: Map::new(),
+            spins: Map::new(),
             page,
             watch: Watch::new(aborts_loops),
             call_time: container.call_time,

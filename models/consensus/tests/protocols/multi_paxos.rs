@@ -15,6 +15,7 @@ use netsplit_models_consensus::multi_paxos::{
 };
 use netsplit_models_consensus::paxos::Ballot;
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -223,7 +224,7 @@ fn multi_paxos_is_safe_under_every_fault_and_serves_its_clients_when_they_are_ov
         sim.set_duplication(0.05);
         sim
     })
-    .seeds(0..1_000)
+    .seeds(0..sized(200, 1_000))
     .search_states(0)
     .faults(everything().and(nemesis::crashes().at("leader")).until(seconds(2)))
     .target("leader", latest_leader)

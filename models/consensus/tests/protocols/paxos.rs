@@ -13,6 +13,7 @@ use netsplit_models_consensus::paxos::{
     Acceptor, Backoff, Ballot, Message, Parameters, Paxos, Proposer, Vote, Votes,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::time::Duration;
 
 fn paxos(parameters: &Parameters, seed: u64) -> Simulation<Message> {
@@ -285,7 +286,7 @@ fn paxos_is_safe_under_every_fault_and_decides_when_they_are_over() {
         sim.set_duplication(0.05);
         sim
     })
-    .seeds(0..1_000)
+    .seeds(0..sized(200, 1_000))
     .search_states(0)
     .faults(
         partitions()

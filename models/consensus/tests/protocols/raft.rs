@@ -13,7 +13,9 @@ use netsplit::prelude::*;
 use netsplit_models_consensus::raft::{
     Administrator, Message, Mistake, Parameters, Raft, Reads, Server, latest_leader, works,
 };
+use netsplit_scenario::model::AddedParameter;
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::ops::Range;
 
 fn raft(parameters: &Parameters, seed: u64) -> Simulation<Message> {
@@ -74,9 +76,10 @@ fn a_server_that_rejoins_the_cluster_does_not_disrupt_it() {
 #[test]
 fn a_leader_without_a_majority_blocks_the_others_unless_it_steps_down() {
     let parameters = Parameters { replicas: 5, ..Parameters::default() };
-    let switch = Raft::SWITCH.expect("check_quorum");
-    let unchecked =
-        (switch.simulation)(&parameters, &Setup::default(), 1).expect("the parameters are in range");
+    let Some(AddedParameter::Switch { simulation, .. }) = Raft::ADDED_PARAMETER else {
+        panic!("no check_quorum")
+    };
+    let unchecked = simulation(&parameters, &Setup::default(), 1).expect("the parameters are in range");
 
     for (mut sim, check_quorum) in [(raft(&parameters, 1), true), (unchecked, false)] {
         sim.run_for(seconds(2));
@@ -118,7 +121,7 @@ fn everything() -> Nemesis {
 
 /// Checks all promises over a bad network, under all faults.
 fn holds(parameters: &Parameters) {
-    let seeds = if cfg!(debug_assertions) { 20 } else { 1_000 };
+    let seeds = sized(20, 1_000);
     netsplit::check(|seed| {
         let mut sim = raft(parameters, seed);
         sim.set_delay(uniform(milliseconds(1)..=milliseconds(20)));
@@ -190,7 +193,7 @@ fn found(mistake: Mistake, seeds: Range<u64>) -> Option<Violation> {
     check.report().violation
 }
 
-/// The last two take a hundred seeds, so debug builds skip them.
+/// The last two take a hundred seeds, so only the full size has them.
 #[test]
 fn three_classic_bugs_are_found_and_named() {
     let bugs = [
@@ -198,7 +201,7 @@ fn three_classic_bugs_are_found_and_named() {
         (Mistake::CountsOldTerms, "without it"),
         (Mistake::ForgetsVote, "were elected in term"),
     ];
-    for (mistake, said) in bugs.into_iter().take(if cfg!(debug_assertions) { 1 } else { 3 }) {
+    for (mistake, said) in bugs.into_iter().take(sized(1, 3)) {
         let violation = found(mistake, 0..2_000).unwrap_or_else(|| panic!("{mistake:?} is not found"));
         assert!(violation.how.contains(said), "{violation}");
     }

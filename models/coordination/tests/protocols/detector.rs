@@ -9,6 +9,7 @@ use netsplit_models_coordination::detector::models::{Detector, HeartbeatParamete
 use netsplit_models_coordination::detector::swim::{Member, State};
 use netsplit_models_coordination::detector::{Heartbeats, Membership, SUSPECTED};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::time::Duration;
 
 // ---- Heartbeats ----
@@ -39,7 +40,7 @@ fn a_crash_is_noticed_within_the_timeout_and_sooner_if_the_monitor_knows_the_net
 /// intervals between heartbeats are nearly normal.
 #[test]
 fn one_heartbeat_in_ten_to_the_phi_leads_to_a_wrong_suspicion() {
-    let minutes = if cfg!(debug_assertions) { 10 } else { 60 };
+    let minutes = sized(10, 60);
     for (phi, tolerance) in [(1, 0.05), (2, 0.25)] {
         let parameters = HeartbeatParameters {
             detector: Detector::Phi(phi),
@@ -72,7 +73,7 @@ fn swim_notices_a_crash_after_as_many_periods_as_the_paper_says_whatever_the_siz
     for (members, published, seeds) in [(10, 1.53, 4_000), (100, 1.58, 1_000)] {
         let expected = expected_periods(members);
         assert!((expected - published).abs() < 0.005, "{expected}");
-        let seeds = if cfg!(debug_assertions) { seeds / 10 } else { seeds };
+        let seeds = sized(seeds / 10, seeds);
         let parameters =
             SwimParameters { members: members as usize, in_turn: false, ..SwimParameters::default() };
         let periods = |seed| {

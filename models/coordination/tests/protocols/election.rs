@@ -9,6 +9,7 @@ use netsplit_models_coordination::election::{
     BullyElection, Elector, LeaseElection, RingElection, all_follow, leader, one_leads,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 /// Nodes crash one after the other, from the highest to the second one, and come back.
 fn survives_crashes<M: Model, E: Elector<Message = M::Message>>(model: &M, highest_leads: bool) {
@@ -90,7 +91,7 @@ fn the_greatest_identity_gets_around_the_ring_after_n_times_h_n_messages() {
             sim.run_until(|world| leader::<Ring>(world).is_some());
             sim.world().each::<Ring>().map(Ring::candidates).sum::<u64>() as f64
         };
-        let seeds = if cfg!(debug_assertions) { 100 } else { 2_000 };
+        let seeds = sized(100, 2_000);
         let all: Vec<f64> = (0..seeds).map(messages).collect();
         let count = all.len() as f64;
         let mean = all.iter().sum::<f64>() / count;

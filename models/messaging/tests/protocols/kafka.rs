@@ -17,6 +17,7 @@ use netsplit_models_messaging::kafka::{
     Producer, Record,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::time::Duration;
 
 /// Short time-outs, for short runs.
@@ -442,7 +443,7 @@ fn swept(acks: Acks, unclean_leader_election: bool) -> netsplit::check::Sweep<'s
         sim.set_duplication(0.02);
         sim
     })
-    .seeds(0..if cfg!(debug_assertions) { 50 } else { 1_000 })
+    .seeds(0..sized(50, 1_000))
     .search_states(0)
     .faults(kinds.and(nemesis::crashes().at("leader")).until(seconds(4)))
     .target("leader", first_leader)

@@ -8,6 +8,7 @@ use netsplit_models_messaging::kafka_transactions::{
     Broker, Client, IsolationLevel, KafkaTransactions, Log, Message, Mistake, Parameters, ProcessingGuarantee,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::time::Duration;
 
 /// Short time-outs, for short runs.
@@ -42,7 +43,7 @@ fn violation(parameters: &Parameters, seeds: u64) -> Option<String> {
 
 #[test]
 fn readers_of_committed_records_count_each_input_once_whatever_happens() {
-    let seeds = if cfg!(debug_assertions) { 60 } else { 1_000 };
+    let seeds = sized(60, 1_000);
     assert_eq!(violation(&quick(), seeds), None);
 }
 

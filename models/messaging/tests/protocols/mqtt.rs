@@ -6,6 +6,7 @@ use netsplit::prelude::*;
 use netsplit::time::Duration;
 use netsplit_models_messaging::mqtt::{Client, Frame, Inbox, Mqtt, Parameters};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 const SERVER: usize = 0;
 const PUBLISHER: usize = 1;
@@ -159,7 +160,7 @@ fn every_quality_of_service_keeps_its_promise_whatever_happens() {
             sim.set_duplication(0.05);
             sim
         })
-        .seeds(0..100)
+        .seeds(0..sized(20, 100))
         .search_states(0)
         .faults(crashes().and(partitions()).and(flapping()).and(pauses()).and(slow_links()).until(seconds(2)))
         .within(seconds(60))

@@ -11,6 +11,7 @@ use netsplit_models_messaging::pubsub::parameters::{JetStreamParameters, NatsPar
 use netsplit_models_messaging::pubsub::{Client, Frame, Hub, JetStream, Nats, Pattern, ZeroMq};
 use netsplit_models_messaging::rabbitmq::{Consumer, Parameters as RabbitMqParameters, RabbitMq};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 const DELAY: Duration = milliseconds(10);
 const SYNC: Duration = milliseconds(2);
@@ -247,7 +248,7 @@ fn nobody_gets_a_message_twice_whatever_happens() {
         sim.set_duplication(0.05);
         sim
     })
-    .seeds(0..100)
+    .seeds(0..sized(20, 100))
     .search_states(0)
     .faults(crashes().and(partitions()).and(isolations()).and(flapping()).and(pauses()).until(seconds(3)))
     .properties(Nats.properties())

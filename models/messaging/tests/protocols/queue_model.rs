@@ -12,6 +12,7 @@ use netsplit_models_messaging::queue::{
     MessageId, Parameters, Processed, Producer, Queue, Window, add_cluster, lost, nothing_is_processed_twice,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 /// One producer with a message every 10 ms, and two consumers that need 100 ms for each. Timeouts are long.
 fn slow(guarantee: Guarantee) -> Parameters {
@@ -297,7 +298,7 @@ fn sweep<'a>(guarantee: Guarantee, durability: Durability) -> netsplit::check::S
         trouble(&mut sim);
         sim
     })
-    .seeds(0..1_000)
+    .seeds(0..sized(150, 1_000))
     .search_states(0)
     .faults(
         crashes().and(crashes()).and(pauses()).and(partitions()).and(slow_links()).until(milliseconds(200)),

@@ -8,6 +8,7 @@ use netsplit::time::Duration;
 use netsplit_models_common::hashing::{Hashing, Placement, jump};
 use netsplit_models_services::balancing::{Balancing, Parameters, Policy};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 use std::collections::BTreeMap;
 
 // ---- Waiting times ----
@@ -47,7 +48,7 @@ fn the_second_choice_shortens_the_time_at_load_0_9_from_10_to_2_6() {
         let measured = mean_time(Policy::TwoChoices, load, 200, 200);
         assert!((measured / published - 1.0).abs() < 0.04, "load {load}: {measured}, published {published}");
     }
-    let (load, span) = if cfg!(debug_assertions) { (0.5, 300) } else { (0.9, 10_000) };
+    let (load, span) = sized((0.5, 300), (0.9, 10_000));
     let (measured, expected) = (mean_time(Policy::Random, load, 100, span), 1.0 / (1.0 - load));
     assert!((measured / expected - 1.0).abs() < 0.05, "{measured}, expected {expected}");
 }

@@ -11,6 +11,7 @@ use netsplit::process::Outcome;
 use netsplit::time::{Duration, Time};
 use netsplit_models_services::calls::{Calls, Message, Parameters, Service};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sample;
 
 /// The two-sided 99.9 % quantile of the normal distribution.
 const NORMAL: f64 = 3.2905;
@@ -81,7 +82,8 @@ fn of_the_requests_to_a_hundred_services_63_percent_meet_a_slowest_percent() {
 /// An exponential call with mean m that is hedged after t takes m (1 - exp(-t/m) / 2), for exp(-t/m) more requests.
 #[test]
 fn hedging_after_the_mean_takes_0_816_of_the_mean_for_0_368_more_requests() {
-    for (delay, published, more) in [(100, 0.816, 0.368), (50, 0.697, 0.607), (200, 0.932, 0.135)] {
+    for (delay, published, more) in sample(1, [(100, 0.816, 0.368), (50, 0.697, 0.607), (200, 0.932, 0.135)])
+    {
         let parameters = Parameters {
             work: exponential(milliseconds(100)),
             max_attempts: 2,
@@ -174,7 +176,7 @@ fn outlives_its_trigger(parameters: &Parameters) -> bool {
 
 #[test]
 fn a_retry_storm_outlives_its_trigger_exactly_when_rate_times_attempts_exceeds_the_capacity() {
-    for capacity in [100, 250] {
+    for capacity in sample(1, [100, 250]) {
         for max_attempts in 2..=4 {
             for (load, outlives) in [(0.9, false), (1.1, true)] {
                 let rate = load * f64::from(capacity) / f64::from(max_attempts);

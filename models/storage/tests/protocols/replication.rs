@@ -15,6 +15,7 @@ use netsplit_models_storage::crdt::{Causal, Data};
 use netsplit_models_storage::replication::master::Master;
 use netsplit_models_storage::replication::{Message, Mistake, Parameters, Replication, Scheme};
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 fn parameters(scheme: Scheme) -> Parameters {
     let client = ClientOptions { timeout: milliseconds(500), operations: 100, ..ClientOptions::default() };
@@ -88,7 +89,7 @@ fn a_client_that_stays_at_its_replica_reads_its_writes() {
             netsplit::check(move |seed| {
                 Replication.simulation(&parameters, &Setup::default(), seed).expect("valid parameters")
             })
-            .seeds(0..50)
+            .seeds(0..sized(15, 50))
             .search_states(0)
             .shrink_runs(1)
             .promises([Promise::keeps(guarantee)])
@@ -112,7 +113,7 @@ fn replicas_with_the_same_changes_are_equal_whatever_the_faults() {
             nemesis::partitions().and(nemesis::crashes()).and(nemesis::slow_links()).until(seconds(3));
         let run = move || {
             netsplit::check(move |seed| cluster(&parameters, seed))
-                .seeds(0..30)
+                .seeds(0..sized(8, 30))
                 .search_states(0)
                 .shrink_runs(1)
                 .faults(faults)

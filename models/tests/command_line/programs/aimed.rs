@@ -3,6 +3,7 @@
 //! Each bug here needs a fault within milliseconds of its moment, which comes every few seconds. The protocol is not decoded.
 
 use super::{Place, expect};
+use netsplit_tests::sized;
 use serde_json::Value;
 use std::process::Command;
 
@@ -61,7 +62,7 @@ fn a_connection_breaks_again_during_a_reconnect() {
 #[test]
 fn the_timed_faults_of_a_failure_file_give_the_run_of_its_seed() {
     let Some(place) = system("aimed-replay", "none", &["server", "client", "writer"]) else { return };
-    for seed in 0..4 {
+    for seed in 0..sized(1, 4) {
         let run =
             summary(&place, &format!("run s.toml --no-shrink --seed {seed} --set nodes.writer.prints=never"));
         let [file, digest] = ["failure_file", "digest"].map(|key| run[key].as_str().expect(key));

@@ -68,6 +68,7 @@ fn merged_parts_list_the_assertions_that_are_missed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn test_commands_run_only_beside_those_that_their_prefix_allows() {
     let Some(place) = Place::new("test-commands") else { return };
     templates(
@@ -102,6 +103,7 @@ fn a_failure_shrinks_to_the_commands_that_it_needs() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_singleton_runs_once_beside_no_driver_but_beside_anytime_commands() {
     let Some(place) = Place::new("singleton") else { return };
     let beside = report("sometimes", "beside the singleton", true, true);

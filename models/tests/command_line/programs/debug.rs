@@ -36,6 +36,7 @@ fn out_keeps_the_log_and_only_the_regular_files_that_a_node_wrote() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn gdb_shows_the_fatal_signal_or_a_chosen_moment() {
     let Some(place) = Place::new("gdb") else { return };
     if Command::new("gdb").arg("--version").output().is_err() {

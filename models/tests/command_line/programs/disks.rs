@@ -64,6 +64,7 @@ fn loses(place: &Place, first: &str, keys: Value) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn only_writes_before_all_are_ready_become_durable() {
     let Some(place) = place("first-start") else { return };
     let keys = json!({ "healthcheck": { "test": ["CMD", "sleep", "0"], "interval": "2s" } });
@@ -72,6 +73,7 @@ fn only_writes_before_all_are_ready_become_durable() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn without_a_health_check_the_first_start_ends_at_the_network() {
     let Some(place) = place_with("first-contact", &["perl"]) else { return };
     let listen = "perl -e 'socket S, 2, 1, 0; listen S, 1; sleep 1'";

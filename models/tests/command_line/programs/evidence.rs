@@ -40,6 +40,7 @@ fn connecting_to(address: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_client_has_the_wrong_port_or_host() {
     let Some(place) = Place::new("wrong-port") else { return };
     let refused = "no request of `node` succeeds under any seed: server:81: connection refused";
@@ -48,6 +49,7 @@ fn a_client_has_the_wrong_port_or_host() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_parts_of_an_earlier_release_have_no_successful_operation() {
     let Some(place) = Place::new("earlier-parts") else { return };
     place.write("s.toml", &connecting_to("server/81"));
@@ -71,6 +73,7 @@ fn the_parts_of_an_earlier_release_have_no_successful_operation() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_history_is_empty_or_has_a_malformed_event() {
     let Some(place) = Place::new("malformed-history") else { return };
     let printing = |text: &str| scenario(&["echo", text], "history = 'register'");

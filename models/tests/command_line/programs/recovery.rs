@@ -29,6 +29,7 @@ fn pair(client: &str, rest: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_node_starts_when_the_others_are_ready_and_faults_count_from_then() {
     let Some(place) = Place::new("ready") else { return };
     let late =
@@ -110,6 +111,7 @@ fn a_transfer_takes_as_long_as_the_bandwidth_demands() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_default_nemesis_never_kills_a_client_but_an_aimed_one_does() {
     let Some(place) = Place::new("default-nemesis") else { return };
     let script = "test -e /tmp/was && echo again; touch /tmp/was; sync; sleep 100";

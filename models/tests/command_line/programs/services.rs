@@ -17,6 +17,7 @@ fn start(place: &Place, mut check: Value, is_required: bool, rest: &str) -> (i32
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_unhealthy_dependency_fails_unless_it_has_an_excuse() {
     let Some(place) = place("dependency") else { return };
     let check = json!({ "interval": "1s", "retries": 2 });

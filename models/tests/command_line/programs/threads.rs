@@ -19,6 +19,7 @@ fn program(test: &str, name: &str, rest: &str) -> Option<Place> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 #[cfg(target_arch = "x86_64")]
 fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls() {
     use crate::support::{Capture, command};
@@ -44,6 +45,7 @@ fn a_sweep_without_a_nemesis_finds_explains_and_replays_a_race_between_syscalls(
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_rare_error_of_a_frequent_syscall_attracts_stalls() {
     let Some(place) = program("error", "error", &format!("call_time = '0s'\n{STALLS}")) else { return };
     let fails =
@@ -61,6 +63,7 @@ fn no_check_holds_that_the_run_of_a_race_violates() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
     let Some(place) = program("default", "log", "call_time = '0s'\n[nemesis]") else { return };
     let sweep = "sweep s.toml --seeds 9 --search-states 0 --verbose";
@@ -72,6 +75,7 @@ fn the_default_nemesis_stalls_a_third_of_its_seeds_unless_that_is_left_out() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 #[cfg(target_arch = "x86_64")]
 fn correct_programs_hold_with_mutexes_spinlocks_and_their_own_traps() {
     for (name, seeds) in [("mutex", 10), ("spinlock", 3), ("trap", 10)] {
@@ -94,6 +98,7 @@ fn a_program_that_needs_all_of_its_duration_gets_the_time_of_its_stalls_back() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_restart_that_only_changes_the_schedule_is_not_blamed() {
     let Some(place) = program("luck", "luck", &super::fault("kill = 'node'")) else { return };
     let mut reports = (0..32).map(|seed| place.netsplit(&format!("run s.toml --seed {seed}")).1);
@@ -102,6 +107,7 @@ fn a_restart_that_only_changes_the_schedule_is_not_blamed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 #[cfg(target_arch = "x86_64")]
 fn a_thread_that_spins_forever_is_named() {
     let Some(place) = program("forever", "forever", "") else { return };

@@ -36,6 +36,7 @@ fn text(place: &Place, file: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_way_out_of_the_project_needs_consent() {
     let Some(outer) = images::place("consent") else { return };
     let project = project(&outer);
@@ -111,6 +112,7 @@ fn a_failure_file_cannot_grant_itself_anything() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_scenario_of_the_project_the_flag_or_an_answer_gives_consent() {
     let Some(outer) = Place::new("consent-given") else { return };
     let project = project(&outer);
@@ -138,6 +140,7 @@ fn a_scenario_of_the_project_the_flag_or_an_answer_gives_consent() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_route_embeds_a_secret_and_the_failure_still_replays() {
     let Some(place) = images::place("redaction") else { return };
     place.write("below/key", &format!("{MARKER}\n"));

@@ -21,6 +21,7 @@ fn load(port: u16, rest: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_slow_start_recovers_but_a_relapse_does_not() {
     let Some(place) = Place::new("healthy-at-end") else { return };
     let run = |then: &str| {
@@ -89,6 +90,7 @@ fn a_load_outlasts_the_nemesis_until_it_succeeds() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_load_with_a_wrong_url_is_no_evidence() {
     let Some(place) = Place::new("wrong-url") else { return };
     let run = |status: &str| {
@@ -108,6 +110,7 @@ fn a_load_with_a_wrong_url_is_no_evidence() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_final_check_waits_for_health_and_is_retried() {
     let Some(place) = Place::new("final-check") else { return };
     let run = |script, check| {
@@ -167,6 +170,7 @@ fn neither_the_shrinker_nor_the_search_strikes_a_spared_start_up() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_compose_file_needs_a_service_that_runs_and_waits_for_its_test() {
     let Some(place) = images::place("compose-verdicts") else { return };
     let sweep = |script, rest: &str| {

@@ -4,6 +4,7 @@ use super::*;
 use crate::base::clock::Offset;
 use crate::base::time::{milliseconds, seconds};
 use crate::network::links::Links;
+use netsplit_tests::sized;
 
 fn at(span: Duration) -> Time {
     Time::ZERO + span
@@ -170,7 +171,7 @@ fn what_is_needed_is_left_and_nothing_else_for_any_number_of_threads() {
         let left: Vec<Fault> = shrunk.case.faults.iter().map(|spell| spell.fault.clone()).collect();
         let needed: Vec<Fault> = faults.iter().map(|&n| Fault::Crash(NodeId::new(n))).collect();
         assert_eq!((left, shrunk.case.edits.len()), (needed, edits.len()));
-        for threads in 2..6 {
+        for threads in 2..sized(3, 6) {
             assert_eq!(result(threads), shrunk, "{threads} threads");
         }
     }

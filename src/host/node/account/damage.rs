@@ -8,9 +8,9 @@ use netsplit::fault::{DnsFault, Fault};
 use netsplit::links::Links;
 use netsplit::node::{Names, NodeId};
 use netsplit::page::{Entry, EntryKind};
+use netsplit::process::sorted::{Map, Set};
 use netsplit::record::DropReason;
 use netsplit::time::Time;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The most faults that get a row.
 const MAX_FAULTS: usize = 5;
@@ -151,7 +151,7 @@ impl Account<'_> {
 
     /// Returns the first lookup or packet that a fault has hit at each node, beginning with the subject.
     fn suffered(&self, fault: &Fault, at: Time, until: Time) -> Vec<String> {
-        let mut nodes = BTreeMap::new();
+        let mut nodes = Map::new();
         for (_, line) in
             self.events.suffered.iter().filter(|(it, line)| it == fault && (at..=until).contains(&line.at))
         {
@@ -215,11 +215,7 @@ impl Account<'_> {
     }
 
     fn list(&self, nodes: impl Iterator<Item = NodeId>) -> String {
-        BTreeSet::from_iter(nodes)
-            .into_iter()
-            .map(|node| self.world.name(node))
-            .collect::<Vec<_>>()
-            .join(", ")
+        Set::from_iter(nodes).into_iter().map(|node| self.world.name(node)).collect::<Vec<_>>().join(", ")
     }
 }
 

@@ -5,10 +5,10 @@ use crate::node::checks::hosts;
 use crate::node::threads::describe;
 use netsplit::node::NodeId;
 use netsplit::page::{Entry, EntryKind};
+use netsplit::process::sorted::Set;
 use netsplit::time::{Duration, Time, format_span};
 use netsplit_linux::internal::{Position, Stall, ThreadEvent};
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 /// The max number of stalls that get a row, of other threads for each, and of their syscalls.
 const MAX_STALLS: usize = 2;
@@ -96,7 +96,7 @@ impl Account<'_> {
             }
         }
         let kinds = |calls: &[Call<'_>]| {
-            BTreeSet::from_iter(calls.iter().filter(|it| !it.is_minor).map(|it| it.number)).len()
+            Set::from_iter(calls.iter().filter(|it| !it.is_minor).map(|it| it.number)).len()
         };
         threads.sort_by_key(|calls| Reverse(kinds(calls)));
         threads

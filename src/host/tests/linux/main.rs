@@ -1,9 +1,9 @@
 //! Compares the simulated kernel with Linux. Each case is C code that must print the same natively and as a node.
 //!
 //! ```text
-//! cargo test -p netsplit-host --test linux pipes                          # one family
-//! NETSPLIT_CASE=fifo cargo test -p netsplit-host --test linux pipes       # one case
-//! NETSPLIT_SEEDS=0..1000 cargo test -p netsplit-host --test linux random  # other seeds
+//! cargo test --release -p netsplit-host --test linux pipes                          # one family
+//! NETSPLIT_CASE=fifo cargo test --release -p netsplit-host --test linux pipes       # one case
+//! NETSPLIT_SEEDS=0..1000 cargo test --release -p netsplit-host --test linux random  # other seeds
 //! ```
 //!
 //! `NETSPLIT_NATIVE=N` compares N more native runs with the first one instead, to find flaky cases.
@@ -15,6 +15,7 @@ mod run;
 #[path = "../skip/mod.rs"]
 mod skip;
 
+use netsplit_tests::sized;
 use run::{Case, Native};
 use std::env;
 use std::ops::Range;
@@ -25,7 +26,7 @@ use std::thread;
 
 /// The cases of a family that run at once. Native runs mostly wait.
 const WORKERS: usize = 4;
-const SEEDS: Range<u64> = 0..50;
+const SEEDS: u64 = 50;
 
 macro_rules! families {
     ($($family:ident),* $(,)?) => {$(
@@ -64,7 +65,7 @@ fn random_calls() {
 }
 
 fn seeds() -> Range<u64> {
-    let Ok(text) = env::var("NETSPLIT_SEEDS") else { return SEEDS };
+    let Ok(text) = env::var("NETSPLIT_SEEDS") else { return 0..sized(4, SEEDS) };
     let number = |part: &str| {
         part.parse::<u64>()
             .unwrap_or_else(|_| panic!("NETSPLIT_SEEDS={text}: expected a seed or a range such as 0..50"))

@@ -4,6 +4,7 @@ use super::*;
 use netsplit::nemesis;
 use netsplit::service::{Async, Node};
 use netsplit_host::{TcpListener, TcpStream};
+use netsplit_tests::sized;
 use std::io;
 
 async fn add(node: Node) -> io::Result<String> {
@@ -38,8 +39,8 @@ fn an_async_client_finds_the_missing_sync_of_a_program() {
         netsplit::check(scenario).seeds(0..5).faults(nemesis::crashes().until(seconds(2))).search_states(0)
     };
 
-    sweep("SYNC").run();
-    let report = panic_of(|| sweep("OTHER").shrink_runs(20).run());
+    sweep("SYNC").seeds(0..sized(1, 5)).run();
+    let report = panic_of(|| sweep("OTHER").shrink_runs(sized(2, 20)).run());
     assert!(report.contains("the count went back") && report.contains("client gets"), "{report}");
 }
 

@@ -2,7 +2,9 @@
 
 use super::*;
 use netsplit::fault::{DiskFault, Fault};
+use netsplit_tests::sized;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// Returns a node that runs `work` in `/data`, where the file `a` durably holds `old`. After a restart, it prints all files there.
 fn storing(work: &str) -> Host {
@@ -20,14 +22,17 @@ fn after_crash(sim: &mut Simulation<Packet>, node: Handle<Host>) -> String {
     sim[node].lines().iter().map(|line| line.text.as_str()).collect()
 }
 
-/// Returns the distinct results of `run` under 24 seeds, separated by `|`.
+/// Four seeds that reach each outcome that a test expects.
+const SAMPLE: Range<u64> = 8..12;
+
+/// Returns the distinct results of `run` under several seeds, separated by `|`.
 fn outcomes_of(work: &str, run: impl Fn(&mut Simulation<Packet>, Handle<Host>) -> String) -> String {
     let outcome = |seed| {
         let mut sim = Simulation::new(seed);
         let node = sim.add("node", storing(work));
         run(&mut sim, node)
     };
-    Vec::from_iter((0..24).map(outcome).collect::<BTreeSet<String>>()).join("|")
+    Vec::from_iter(sized(SAMPLE, 0..24).map(outcome).collect::<BTreeSet<String>>()).join("|")
 }
 
 fn outcomes(work: &str) -> String {

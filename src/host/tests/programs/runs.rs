@@ -1,6 +1,7 @@
 //! Whole runs: they repeat, and faults have their effects.
 
 use super::*;
+use netsplit_tests::{sample, sized};
 
 #[test]
 fn a_client_counts_to_twenty() {
@@ -37,7 +38,7 @@ fn a_seed_is_one_run_whatever_happens() {
     };
     let mut seen = Vec::new();
     for fault in ["none", "n1>n0#5", "crash", "kill"] {
-        for seed in [1, 2] {
+        for seed in sample(1, [1, 2]) {
             let first = digest(seed, fault);
             assert_eq!(first, digest(seed, fault), "{fault}, seed {seed}");
             assert!(!seen.contains(&first), "{fault} has an effect, and so has seed {seed}");
@@ -59,7 +60,7 @@ fn a_lost_packet_is_sent_again() {
 fn a_client_goes_on_after_a_crash_and_no_synced_count_is_lost() {
     need_namespaces!();
     netsplit::check(|seed| cluster(seed).sim)
-        .seeds(0..10)
+        .seeds(0..sized(2, 10))
         .search_states(0)
         .faults(netsplit::nemesis::crashes().until(milliseconds(300)))
         .always_remembering("a count never comes twice", (), |(), world: &World| {

@@ -6,7 +6,7 @@ use crate::arch::debug::{self, Code};
 use crate::internal::Position;
 use crate::kernel::Tid;
 use crate::sys::ptrace::RealThread;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::Map;
 use std::fs::{File, read, read_to_string};
 use std::ops::Range;
 use symbols::Symbols;
@@ -109,7 +109,7 @@ impl Mappings {
 
 /// The symbols of the files that were needed so far, by their paths.
 #[derive(Default)]
-pub(super) struct Functions(BTreeMap<String, Symbols>);
+pub(super) struct Functions(Map<String, Symbols>);
 
 impl Functions {
     /// Describes where a thread is. Callers are inferred from the words on its stack, which needs no unwind tables.

@@ -16,8 +16,8 @@ use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::RealThread;
 use crate::syscall::{self, Call};
+use netsplit::process::sorted::Map;
 use picker::{Picker, Site};
-use std::collections::BTreeMap;
 
 /// The number of given stalls that are described, from the last. That reads symbol tables.
 const DESCRIBED: usize = 3;
@@ -30,7 +30,7 @@ const NO_BREAKPOINTS: &str = "stalls of threads at breakpoints, since this machi
 #[derive(Default)]
 pub(super) struct Stalls {
     /// They stay when a thread executes a program, so that addresses are unique.
-    cursors: BTreeMap<Tid, Cursor>,
+    cursors: Map<Tid, Cursor>,
     pub(super) random: RandomStalls,
     /// The stalls that are being described: the thread, the end, and the number of syscalls that are still wanted.
     watched: Vec<(Tid, u64, u32)>,

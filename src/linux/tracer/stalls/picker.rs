@@ -11,6 +11,7 @@ use crate::kernel::Tid;
 use crate::random::Random;
 use crate::tracer::code::Functions;
 use crate::tracer::stepper::{Halt, Stepper};
+use netsplit::process::sorted::Map;
 use std::collections::BTreeMap;
 
 const MILLISECOND: u64 = 1_000_000;
@@ -38,7 +39,7 @@ pub(super) struct Picker {
     style: Style,
     /// The number of visits of each site, and the code after it.
     sites: BTreeMap<Site, (usize, Trail)>,
-    threads: BTreeMap<Tid, Budget>,
+    threads: Map<Tid, Budget>,
     last_thread: Tid,
     bonuses: u32,
     stalled: u64,
@@ -85,7 +86,7 @@ impl Picker {
             random,
             since: now,
             sites: BTreeMap::new(),
-            threads: BTreeMap::new(),
+            threads: Map::new(),
             last_thread: 0,
             bonuses: 0,
             stalled: 0,

@@ -3,6 +3,7 @@
 use netsplit::prelude::*;
 use netsplit::time::Time;
 use netsplit_models_consensus::raft::{Command, Entry, Message, Parameters, Rpc, Server};
+use netsplit_tests::sized;
 use std::time::Duration;
 
 /// Adds the servers of a cluster, whose time-outs are between `shortest` and `longest`. The first `down` members do not exist.
@@ -43,7 +44,7 @@ fn votes_are_split_as_often_as_the_dissertation_says() {
         assert!((expected - published).abs() < 5e-5, "{size} {up}: {expected}");
         // At least so many that a share of half the size, or none, would be noticed.
         let enough = (50.0 * (1.0 - expected) / expected) as u64;
-        let seeds = if cfg!(debug_assertions) { enough } else { 50_000 };
+        let seeds = sized(enough, 50_000);
         let is_split = |seed: &u64| {
             let mut sim = cluster(*seed, size, size - up, [seconds(1), seconds(2)]);
             sim.set_delay(Duration::from_secs_f64(latency));
@@ -86,7 +87,7 @@ fn downtime(seed: u64, trials: u64, timeouts: [Duration; 2]) -> Duration {
 
 #[test]
 fn a_leader_is_replaced_as_fast_as_on_the_lan_of_the_dissertation() {
-    let trials = if cfg!(debug_assertions) { 200 } else { 5_000 };
+    let trials = sized(200, 5_000);
     for (shortest, longest, published) in [(150, 155, 287), (150, 200, 146), (12, 24, 30)] {
         let timeouts = [milliseconds(shortest), milliseconds(longest)];
         let mut times: Vec<Duration> = (0..trials).map(|seed| downtime(seed, trials, timeouts)).collect();

@@ -11,6 +11,7 @@ use netsplit_models_storage::store::{
     Abd, AbdParameters, Dynamo, DynamoParameters, Numbers, Options, Requests, add_replicas,
 };
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_tests::sized;
 
 /// Clients that operate on two keys, so that operations conflict.
 fn busy() -> (ClientOptions, KeyValueOptions) {
@@ -48,7 +49,7 @@ fn dynamo(quorum: usize) -> DynamoParameters {
 #[test]
 fn the_consistent_store_keeps_its_word_under_every_fault_and_serves_its_clients_when_they_are_over() {
     netsplit::check(|seed| lossy(&Abd, &abd(), seed))
-        .seeds(0..1_000)
+        .seeds(0..sized(100, 1_000))
         .search_states(0)
         .faults(everything())
         .properties(Abd.properties())
@@ -59,7 +60,7 @@ fn the_consistent_store_keeps_its_word_under_every_fault_and_serves_its_clients_
 fn the_available_store_keeps_its_word_under_every_fault_and_converges_when_they_are_over() {
     for quorum in [1, 2] {
         netsplit::check(move |seed| lossy(&Dynamo, &dynamo(quorum), seed))
-            .seeds(0..500)
+            .seeds(0..sized(50, 500))
             .search_states(0)
             .faults(everything().and(nemesis::clock_jumps()))
             .properties(Dynamo.properties())

@@ -116,6 +116,7 @@ fn a_shared_name_leads_to_the_other_nodes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn only_the_name_leads_to_a_node_with_a_new_address() {
     let Some(place) = Place::new("readdress") else { return };
     let client = "old = socket.gethostbyname('db'); at(4)
@@ -144,6 +145,7 @@ print('result', new, attempt(lambda: ask(old)))";
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn only_a_fault_that_meets_a_lookup_or_a_packet_has_an_effect() {
     let Some(place) = Place::new("names-without-effect") else { return };
     let client = "at(1); old = connect(); ask(old); at(3); attempt(connect); old.close()";
@@ -156,6 +158,7 @@ fn only_a_fault_that_meets_a_lookup_or_a_packet_has_an_effect() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_kind_finds_a_failure_that_shrinks_and_replays() {
     let Some(place) = Place::new("kinds-of-names") else { return };
     let looks = "while sleep 1; getent hosts db; do :; done; echo bad";
