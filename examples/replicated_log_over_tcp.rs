@@ -4,7 +4,7 @@
 //! with SIGKILL and started again. Then all are killed at once, and another client reads every key. The checker that judges
 //! simulated runs judges what the clients saw. It fails if a write that was acknowledged is lost.
 //!
-//!     cargo run --example replicated_log_over_tcp
+//!     cargo run --release --example replicated_log_over_tcp
 //!
 //! A `Driver` hands events to a process and returns what the process asks for. Everything else is here: sockets, a clock, and
 //! a file.
