@@ -7,10 +7,10 @@
 //! 1, 2, 3", SC 2011) under the key of the domain. SplitMix64 expands the seed into a ChaCha8 key, and ChaCha8
 //! generates the keys of the domains.
 
-use crate::base::sorted::Map;
 use crate::base::time::Time;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use std::collections::BTreeMap;
 
 /// The purpose of a random number. Each domain has its own Philox key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,19 +41,19 @@ pub struct Random {
     /// The round keys of each domain.
     keys: [[u64; ROUNDS]; DOMAINS],
     /// The schedule of each client that has one. See [`Random::write_down`].
-    schedules: Map<u64, Schedule>,
+    schedules: BTreeMap<u64, Schedule>,
     /// Whether no client has an operation left, with or without a schedule.
     pub(crate) are_clients_stopped: bool,
     /// Generators with other seeds, by the domain, place and count of the numbers that they draw. See
     /// [`Random::redraw`].
-    redrawn: Map<(Domain, u64, u64), Random>,
+    redrawn: BTreeMap<(Domain, u64, u64), Random>,
 }
 
 /// The operations that a client invokes.
 #[derive(Clone, Debug, Default)]
 struct Schedule {
     /// The times, by the numbers of the operations.
-    times: Map<u64, Time>,
+    times: BTreeMap<u64, Time>,
     /// Whether operations do not wait for the outcome of earlier ones.
     is_open: bool,
 }
@@ -78,13 +78,19 @@ impl Random {
         }
         let mut chacha = ChaCha8Rng::from_seed(expanded);
         let keys = std::array::from_fn(|_| round_keys(chacha.next_u64()));
-        Random { seed, keys, schedules: Map::new(), are_clients_stopped: false, redrawn: Map::new() }
+        Random {
+            seed,
+            keys,
+            schedules: BTreeMap::new(),
+            are_clients_stopped: false,
+            redrawn: BTreeMap::new(),
+        }
     }
 
     /// Sets the operations that the client at `place` invokes, with their times.
     ///
     /// The schedule is kept here because clients already ask for their random numbers by operation.
-    pub(crate) fn write_down(&mut self, place: u64, operations: Map<u64, Time>) {
+    pub(crate) fn write_down(&mut self, place: u64, operations: BTreeMap<u64, Time>) {
         self.schedules.entry(place).or_default().times = operations;
     }
 
