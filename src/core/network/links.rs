@@ -39,7 +39,7 @@ impl Links {
     }
 
     /// Returns true if the link from `from` to `to` is included. The groups must be normalized.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn contains(&self, from: NodeId, to: NodeId) -> bool {
         has(&self.from, from) && has(&self.to, to)
             || !self.one_way && has(&self.to, from) && has(&self.from, to)
@@ -49,12 +49,14 @@ impl Links {
 /// Returns true if the sorted `group` contains `node`. The ends are checked first, because most nodes are outside.
 #[inline]
 fn has(group: &[NodeId], node: NodeId) -> bool {
-    match group {
-        [] => false,
-        [first, .., last] if node < *first || *last < node => false,
-        [only] => *only == node,
-        _ => group.binary_search(&node).is_ok(),
-    }
+    let (Some(first), Some(last)) = (group.first(), group.last()) else { return false };
+    *first <= node && node <= *last && search(group, node)
+}
+
+/// Stays apart, so that [`has`] is small enough to be inlined for each message.
+#[inline(never)]
+fn search(group: &[NodeId], node: NodeId) -> bool {
+    group.binary_search(&node).is_ok()
 }
 
 /// `{n0 n1} | {n2}`, or `{n0 n1} > {n2}` if one-way.

@@ -7,10 +7,16 @@ use crate::faults::fault::LinkFault;
 
 impl World {
     /// Returns whether a message from `from` can reach `to`: no partition cuts this link.
-    #[inline]
+    #[inline(always)]
     pub fn connected(&self, from: impl Into<NodeId>, to: impl Into<NodeId>) -> bool {
         let (from, to) = (from.into(), to.into());
-        self.partitions.is_empty() || !self.partitions.iter().any(|partition| partition.contains(from, to))
+        // This runs twice for each message, and the compiler does not always inline `any`.
+        for partition in &self.partitions {
+            if partition.contains(from, to) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Returns whether faults delay, lose or duplicate the messages of links that are not cut.
