@@ -2,7 +2,7 @@
 
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use netsplit::process::sorted::Map;
+use netsplit::process::sorted::{LargeSet, Map};
 use netsplit_linux::internal::Hosts;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -102,7 +102,7 @@ impl AddressBook {
         };
         let mut all: Vec<_> = nodes.iter().map(names).collect();
         // Nodes are often called `n1` to `n5`, and those names must not lead to other nodes.
-        let taken: std::collections::BTreeSet<String> = all.iter().flat_map(|it| it.1.clone()).collect();
+        let taken: LargeSet<String> = all.iter().flat_map(|it| it.1.clone()).collect();
         for ((node, _), (_, names)) in nodes.iter().zip(&mut all) {
             names.extend(Some(node.to_string()).filter(|id| !taken.contains(id)));
         }

@@ -6,8 +6,8 @@ use crate::wire::{Derived, Id, Label};
 use netsplit::client::RequestId;
 use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
 use netsplit::simulation::programs::{Contact, Reach};
+use netsplit::sorted::{LargeMap, Map, Set};
 use netsplit::time::Time;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The fact that a derived operation has failed.
 #[derive(Clone, Debug, Hash)]
@@ -27,12 +27,12 @@ pub(crate) struct Operations {
     reach: Reach,
     count: u64,
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
-    printed: BTreeMap<u64, u64>,
-    derived: BTreeMap<Id, u64>,
+    printed: Map<u64, u64>,
+    derived: LargeMap<Id, u64>,
     /// The numbers of the derived operations that have failed. That of a lookup may be withdrawn later.
-    failed: BTreeMap<Id, u64>,
+    failed: LargeMap<Id, u64>,
     /// The numbers of the open operations that measures leave out.
-    withdrawn: BTreeSet<u64>,
+    withdrawn: Set<u64>,
     pub(crate) last_success: Option<Time>,
     /// Like `last_success`, without the responses that have an HTTP status of 4xx.
     pub(crate) last_accepted: Option<Time>,

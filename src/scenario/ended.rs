@@ -44,7 +44,12 @@ impl Ended<'_> {
     ///
     /// # Panics
     /// Panics if `visit` does, or if the run cannot be repeated.
-    pub fn each_state(&self, visit: impl FnMut(&World) + Send) {
+    pub fn each_state(&self, mut visit: impl FnMut(&World) + Send) {
+        self.repeat(&mut visit);
+    }
+
+    /// Is not generic, so that the crates of models do not compile it.
+    fn repeat(&self, visit: &mut (dyn FnMut(&World) + Send)) {
         let visit = Mutex::new(visit);
         let visitor = Property::always("each state is visited", |world| {
             visit.lock().map(|mut visit| visit(world)).is_ok()

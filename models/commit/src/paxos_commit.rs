@@ -31,7 +31,7 @@ pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
 use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeMap, Map, Set};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -184,9 +184,9 @@ struct Led {
 pub struct Acceptor {
     acceptors: Vec<NodeId>,
     resources: Vec<NodeId>,
-    accepted: BTreeMap<TransactionId, Accepted>,
-    leads: BTreeMap<TransactionId, Led>,
-    decided: BTreeMap<TransactionId, Decision>,
+    accepted: LargeMap<TransactionId, Accepted>,
+    leads: LargeMap<TransactionId, Led>,
+    decided: LargeMap<TransactionId, Decision>,
     mistake: Mistake,
 }
 
@@ -337,6 +337,6 @@ impl Process for Acceptor {
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.accepted = ctx.log().flatten().collect();
-        (self.leads, self.decided) = (BTreeMap::new(), BTreeMap::new());
+        (self.leads, self.decided) = (LargeMap::new(), LargeMap::new());
     }
 }

@@ -37,9 +37,8 @@ pub use parameters::{Parameters, SnapshotStore};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, Map};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// A key of the store.
 pub type Key = u64;
@@ -167,7 +166,7 @@ pub struct Store {
     /// The transactions that have committed, in their order.
     committed: Vec<RequestId>,
     /// Requests arrive again if an answer is late.
-    outcomes: BTreeMap<RequestId, Outcome>,
+    outcomes: LargeMap<RequestId, Outcome>,
 }
 
 impl Store {
@@ -254,7 +253,7 @@ impl Process for Store {
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        (self.latest, self.versions, self.outcomes) = (0, Map::new(), BTreeMap::new());
+        (self.latest, self.versions, self.outcomes) = (0, Map::new(), LargeMap::new());
         self.committed.clear();
         let log: Vec<Outcome> = ctx.log().flatten().collect();
         log.into_iter().for_each(|outcome| self.enter(outcome));

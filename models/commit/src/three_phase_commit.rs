@@ -39,8 +39,7 @@ pub use parameters::{Parameters, ThreePhaseCommit};
 
 use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
-use std::collections::BTreeMap;
+use netsplit::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
 /// The messages between clients and sites.
@@ -101,7 +100,7 @@ pub struct Site {
     /// The number of sites that must prefer a decision before it is made.
     quorum: usize,
     ledger: Ledger,
-    states: BTreeMap<TransactionId, State>,
+    states: LargeMap<TransactionId, State>,
     /// The question of this site to all others, and their answers.
     leads: Map<TransactionId, (Question, Map<NodeId, State>)>,
     /// The transactions whose clients wait for an answer from this site.

@@ -80,6 +80,11 @@ pub fn at(words: &str) -> &str {
 pub fn with_optional_liveness(
     properties: impl IntoIterator<Item = Property<'static>>,
 ) -> Vec<Property<'static>> {
+    make_optional(Vec::from_iter(properties))
+}
+
+/// Is not generic, so that it is compiled once.
+fn make_optional(properties: Vec<Property<'static>>) -> Vec<Property<'static>> {
     let optional = |it: Property<'static>| if it.phase().is_some() { it.allow_inconclusive() } else { it };
     properties.into_iter().map(optional).collect()
 }

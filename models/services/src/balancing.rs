@@ -27,9 +27,8 @@ use crate::calls::{Message, StatusCode};
 use crate::hashing::Placement;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, Map};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How a balancer chooses a server.
@@ -66,7 +65,7 @@ pub struct Balancer {
     /// The number of open requests of each server.
     load: Map<NodeId, u64>,
     /// The open requests by their numbers, each with its server.
-    open: BTreeMap<u64, (RequestId, NodeId)>,
+    open: LargeMap<u64, (RequestId, NodeId)>,
     last: u64,
 }
 

@@ -42,13 +42,14 @@
 pub mod parameters;
 mod stub;
 
+use netsplit::sorted::LargeMap;
 pub use parameters::{Calls, Cluster, Parameters, Rpc, add_cluster};
 pub use stub::{Call, Ended, Stub};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit_models_common::transport::{self, Event, Frame};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The messages between clients and services.
@@ -107,9 +108,9 @@ pub struct Service {
     callees: Vec<NodeId>,
     backlog: VecDeque<RequestId>,
     /// How often each request is in the backlog: the network may have copied it.
-    waiting: BTreeMap<RequestId, usize>,
+    waiting: LargeMap<RequestId, usize>,
     /// The requests that have a thread, each with the number of calls that are not over.
-    threads: BTreeMap<RequestId, usize>,
+    threads: LargeMap<RequestId, usize>,
     stub: Stub,
 }
 
@@ -117,7 +118,7 @@ impl Service {
     /// Creates a service that calls `callees`, all at once, for each request. It sends them plain messages, which may be lost.
     pub fn new(options: Arc<Parameters>, callees: Vec<NodeId>) -> Self {
         let stub = Stub::new(options.clone(), &callees);
-        let (backlog, waiting, threads) = (VecDeque::new(), BTreeMap::new(), BTreeMap::new());
+        let (backlog, waiting, threads) = (VecDeque::new(), LargeMap::new(), LargeMap::new());
         Service { options, callees, backlog, waiting, threads, stub }
     }
 

@@ -9,6 +9,7 @@ pub mod fingerprint;
 pub(crate) mod names;
 pub mod node;
 pub(crate) mod number;
+pub(crate) mod outlined;
 pub mod random;
 #[cfg(feature = "data")]
 pub mod recorded_times;

@@ -3,6 +3,7 @@
 //! Ids are deep inside users' messages, states and errors, which only their `Debug` and `Display` can print. So a report formats
 //! them in a scope in which an id prints its name. Handlers never run in such a scope, and no verdict comes from one.
 
+use crate::base::sorted::Set;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -118,6 +119,6 @@ pub(crate) fn note(text: &dyn fmt::Display) -> String {
 
 /// Lists distinct names in backticks.
 pub(crate) fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
-    let names: BTreeSet<&str> = names.into_iter().collect();
+    let names: Set<&str> = names.into_iter().collect();
     names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }

@@ -1,13 +1,16 @@
 //! Sorts values of any type. The sort itself is compiled only once.
 //!
 //! Each call of a sort of the standard library with a closure compiles to about 8 kB of code. That is worth it only where sorting
-//! is hot, as in the scheduler and in the checkers of long histories.
+//! is hot, as in the scheduler.
 
 use std::cmp::Ordering;
 
-/// Stable sorts, like the methods of slices without `cold_`.
+/// Stable sorts. Those with `cold_` are like the methods of slices without it.
 pub(crate) trait ColdSort<T> {
     fn cold_sort_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
+
+    /// Calls `number` once for each value, and compares without a call. For long histories.
+    fn sort_by_number(&mut self, number: impl Fn(&T) -> u64);
 
     fn cold_sort_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
         self.cold_sort_by(|one, other| key(one).cmp(&key(other)));
@@ -26,10 +29,22 @@ impl<T> ColdSort<T> for [T] {
         let order = order(self.len(), &|one, other| compare(&self[one], &self[other]));
         arrange(order, &mut |one, other| self.swap(one, other));
     }
+
+    fn sort_by_number(&mut self, number: impl Fn(&T) -> u64) {
+        let order = order_by_number(self.len(), &|index| number(&self[index]));
+        arrange(order, &mut |one, other| self.swap(one, other));
+    }
+}
+
+/// Like [`order`], for values with a number to sort by.
+fn order_by_number(len: usize, number: &dyn Fn(usize) -> u64) -> Vec<usize> {
+    let mut numbered: Vec<(u64, usize)> = (0..len).map(|index| (number(index), index)).collect();
+    numbered.sort_unstable();
+    numbered.into_iter().map(|(_, index)| index).collect()
 }
 
 /// Moves the value with the index `order[place]` to each place, one cycle of the permutation after the other.
-fn arrange(mut order: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
+pub(super) fn arrange(mut order: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
     for first in 0..order.len() {
         let mut place = first;
         while order[place] != first {
@@ -70,10 +85,11 @@ mod tests {
     proptest! {
         #[test]
         fn the_order_is_that_of_a_stable_sort(mut cold in prop::collection::vec((0..9u8, 0..99u8), 0..60)) {
-            let mut stable = cold.clone();
+            let (mut stable, mut numbered) = (cold.clone(), cold.clone());
             stable.sort_by_key(|(key, _)| *key);
             cold.cold_sort_by_key(|(key, _)| *key);
-            prop_assert_eq!(cold, stable);
+            numbered.sort_by_number(|(key, _)| u64::from(*key));
+            prop_assert_eq!([&cold, &numbered], [&stable; 2]);
         }
     }
 }

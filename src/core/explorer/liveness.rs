@@ -16,9 +16,9 @@ use super::{Bound, Counterexample, Progress};
 use crate::base::components::each_component;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::base::sorted::Set;
+use crate::base::sorted::{LargeMap, Set};
 use crate::judging::property::Property;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// A step to another state of the graph.
 #[derive(Clone, Copy)]
@@ -64,7 +64,7 @@ impl StateSearch<'_> {
     fn graph_without(&mut self, property: &Property<'_>, initial: &[Initial]) -> Result<Graph, Bound> {
         let mut graph = Graph::default();
         // The number of each state in the graph, or none if the property holds.
-        let mut numbers = BTreeMap::<u128, Option<usize>>::new();
+        let mut numbers = LargeMap::<u128, Option<usize>>::new();
         let mut queue: VecDeque<Initial> = VecDeque::new();
         let mut visit =
             |search: &mut Self, graph: &mut Graph, queue: &mut VecDeque<Initial>, state: Initial, origin| {
@@ -172,11 +172,13 @@ impl Graph {
     }
 
     /// Returns the strongly connected components that contain a step.
-    fn components(&self) -> Vec<BTreeSet<usize>> {
+    fn components(&self) -> Vec<Set<usize>> {
         let successor = |at: u32, edge: usize| self.edges[at as usize].get(edge).map(|edge| edge.to as u32);
         let mut components = Vec::new();
         each_component(self.edges.len(), &successor, &mut |states| {
-            let component: BTreeSet<usize> = states.iter().map(|state| *state as usize).collect();
+            let mut states = Vec::from_iter(states.iter().map(|state| *state as usize));
+            states.sort_unstable();
+            let component = Set::from_iter(states);
             let is_step = |edge: &Edge| component.contains(&edge.to);
             if component.iter().any(|at| self.edges[*at].iter().any(is_step)) {
                 components.push(component);
@@ -187,7 +189,7 @@ impl Graph {
 
     /// Whether a fair run can stay in a component: each action that must happen is taken within it, or disabled in
     /// some state of it.
-    fn can_stay(&self, component: &BTreeSet<usize>) -> bool {
+    fn can_stay(&self, component: &Set<usize>) -> bool {
         let edges = component.iter().flat_map(|at| &self.edges[*at]);
         let taken: Set<u128> =
             edges.filter(|edge| component.contains(&edge.to)).filter_map(|edge| edge.action).collect();
@@ -197,7 +199,7 @@ impl Graph {
     }
 
     /// Returns the steps of a fair cycle from `first` within a component.
-    fn fair_cycle(&self, first: usize, component: &BTreeSet<usize>) -> Vec<u32> {
+    fn fair_cycle(&self, first: usize, component: &Set<usize>) -> Vec<u32> {
         let (mut at, mut steps) = (first, Vec::new());
         // The actions that have been enabled, and not taken, all the way.
         let mut always = self.due[first].clone();
@@ -224,10 +226,10 @@ impl Graph {
     fn shortest_path(
         &self,
         from: usize,
-        component: &BTreeSet<usize>,
+        component: &Set<usize>,
         is_last: impl Fn(&Edge) -> bool,
     ) -> Vec<Edge> {
-        let mut before: BTreeMap<usize, (usize, Edge)> = BTreeMap::new();
+        let mut before: LargeMap<usize, (usize, Edge)> = LargeMap::new();
         let mut queue = VecDeque::from([from]);
         while let Some(at) = queue.pop_front() {
             for edge in self.edges[at].iter().filter(|edge| component.contains(&edge.to)) {
@@ -254,6 +256,7 @@ impl Graph {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     /// Returns a random graph with `count` states, steps with and without one of three due actions, and steps that
     /// lead out.

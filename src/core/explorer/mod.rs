@@ -34,6 +34,7 @@ mod table;
 mod tests;
 mod worker;
 
+use crate::base::outlined::Outlined;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
 pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
@@ -105,7 +106,7 @@ type Watch<'a> = Box<dyn Fn(&Progress) -> bool + 'a>;
 
 /// Configures and runs an exhaustive search; see [`explore`].
 pub struct Exploration<'a> {
-    start: Engine,
+    start: Outlined<Engine>,
     rules: Rules,
     max_states: usize,
     max_depth: usize,
@@ -169,7 +170,7 @@ impl<'a> Exploration<'a> {
     #[track_caller]
     pub(crate) fn new(start: Engine) -> Self {
         Exploration {
-            start: start.without_time(),
+            start: Outlined::new(start.without_time()),
             rules: Rules::default(),
             max_states: 1_000_000,
             max_depth: usize::MAX,

@@ -5,7 +5,7 @@ use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::{Caption, TaskControls};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::{LargeMap, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
 use crate::network::Address;
@@ -17,7 +17,6 @@ use crate::protocol::client::RequestId;
 use crate::protocol::effect::QueueCapacity;
 use crate::protocol::process::{AnyValue, Mark, Outcome, Status};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Write};
 use std::sync::{Arc, OnceLock};
 
@@ -44,9 +43,9 @@ pub struct Recording {
     /// The texts of [minor](is_minor) messages and timers.
     pub(super) minor: Set<u32>,
     /// The rows of messages that were sent.
-    pub(super) sent: BTreeMap<Address, usize>,
+    pub(super) sent: LargeMap<Address, usize>,
     /// The rows of operations that were invoked.
-    invoked: BTreeMap<(NodeId, u64), usize>,
+    invoked: LargeMap<(NodeId, u64), usize>,
     pub(super) end: Time,
     /// When it reached its bounds. Nothing later is recorded.
     full: Option<Time>,
@@ -103,7 +102,7 @@ pub(super) struct Row {
 /// Texts with their numbers. Number 0 is the empty text.
 #[derive(Clone)]
 pub(super) struct Texts {
-    numbers: BTreeMap<Arc<str>, u32>,
+    numbers: LargeMap<Arc<str>, u32>,
     pub(super) all: Vec<Arc<str>>,
     /// The length of all texts.
     bytes: usize,
@@ -154,7 +153,7 @@ const LONGEST_FIELD: usize = 360;
 
 impl Default for Texts {
     fn default() -> Self {
-        let mut texts = Texts { numbers: BTreeMap::new(), all: Vec::new(), bytes: 0 };
+        let mut texts = Texts { numbers: LargeMap::new(), all: Vec::new(), bytes: 0 };
         texts.number("");
         texts
     }

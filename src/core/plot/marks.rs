@@ -8,7 +8,7 @@ use super::labels::{self, Rect};
 use super::spot::Spot;
 use super::text::{EM, shorten, text_width};
 use crate::base::sort::ColdSort;
-use std::collections::BTreeMap;
+use crate::base::sorted::Map;
 
 /// The opacity of confidence bands.
 const BAND: f32 = 0.2;
@@ -92,7 +92,7 @@ impl Area<'_> {
             let (all, height) = (0..column.len(), |index: &usize| column[*index].1);
             let mut indices =
                 [Some(0), all.clone().max_by_key(height), all.clone().min_by_key(height), all.last()];
-            indices.sort_unstable();
+            indices.cold_sort();
             kept.extend(indices.into_iter().flatten().map(|index| column[index]));
         }
         kept.dedup();
@@ -157,7 +157,7 @@ impl Area<'_> {
 
     /// Returns the points that get a mark: in each cell, the highest and the lowest.
     fn marked<'s>(&self, series: &'s Series) -> Vec<(Pixel, &'s Point)> {
-        let mut cells: BTreeMap<Pixel, [(Pixel, &Point); 2]> = BTreeMap::new();
+        let mut cells: Map<Pixel, [(Pixel, &Point); 2]> = Map::new();
         for point in series.points.iter().filter(|_| !matches!(series.mark, Mark::Line(..))) {
             let top =
                 (series.mark == Mark::Bar).then(|| self.pixel(self.shares(point.x.middle, point.y.middle)));

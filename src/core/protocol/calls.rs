@@ -11,6 +11,7 @@ use super::timers::{Alarm, Timers};
 use super::value::{AnyMessage, AnyValue};
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::base::outlined::Outlined;
 use crate::base::sorted::Map;
 use crate::base::time::seconds;
 use std::any::TypeId;
@@ -26,7 +27,7 @@ pub(crate) const FIRST_SLOT: usize = 1 << 30;
 
 /// The calls of a node. They are inactive and take no time until the node makes one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Calls(Option<Box<Active>>);
+pub(crate) struct Calls(Option<Box<Outlined<Active>>>);
 
 #[derive(Clone, Debug)]
 struct Active {
@@ -106,12 +107,12 @@ impl Calls {
 
     fn active(&mut self) -> &mut Active {
         let new = || {
-            Box::new(Active {
+            Box::new(Outlined::new(Active {
                 open: BTreeMap::new(),
                 timers: Timers::new(),
                 preferred: Map::new(),
                 is_routed: false,
-            })
+            }))
         };
         self.0.get_or_insert_with(new)
     }

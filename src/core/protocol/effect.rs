@@ -250,6 +250,12 @@ impl Core<'_> {
         }
     }
 
+    pub(crate) fn store(&mut self, write: Write) {
+        self.stores.set(true);
+        Arc::make_mut(self.storage).show(write.clone());
+        self.request(Other::Write(write));
+    }
+
     pub(crate) fn request(&mut self, other: Other) {
         self.effects.push(Effect::Other(Box::new(other)));
     }

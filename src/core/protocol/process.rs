@@ -470,18 +470,12 @@ impl<P: Process> Context<'_, P> {
 
     /// Writes `value` to the record `name`. The write is durable after the next [`sync`](Context::sync).
     pub fn write<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) {
-        self.store(Write::Record(name, encode(value)));
+        self.core.store(Write::Record(name, encode(value)));
     }
 
     /// Appends `entry` to the log. The entry is durable after the next [`sync`](Context::sync).
     pub fn append<T: Serialize + ?Sized>(&mut self, entry: &T) {
-        self.store(Write::Append(encode(entry)));
-    }
-
-    fn store(&mut self, write: Write) {
-        self.core.stores.set(true);
-        Arc::make_mut(self.core.storage).show(write.clone());
-        self.core.request(Other::Write(write));
+        self.core.store(Write::Append(encode(entry)));
     }
 
     /// Waits until all earlier writes are durable.

@@ -1,6 +1,7 @@
 //! The timers of a node.
 
 use crate::base::fingerprint::{Fingerprinter, fingerprint};
+use crate::base::outlined::Outlined;
 use crate::base::time::Time;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
@@ -25,7 +26,7 @@ pub(crate) struct Alarm {
 pub(crate) struct Timers<T> {
     slots: Vec<(Option<T>, Option<Alarm>)>,
     /// Finds slots if there are more than [`FEW`].
-    index: Option<Box<Index>>,
+    index: Option<Box<Outlined<Index>>>,
 }
 
 /// The largest number of slots that are searched linearly.

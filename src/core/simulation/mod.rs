@@ -54,7 +54,6 @@ mod observers;
 pub(crate) mod operations;
 mod order;
 mod overtime;
-mod owned;
 mod parts;
 mod pending;
 #[doc(hidden)]
@@ -69,6 +68,7 @@ mod start_up;
 mod transmission;
 
 pub use crate::base::node::{Group, Handle, NodeId, Nodes};
+use crate::base::outlined::Outlined;
 pub use crate::base::{clock, time};
 #[doc(inline)]
 pub use crate::page;
@@ -86,7 +86,6 @@ pub(crate) use search_start::SearchStart;
 use crate::protocol::mail::Mail;
 use crate::protocol::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
-use owned::OwnedEngine;
 use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
@@ -100,7 +99,7 @@ use std::ops::{Deref, DerefMut};
 /// `Simulation` dereferences to [`Engine`], which has the methods that [run](Engine::run) the simulation,
 /// configure its network, inject [faults](Engine::crash) and attach [observers](Engine::observe).
 pub struct Simulation<M: Value = AnyMessage> {
-    engine: OwnedEngine,
+    engine: Outlined<Engine>,
     messages: PhantomData<fn(M) -> M>,
 }
 
@@ -134,7 +133,8 @@ impl<M: Value> Process for Mailbox<M> {
 impl<M: Value> Simulation<M> {
     /// Creates a simulation without nodes. All random numbers of the run are derived from `seed`.
     pub fn new(seed: u64) -> Self {
-        Simulation { engine: OwnedEngine::new(seed, Box::new(Mail::<M>::new())), messages: PhantomData }
+        let engine = Engine::new(seed, Box::new(Mail::<M>::new()));
+        Simulation { engine: Outlined::new(engine), messages: PhantomData }
     }
 
     /// Adds a node called `name` that runs `process`. The node starts when the simulation next runs.
@@ -227,13 +227,13 @@ impl<M: Value> Simulation<M> {
 impl<M: Value> Deref for Simulation<M> {
     type Target = Engine;
     fn deref(&self) -> &Engine {
-        self.engine.get()
+        &self.engine
     }
 }
 
 impl<M: Value> DerefMut for Simulation<M> {
     fn deref_mut(&mut self) -> &mut Engine {
-        self.engine.get_mut()
+        &mut self.engine
     }
 }
 

@@ -1,8 +1,8 @@
 //! Simulations that are made of parts with message types of their own, and async clients of tests.
 
-use super::owned::OwnedEngine;
 use super::{Engine, Simulation, Target};
 use crate::base::node::{NodeId, Nodes};
+use crate::base::outlined::Outlined;
 use crate::judging::promise::Promise;
 use crate::judging::property::Property;
 use crate::protocol::mail::Mail;
@@ -71,8 +71,10 @@ impl Engine {
     /// Async nodes, calls and processes with [`AnyMessage`](crate::process::AnyMessage) reach processes of all types. Any other process
     /// that receives a message of another type panics. Messages of the simulation's own type are the fastest.
     pub fn add_part<M: Value, T>(&mut self, add: impl FnOnce(&mut Simulation<M>) -> T) -> T {
-        let mut sim =
-            Simulation { engine: OwnedEngine::new(0, Box::new(Mail::<()>::new())), messages: PhantomData };
+        let mut sim = Simulation {
+            engine: Outlined::new(Engine::new(0, Box::new(Mail::<()>::new()))),
+            messages: PhantomData,
+        };
         std::mem::swap(self, &mut *sim);
         let added = add(&mut sim);
         std::mem::swap(self, &mut *sim);

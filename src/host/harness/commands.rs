@@ -7,9 +7,9 @@ use crate::packet::Packet;
 use netsplit::client::NextOperation;
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Outcome};
+use netsplit::sorted::Map;
 use netsplit::time::Time;
 use netsplit_linux::Random;
-use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::time::Duration;
@@ -115,7 +115,7 @@ pub struct TestCommands {
     seed: u64,
     /// Those of this run's template.
     commands: Vec<Command>,
-    running: BTreeMap<u64, Command>,
+    running: Map<u64, Command>,
     /// The last operation, and the earliest time of the next one.
     last: (u64, Time),
     has_driven: bool,
@@ -128,7 +128,7 @@ impl TestCommands {
     /// Returns the client. An `eventually_` or `finally_` command is due `driving` after the
     /// [start-up](Harness::end_start_up), when all faults must be repaired.
     pub fn new(harness: Harness, driving: Duration) -> TestCommands {
-        let (commands, running, last) = (Vec::new(), BTreeMap::new(), (0, Time::ZERO));
+        let (commands, running, last) = (Vec::new(), Map::new(), (0, Time::ZERO));
         TestCommands {
             harness,
             driving,
@@ -181,7 +181,7 @@ impl TestCommands {
 
     /// Declares all commands, and keeps those of one template.
     fn choose_template(&mut self, state: &mut State, ctx: &mut Context<Self>) {
-        let mut templates: BTreeMap<&str, Vec<Command>> = BTreeMap::new();
+        let mut templates: Map<&str, Vec<Command>> = Map::new();
         let found = state.found.clone();
         for (node, path) in
             found.iter().flat_map(|(node, paths)| paths.iter().flatten().map(move |path| (*node, path)))
@@ -275,10 +275,9 @@ impl TestCommands {
             return;
         };
         let role = self.commands[index].role;
-        let mut drivers =
-            self.running.values().map(|command| command.role).filter(|role| *role != Role::Anytime);
-        let is_excluded =
-            role != Role::Anytime && drivers.any(|other| role == Role::Serial || other == Role::Serial);
+        let excludes =
+            |other: Role| other != Role::Anytime && (role == Role::Serial || other == Role::Serial);
+        let is_excluded = role != Role::Anytime && self.running.values().any(|other| excludes(other.role));
         let others = self.running.values().filter(|command| command.role != Role::Singleton).count();
         if is_excluded || others > self.random(3).below(MOST_PARALLEL) {
             return;

@@ -9,8 +9,8 @@ use netsplit::checker::files::{CannotCheck, Consistency};
 use netsplit::history::History;
 use netsplit::process::Outcome;
 use netsplit::promise::Promise;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns what a workload promises.
 pub(super) fn promises(test: &Test) -> Vec<Promise<'static>> {
@@ -76,7 +76,7 @@ fn sharded(seen: &Seen<'_>) -> Verdict {
 }
 
 fn one_leader(seen: &Seen<'_>) -> Verdict {
-    let mut leaders = BTreeMap::new();
+    let mut leaders = Map::new();
     for (index, asked, answer) in seen.done("leader") {
         let (term, leader) = (answer[0].as_u64().unwrap_or(0), answer[1].as_str().unwrap_or_default());
         let (other, named) = leaders.entry(term).or_insert((index, leader.to_string()));
@@ -109,7 +109,7 @@ fn echo(seen: &Seen<'_>) -> Verdict {
 }
 
 fn unique_ids(seen: &Seen<'_>) -> Verdict {
-    let mut owners = BTreeMap::new();
+    let mut owners = LargeMap::new();
     for (index, asked, id) in seen.done("generate") {
         if let Some(other) = owners.insert(id.to_string(), index) {
             let (first, second) = (&seen.all[other], asked);
@@ -129,7 +129,7 @@ fn unique_ids(seen: &Seen<'_>) -> Verdict {
 fn everything(seen: &Seen<'_>) -> Verdict {
     let added: Vec<_> = seen.done("broadcast").chain(seen.done("add")).collect();
     for (read, asked, elements) in seen.last_reads() {
-        let elements: BTreeSet<String> =
+        let elements: LargeSet<String> =
             elements.as_array().into_iter().flatten().map(Value::to_string).collect();
         let is_missing = |(_, _, element): &&(usize, &Asked, Value)| !elements.contains(&element.to_string());
         let missing: Vec<_> = added.iter().filter(is_missing).collect();
@@ -153,7 +153,7 @@ fn everything(seen: &Seen<'_>) -> Verdict {
 /// Without this rule, a node could answer each read with all numbers.
 fn nothing_else(seen: &Seen<'_>) -> Verdict {
     let adds = seen.possible("broadcast").chain(seen.possible("add"));
-    let adds: BTreeMap<u64, &Asked> =
+    let adds: Map<u64, &Asked> =
         adds.filter_map(|(_, add)| Some((add.operation.value().as_u64()?, add))).collect();
 
     for (read, asked, elements) in seen.done("read") {
@@ -171,7 +171,7 @@ fn nothing_else(seen: &Seen<'_>) -> Verdict {
 
 fn sum(seen: &Seen<'_>) -> Verdict {
     let known: i64 = seen.done("add").filter_map(|(_, _, delta)| delta.as_i64()).sum();
-    let mut possible = BTreeSet::from([known]);
+    let mut possible = LargeSet::from_iter([known]);
     // Each addition without an answer may have taken place.
     for asked in
         seen.all.iter().filter(|asked| asked.operation.f() == "add" && asked.outcome == Outcome::Unknown)
@@ -200,7 +200,7 @@ fn sum(seen: &Seen<'_>) -> Verdict {
 
 /// A system that answers nothing breaks no other promise.
 fn some_succeed(seen: &Seen<'_>) -> Verdict {
-    let mut kinds: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    let mut kinds: Map<String, Vec<usize>> = Map::new();
     for (index, asked) in seen.all.iter().enumerate() {
         let f = asked.operation.f();
         kinds.entry(format!("request of the type \"{f}\"")).or_default().push(index);
@@ -234,7 +234,7 @@ fn some_succeed(seen: &Seen<'_>) -> Verdict {
 /// Only the last reads show that a node has everything, so each node must complete one.
 fn last_reads_succeed(seen: &Seen<'_>) -> Verdict {
     let last = || seen.all.iter().enumerate().filter(|(_, asked)| seen.is_last(asked));
-    let serving: BTreeSet<String> =
+    let serving: LargeSet<String> =
         last().filter(|(_, asked)| !seen.is_unserved(asked)).map(|(_, asked)| seen.server(asked)).collect();
 
     let unserved = last().find(|(_, asked)| !serving.contains(&seen.server(asked)));

@@ -3,15 +3,15 @@
 use super::seen::{Seen, at, may_affect};
 use netsplit::checker::Verdict;
 use netsplit::history::ClientId;
+use netsplit::sorted::{LargeMap, LargeSet, Map, Set};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The content of a log, as answers show it: the message at each offset, with the operation that was the first to show it.
-type Log = BTreeMap<u64, (String, usize)>;
+type Log = Map<u64, (String, usize)>;
 
 pub(super) fn logs(seen: &Seen<'_>) -> Verdict {
     let checks = [known, polls, sends, commits, invented, unseen];
-    let mut logs = BTreeMap::new();
+    let mut logs = Map::new();
     let verdicts = checks.iter().map(|check| check(seen, &mut logs));
     verdicts.into_iter().flatten().next().unwrap_or(Verdict::Holds)
 }
@@ -24,7 +24,7 @@ fn polled(answer: &Value) -> impl Iterator<Item = (&String, Vec<(u64, String)>)>
 }
 
 /// Collects what the logs contain. An offset has one message, and a message one offset.
-fn known(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
+fn known(seen: &Seen<'_>, logs: &mut Map<String, Log>) -> Option<Verdict> {
     let mut entries: Vec<(usize, String, u64, String)> = Vec::new();
     for (index, _, answer) in seen.done("send") {
         let key = answer[0].as_str().unwrap_or_default().to_string();
@@ -36,7 +36,7 @@ fn known(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
         entries.extend(all.map(|(key, (offset, message))| (index, key, offset, message)));
     }
     entries.sort_by_key(|(index, ..)| *index);
-    let mut offsets: BTreeMap<(String, String), (u64, usize)> = BTreeMap::new();
+    let mut offsets: LargeMap<(String, String), (u64, usize)> = LargeMap::new();
     for (index, key, offset, message) in entries {
         let log = logs.entry(key.clone()).or_default();
         let (first, other) = log.entry(offset).or_insert((message.clone(), index));
@@ -57,7 +57,7 @@ fn known(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
 }
 
 /// A poll begins where it should, and its offsets rise without skipping a message.
-fn polls(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
+fn polls(seen: &Seen<'_>, logs: &mut Map<String, Log>) -> Option<Verdict> {
     for (index, asked, answer) in seen.done("poll") {
         let (from, node, time) = (asked.operation.value(), seen.server(asked), at(asked));
         for (key, log) in polled(&answer) {
@@ -77,7 +77,7 @@ fn polls(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
             if *first < begin {
                 return wrong(format!("begins at offset {first}, and not at {begin}"), &[]);
             }
-            let returned: BTreeSet<&u64> = offsets.iter().collect();
+            let returned: Set<&u64> = offsets.iter().collect();
             let known = logs.get(key).into_iter().flat_map(|log| log.range(begin..*last));
             if let Some((offset, (message, shown))) =
                 known.into_iter().find(|(offset, _)| !returned.contains(offset))
@@ -90,8 +90,8 @@ fn polls(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
 }
 
 /// The offsets that a client gets for its messages rise.
-fn sends(seen: &Seen<'_>, _: &mut BTreeMap<String, Log>) -> Option<Verdict> {
-    let mut latest: BTreeMap<(ClientId, String), (u64, usize)> = BTreeMap::new();
+fn sends(seen: &Seen<'_>, _: &mut Map<String, Log>) -> Option<Verdict> {
+    let mut latest: Map<(ClientId, String), (u64, usize)> = Map::new();
     for (index, asked, answer) in seen.done("send") {
         let (key, offset) = (answer[0].to_string(), answer[1][0].as_u64()?);
         if let Some((before, other)) = latest.insert((asked.client, key.clone()), (offset, index))
@@ -106,7 +106,7 @@ fn sends(seen: &Seen<'_>, _: &mut BTreeMap<String, Log>) -> Option<Verdict> {
 }
 
 /// Nobody is told to go on after messages that no client has processed.
-fn commits(seen: &Seen<'_>, _: &mut BTreeMap<String, Log>) -> Option<Verdict> {
+fn commits(seen: &Seen<'_>, _: &mut Map<String, Log>) -> Option<Verdict> {
     let committed = |key: &str, before: u64| {
         let all = seen
             .all
@@ -133,8 +133,8 @@ fn commits(seen: &Seen<'_>, _: &mut BTreeMap<String, Log>) -> Option<Verdict> {
 }
 
 /// Each message of a log was sent to that log.
-fn invented(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict> {
-    let sends: BTreeMap<_, _> =
+fn invented(seen: &Seen<'_>, logs: &mut Map<String, Log>) -> Option<Verdict> {
+    let sends: LargeMap<_, _> =
         seen.possible("send").map(|(_, send)| (send.operation.value().to_string(), send)).collect();
 
     for (key, log) in logs {
@@ -153,10 +153,10 @@ fn invented(seen: &Seen<'_>, logs: &mut BTreeMap<String, Log>) -> Option<Verdict
 }
 
 /// Polls may lag, but in the end some poll has returned each accepted message. Jepsen's checker calls the others "unseen".
-fn unseen(seen: &Seen<'_>, _: &mut BTreeMap<String, Log>) -> Option<Verdict> {
-    let mut returned = BTreeSet::new();
+fn unseen(seen: &Seen<'_>, _: &mut Map<String, Log>) -> Option<Verdict> {
+    let mut returned = LargeSet::new();
     // For each client, its last poll, if that says that there is no more.
-    let mut ends = BTreeMap::new();
+    let mut ends = Map::new();
     for (index, asked, answer) in seen.done("poll") {
         if seen.is_last(asked) {
             ends.insert(asked.client, polled(&answer).all(|(_, log)| log.is_empty()).then_some(index));

@@ -3,9 +3,9 @@
 use crate::message::{Body, line, read};
 use crate::packet::{Content, Packet};
 use netsplit::prelude::*;
-use netsplit::process::sorted::Map;
+use netsplit::process::sorted::{LargeMap, Map};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The names of all services.
 pub(super) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
@@ -14,7 +14,7 @@ pub(super) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Store {
     clock: u64,
-    values: BTreeMap<String, (u64, String)>,
+    values: LargeMap<String, (u64, String)>,
 }
 
 #[derive(Clone, Debug, Hash)]

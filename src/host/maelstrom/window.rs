@@ -5,9 +5,9 @@ use super::seen::{Asked, Seen, at, began, ended};
 use super::workload::Workload;
 use netsplit::checker::Verdict;
 use netsplit::process::Outcome;
+use netsplit::sorted::Map;
 use netsplit::time::{Time, format_span};
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Conflicts excuse this many failed transactions that would have shown that nodes share their data.
@@ -81,7 +81,7 @@ impl Window {
     /// With few keys, each transaction may have a conflict. Nodes could then refuse all that need another node.
     fn shares_nothing(&self, seen: &Seen<'_>) -> Option<Verdict> {
         // For each key, the values that clients have tried to write, and on which node.
-        let mut writes: BTreeMap<u64, Vec<(Value, String)>> = BTreeMap::new();
+        let mut writes: Map<u64, Vec<(Value, String)>> = Map::new();
         let mut unserved = Vec::new();
         for (index, asked) in seen.all.iter().enumerate().filter(|(_, asked)| asked.operation.f() == "txn") {
             let is_expected = self.contains(seen, asked) && self.has_keys(seen, asked);

@@ -2,8 +2,8 @@
 
 use netsplit::check::finding::Memo;
 use netsplit::fingerprint::fingerprint;
+use netsplit::sorted::LargeMap;
 use std::any::Any;
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -72,8 +72,8 @@ struct Entry {
 
 /// A cache in two generations. Entries that are used move to the young one. When that is full, the old one is dropped.
 struct Table {
-    young: BTreeMap<u128, Entry>,
-    old: BTreeMap<u128, Entry>,
+    young: LargeMap<u128, Entry>,
+    old: LargeMap<u128, Entry>,
     young_bytes: usize,
     generation_bytes: usize,
 }
@@ -81,8 +81,8 @@ struct Table {
 impl Table {
     const fn new(max_bytes: usize) -> Table {
         Table {
-            young: BTreeMap::new(),
-            old: BTreeMap::new(),
+            young: LargeMap::new(),
+            old: LargeMap::new(),
             young_bytes: 0,
             generation_bytes: max_bytes / 2,
         }

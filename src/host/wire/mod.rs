@@ -26,8 +26,9 @@ use decoder::Decoder;
 use dialogue::{Dialogue, Side};
 use lookups::Lookups;
 use netsplit::simulation::programs::{Contact, Reach};
+use netsplit::sorted::{LargeMap, Set};
 use netsplit_linux::{Closed, Packet, Payload, Segment};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use stream::Stream;
 
@@ -40,9 +41,9 @@ type Key = (SocketAddr, SocketAddr);
 /// The connections of a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Wire {
-    connections: BTreeMap<Key, Connection>,
+    connections: LargeMap<Key, Connection>,
     /// The connections with traffic since the node was last idle.
-    active: BTreeSet<Key>,
+    active: Set<Key>,
     /// The number of connections so far.
     opened: u64,
     lookups: Lookups,

@@ -5,6 +5,7 @@ use crate::disk::{Content, Image, Kind};
 use crate::internal::{Program, Volumes};
 use crate::sys::fs::{memory_file, path_of};
 use crate::{EPOCH, RootFile, RootFs, RootKind, SECOND, limits};
+use netsplit::sorted::LargeMap;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File, Metadata};
@@ -96,8 +97,8 @@ fn stays_link(link: &Path, target: &Path, depth: usize) -> bool {
 }
 
 /// Returns the entries of a directory, without the sockets, FIFOs and devices, whose other end is out of reach.
-fn entries_of(directory: &Path) -> io::Result<BTreeMap<OsString, Metadata>> {
-    let mut entries = BTreeMap::new();
+fn entries_of(directory: &Path) -> io::Result<LargeMap<OsString, Metadata>> {
+    let mut entries = LargeMap::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         let metadata = entry.metadata()?;

@@ -2,7 +2,8 @@
 
 use super::content::{Content, PAGE};
 use crate::random::Random;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use netsplit::sorted::{LargeMap, LargeSet};
+use std::collections::VecDeque;
 use std::ops::Range;
 
 /// The unit that a disk writes atomically.
@@ -68,7 +69,7 @@ impl Changes {
 
     /// Makes the changes up to `last` durable: the size, and the pages that overlap `range`.
     pub(super) fn sync(&mut self, last: Seq, range: Range<u64>) {
-        let (mut size, mut written) = (u64::MAX, BTreeSet::new());
+        let (mut size, mut written) = (u64::MAX, LargeSet::new());
         let count = self.log.partition_point(|(seq, _)| *seq <= last);
         let mut kept = Vec::new();
         for (seq, mut change) in self.log.drain(..count).rev() {
@@ -152,8 +153,8 @@ impl Changes {
         }
 
         // Each sector has one of its versions. These are its undo entries, newest first.
-        let mut sectors = BTreeMap::<u64, Vec<(Seq, u64, &[u8])>>::new();
-        let (mut size, mut written) = (content.size(), BTreeSet::new());
+        let mut sectors = LargeMap::<u64, Vec<(Seq, u64, &[u8])>>::new();
+        let (mut size, mut written) = (content.size(), LargeSet::new());
         for (seq, change) in self.log.iter().rev() {
             match change {
                 Change::Truncate { to, .. } => size = size.min(*to),
@@ -172,7 +173,7 @@ impl Changes {
                 }
             }
         }
-        let mut sectors = Vec::from_iter(sectors.into_values());
+        let mut sectors = Vec::from_iter(sectors.into_iter().map(|(_, versions)| versions));
         sectors.sort_by_key(|versions| versions[0].0);
         let overtaken = luck.overtaken(sectors.len());
         for (index, versions) in sectors.into_iter().enumerate() {
@@ -227,6 +228,7 @@ impl Luck<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     /// A file with its log. Each character of a text stands for half a sector.
     struct Model(Content, Changes, Seq);

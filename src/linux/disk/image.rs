@@ -4,7 +4,7 @@ use super::content::Content;
 use super::{Ino, Times};
 use crate::RootFs;
 use crate::sys::fs::make_node;
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::{LargeMap, LargeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, Permissions};
 use std::io;
@@ -17,7 +17,7 @@ pub(super) const TOP: Ino = Ino(1);
 
 #[derive(Clone)]
 pub(crate) struct Image {
-    pub(super) inodes: BTreeMap<Ino, Inode>,
+    pub(super) inodes: LargeMap<Ino, Inode>,
     /// The lowest number that was never used.
     pub(super) next: Ino,
     pub(super) overlay: Overlay,
@@ -28,10 +28,10 @@ pub(crate) struct Image {
 pub(crate) struct Overlay {
     pub(super) has_image: bool,
     /// The directories that are still empty, and the files that are unchanged.
-    pub(super) originals: BTreeMap<Ino, Original>,
+    pub(super) originals: LargeMap<Ino, Original>,
     /// The originals whose content is in the volume.
-    pub(super) filled: BTreeSet<Ino>,
-    pub(super) owners: BTreeMap<Ino, Ownership>,
+    pub(super) filled: LargeSet<Ino>,
+    pub(super) owners: LargeMap<Ino, Ownership>,
 }
 
 /// A file of an image, or of a copy of real files.
@@ -66,7 +66,7 @@ pub(super) struct Inode {
 
 #[derive(Clone)]
 pub(crate) enum Kind {
-    Directory(BTreeMap<OsString, Ino>),
+    Directory(LargeMap<OsString, Ino>),
     File(Content),
     Link(PathBuf),
     /// A FIFO or the file of a socket, by its `S_IF*` type.
@@ -75,7 +75,7 @@ pub(crate) enum Kind {
 
 impl Kind {
     pub(crate) fn directory() -> Kind {
-        Kind::Directory(BTreeMap::new())
+        Kind::Directory(LargeMap::new())
     }
 
     /// Creates the real file, without its permissions. A directory stays empty.
@@ -95,7 +95,7 @@ pub(super) fn root() -> &'static OsStr {
 
 impl Image {
     pub(crate) fn new() -> Image {
-        let mut image = Image { inodes: BTreeMap::new(), next: TOP, overlay: Overlay::default() };
+        let mut image = Image { inodes: LargeMap::new(), next: TOP, overlay: Overlay::default() };
         image.create(Kind::directory(), 0o755);
         image.insert(Path::new("/"), Kind::directory(), 0o755);
         image
@@ -107,7 +107,7 @@ impl Image {
         ino
     }
 
-    pub(super) fn entries(&mut self, directory: Ino) -> Option<&mut BTreeMap<OsString, Ino>> {
+    pub(super) fn entries(&mut self, directory: Ino) -> Option<&mut LargeMap<OsString, Ino>> {
         match &mut self.inodes.get_mut(&directory)?.kind {
             Kind::Directory(entries) => Some(entries),
             _ => None,
@@ -185,7 +185,7 @@ impl Image {
         &self,
         ino: Ino,
         path: &Path,
-        created: &mut BTreeMap<Ino, PathBuf>,
+        created: &mut LargeMap<Ino, PathBuf>,
     ) -> io::Result<()> {
         if let Some(first) = created.get(&ino) {
             return fs::hard_link(first, path);
@@ -216,7 +216,7 @@ impl Image {
         }
         let kind = match metadata.mode() & libc::S_IFMT {
             libc::S_IFDIR => {
-                let mut entries = BTreeMap::new();
+                let mut entries = LargeMap::new();
                 let mut names = fs::read_dir(path)?
                     .map(|entry| Ok(entry?.file_name()))
                     .collect::<io::Result<Vec<_>>>()?;

@@ -3,13 +3,12 @@
 use super::content::Content;
 use super::image::{Image, Kind};
 use super::{Ino, Mounts};
-use netsplit::process::sorted::Map;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::{LargeMap, Map};
 use std::path::{Path, PathBuf};
 
 /// Compares the files that programs saw before a crash with those that they find after it.
 pub(super) struct Losses {
-    paths: BTreeMap<PathBuf, Ino>,
+    paths: LargeMap<PathBuf, Ino>,
     files: Map<Ino, String>,
 }
 
@@ -58,9 +57,9 @@ impl Losses {
     }
 }
 
-fn paths(image: &Image) -> BTreeMap<PathBuf, Ino> {
+fn paths(image: &Image) -> LargeMap<PathBuf, Ino> {
     let root = PathBuf::from("/");
-    let (mut open, mut paths) = (Vec::from_iter(image.find(&root).map(|ino| (root, ino))), BTreeMap::new());
+    let (mut open, mut paths) = (Vec::from_iter(image.find(&root).map(|ino| (root, ino))), LargeMap::new());
     while let Some((path, ino)) = open.pop() {
         if let Some(Kind::Directory(entries)) = image.inodes.get(&ino).map(|inode| &inode.kind) {
             open.extend(entries.iter().map(|(name, ino)| (path.join(name), *ino)));

@@ -24,6 +24,7 @@ pub(crate) use mounts::{FileSystem, MountPoint, Mounts};
 pub(crate) use names::{Entry, NameChange};
 pub use shared::SharedDisks;
 pub(crate) use shared::{SHARED, Sharing};
+use std::collections::BTreeMap;
 
 use crate::errno::Result;
 use crate::random::Random;
@@ -31,8 +32,7 @@ use crate::sys::fs::{path_of, stat, statfs};
 use changes::{Change, Changes};
 use journal::Journal;
 use losses::Losses;
-use netsplit::process::sorted::Map;
-use std::collections::BTreeMap;
+use netsplit::process::sorted::{LargeMap, Map};
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::ops::Range;
@@ -130,7 +130,7 @@ pub(crate) struct Disk {
     volume: File,
     device: u64,
     /// By real device and inode. Files outside of the volume are numbered in the order in which programs see them.
-    numbers: BTreeMap<(u64, u64), Ino>,
+    numbers: LargeMap<(u64, u64), Ino>,
     next: Ino,
     inodes: BTreeMap<Ino, Tracked>,
     /// A handle for each file that has a shadow.
@@ -159,7 +159,7 @@ impl Disk {
         mounts: Mounts,
     ) -> io::Result<Disk> {
         let (mut inodes, journal, seq, write_back) = unsynced;
-        let (mut created, mut numbers) = (BTreeMap::new(), BTreeMap::new());
+        let (mut created, mut numbers) = (LargeMap::new(), LargeMap::new());
         image.write(image::TOP, &path_of(&volume).join("."), &mut created)?;
         let root = path_of(&volume).join(image::root());
         let mut created = Vec::from_iter(created);
@@ -195,7 +195,7 @@ impl Disk {
 
     /// Reads the volume after its programs have ended. With `crash`, the power has failed.
     pub(crate) fn store(&mut self, crash: Option<&mut Random>) -> io::Result<Stored> {
-        let mut image = Image { inodes: BTreeMap::new(), next: self.next, overlay: self.overlay.clone() };
+        let mut image = Image { inodes: LargeMap::new(), next: self.next, overlay: self.overlay.clone() };
         image.overlay.filled.clear();
         let top = path_of(&self.volume).join(".");
         image.read(&top, &top.metadata()?, &mut |metadata| {

@@ -9,8 +9,8 @@ use super::{Content, Disk, Image, Ino, Kind, Mounts};
 use crate::internal::{SharedMount, SharedVolume};
 use crate::sys::fs::{open_path, path_of, stat};
 use crate::sys::shared_tmpfs::SharedTmpfs;
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::{Map, Set};
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -37,11 +37,11 @@ pub(crate) struct Sharing {
     lender: SharedDisks,
     /// Empty between turns.
     borrowed: BTreeMap<u32, SharedDisk>,
-    names: BTreeMap<u32, String>,
+    names: Map<u32, String>,
     /// The mounted directories, by canonical target, with the number of their volume. These handles are never read-only.
-    directories: BTreeMap<PathBuf, (u32, File)>,
+    directories: Map<PathBuf, (u32, File)>,
     /// The volumes that this boot has changed.
-    written: BTreeSet<u32>,
+    written: Set<u32>,
 }
 
 impl Ino {

@@ -19,9 +19,9 @@ use crate::random::Random;
 use crate::{Closed, Packet, Payload};
 use connection::Connection;
 use libc::SOL_SOCKET;
-use netsplit::process::sorted::{Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use options::Options;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::{Range, RangeInclusive};
 
@@ -69,7 +69,7 @@ pub(crate) struct Network {
     pub(crate) hosts: Hosts,
     pub(crate) dns: dns::NameServer,
     random: Random,
-    sockets: BTreeMap<SocketId, Socket>,
+    sockets: LargeMap<SocketId, Socket>,
     next_id: u64,
     /// All sockets that have a port.
     bound: Set<(u16, SocketId)>,
@@ -198,7 +198,7 @@ impl Network {
             hosts,
             dns: dns::NameServer::default(),
             random,
-            sockets: BTreeMap::new(),
+            sockets: LargeMap::new(),
             next_id: 0,
             bound: Set::new(),
             receivers: Set::new(),

@@ -5,7 +5,7 @@ use crate::arch::debug::CAN_STEP;
 use crate::cancel::is_cancelled;
 use crate::limits;
 use crate::sys::ptrace::RealThread;
-use std::collections::BTreeMap;
+use netsplit::sorted::Map;
 use std::fs::read_to_string;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
@@ -138,7 +138,7 @@ fn cpu_ticks(leader: &RealThread) -> u64 {
 /// Looks at all running threads until there is no tracer any longer.
 fn keep() {
     // For each thread, the count and its CPU time when it was first seen with it, and when it was last seen.
-    let mut seen = BTreeMap::<i32, (u64, u64, u64)>::new();
+    let mut seen = Map::<i32, (u64, u64, u64)>::new();
     loop {
         #[allow(clippy::disallowed_methods, reason = "the real time of a run has no influence on it")]
         std::thread::sleep(PERIOD);

@@ -6,10 +6,9 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeMap, Map, Set};
 use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// An injected bug, for `netsplit zoo`.
@@ -69,9 +68,9 @@ pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<
     let acceptor = Acceptor {
         acceptors: acceptors.clone(),
         resources: resources.clone(),
-        accepted: BTreeMap::new(),
-        leads: BTreeMap::new(),
-        decided: BTreeMap::new(),
+        accepted: LargeMap::new(),
+        leads: LargeMap::new(),
+        decided: LargeMap::new(),
         mistake: parameters.mistake,
     };
     sim.add("coordinator", acceptor.clone());

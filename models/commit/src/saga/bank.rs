@@ -3,8 +3,7 @@
 use super::{Entry, Event, Message, Mistake, Outbox, Parameters, Payment, Step};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
-use std::collections::BTreeMap;
+use netsplit::sorted::{LargeMap, Set};
 use std::sync::Arc;
 
 /// The gauge with the money that a bank has debited, and of which it does not know whether it was credited.
@@ -17,7 +16,7 @@ pub struct Bank {
     bus: NodeId,
     balance: i64,
     /// The last step of each transfer that this bank has stored.
-    transfers: BTreeMap<RequestId, Event>,
+    transfers: LargeMap<RequestId, Event>,
     /// The transfers that this bank has debited, and of which it knows no more.
     under_way: Set<RequestId>,
     /// The sum of these transfers.
@@ -32,7 +31,7 @@ impl Bank {
             bus,
             balance: options.balance,
             options,
-            transfers: BTreeMap::new(),
+            transfers: LargeMap::new(),
             under_way: Set::new(),
             money_under_way: 0,
             outbox: Outbox::default(),

@@ -4,11 +4,10 @@ use super::{Bank, Bus, Entry, Event, Message, Step};
 use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeSet, Map};
 use netsplit::world::Checkpoint;
 use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -116,7 +115,7 @@ impl Protocol for Orders {
 /// The transfers that the payer's bank has debited, and the payee's bank has not credited.
 #[derive(Clone, Debug, Default, Hash)]
 struct UnderWay {
-    transfers: BTreeSet<RequestId>,
+    transfers: LargeSet<RequestId>,
     money: i64,
     /// How much of the log of each bank was read.
     read: Map<NodeId, usize>,

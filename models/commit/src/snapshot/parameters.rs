@@ -7,9 +7,8 @@ use netsplit::history::Datum;
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, Map};
 use netsplit_scenario::model::{Model, Setup};
-use std::collections::BTreeMap;
 
 netsplit_scenario::parameters! {
     /// The parameters of [`SnapshotStore`].
@@ -111,7 +110,7 @@ impl Model for SnapshotStore {
             latest: 0,
             versions: Map::new(),
             committed: Vec::new(),
-            outcomes: BTreeMap::new(),
+            outcomes: LargeMap::new(),
         };
         let store = sim.add("store", store).id();
         let workers =

@@ -6,9 +6,8 @@ use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeMap, Map, Set};
 use netsplit_scenario::model::{Model, Setup};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -52,7 +51,7 @@ impl Site {
             patience: parameters.answer_timeout * (3 + rank),
             quorum: if parameters.quorum { sites.len() / 2 + 1 } else { 1 },
             ledger: Ledger::default(),
-            states: BTreeMap::new(),
+            states: LargeMap::new(),
             leads: Map::new(),
             asked: Set::new(),
         }

@@ -3,9 +3,9 @@
 use super::{Coordinator, Decision, Ledger, LogEntry, Participant, TransactionId};
 use netsplit::prelude::*;
 use netsplit::property::Property;
+use netsplit::sorted::LargeMap;
 use netsplit::world::Checkpoint;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 /// Returns the ledger of `node`. That of a crashed node is read from its storage.
 pub fn ledger(world: &World, node: NodeId) -> Cow<'_, Ledger> {
@@ -36,7 +36,7 @@ pub struct Outcomes {
     /// How much of each log was read.
     read: Vec<usize>,
     /// The first node that knew the outcome of each transaction.
-    first: BTreeMap<TransactionId, (NodeId, Decision)>,
+    first: LargeMap<TransactionId, (NodeId, Decision)>,
     /// Up to where the nodes were followed, of up to two types.
     pub(crate) seen: [Checkpoint; 2],
 }

@@ -2,15 +2,14 @@
 
 use super::{Decision, LogEntry, TransactionId};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::sorted::{LargeMap, Set};
 use netsplit::storage::StorageError;
-use std::collections::BTreeMap;
 
 /// The transactions that a node has promised, and the outcomes that it knows, as in its log.
 #[derive(Clone, Debug, Default, Hash, PartialEq, Eq)]
 pub struct Ledger {
     in_doubt: Set<TransactionId>,
-    decided: BTreeMap<TransactionId, Decision>,
+    decided: LargeMap<TransactionId, Decision>,
 }
 
 impl Ledger {

@@ -3,9 +3,9 @@
 use super::checks::all_nodes;
 use super::{Coordinator, Decision, Participant, TransactionId, ledger};
 use netsplit::prelude::*;
+use netsplit::sorted::LargeSet;
 use netsplit_models_common::words::{counted, counted_are, halted, nodes_are};
 use netsplit_scenario::model::Ended;
-use std::collections::BTreeSet;
 
 pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let world = run.world();
@@ -28,20 +28,21 @@ fn decisions(world: &World) -> Vec<String> {
     let ledgers = all_nodes(world);
     let [committed, aborted] = [Decision::Commit, Decision::Abort].map(|wanted| {
         let decisions = ledgers.iter().flat_map(|ledger| ledger.decisions());
-        BTreeSet::from_iter(decisions.filter(|(_, decision)| *decision == wanted).map(|(id, _)| id))
+        LargeSet::from_iter(decisions.filter(|(_, decision)| *decision == wanted).map(|(id, _)| id))
     });
-    let in_doubt = BTreeSet::from_iter(ledgers.iter().flat_map(|ledger| ledger.in_doubt()));
+    let in_doubt = LargeSet::from_iter(ledgers.iter().flat_map(|ledger| ledger.in_doubt()));
 
+    let both = committed.iter().filter(|id| aborted.contains(id)).count();
     let counts = [
-        (committed.intersection(&aborted).count(), "committed at one node and aborted at another"),
-        (committed.difference(&aborted).count(), "committed"),
-        (aborted.difference(&committed).count(), "aborted"),
+        (both, "committed at one node and aborted at another"),
+        (committed.len() - both, "committed"),
+        (aborted.len() - both, "aborted"),
     ];
     let counts = counts.into_iter().filter(|(count, _)| *count > 0);
     let mut lines =
         Vec::from_iter(counts.map(|(count, fate)| format!("{} {fate}", counted(count, "transaction"))));
 
-    let undecided = in_doubt.difference(&(&committed | &aborted)).count();
+    let undecided = in_doubt.iter().filter(|id| !committed.contains(id) && !aborted.contains(id)).count();
     lines.extend(
         (undecided > 0).then(|| format!("{} still undecided", counted_are(undecided, "transaction"))),
     );

@@ -7,7 +7,7 @@ use super::Data;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::process::{AnyMessage, Notice, Value};
-use std::collections::BTreeMap;
+use netsplit::sorted::LargeMap;
 use std::fmt;
 
 /// A process that stores and forwards ids of payloads. It must skip the entries of its log that do not decode.
@@ -60,7 +60,7 @@ impl<M: fmt::Debug, T: fmt::Debug> fmt::Debug for Parcel<M, T> {
 /// The process `P` with payloads of type `T`.
 #[derive(Clone, Debug, Hash)]
 pub struct Carrier<P, T> {
-    payloads: BTreeMap<RequestId, T>,
+    payloads: LargeMap<RequestId, T>,
     process: P,
 }
 
@@ -72,7 +72,7 @@ type LogEntry<T> = ([u32; 2], RequestId, T);
 impl<P: Relay, T: Data> Carrier<P, T> {
     /// Wraps a process.
     pub fn new(process: P) -> Self {
-        Carrier { payloads: BTreeMap::new(), process }
+        Carrier { payloads: LargeMap::new(), process }
     }
 
     /// Returns the process.

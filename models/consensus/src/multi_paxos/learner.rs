@@ -5,8 +5,7 @@
 
 use super::{Command, Slot};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::sorted::Map;
-use std::collections::BTreeMap;
+use netsplit::sorted::{LargeMap, Map};
 
 /// The largest number of commands in one answer to a replica that catches up.
 const BATCH: usize = 100;
@@ -20,7 +19,7 @@ pub(super) struct Learner {
     applied: Vec<RequestId>,
     store: Map<u64, RequestId>,
     /// The response to each applied request.
-    responses: BTreeMap<RequestId, KeyValueResponse>,
+    responses: LargeMap<RequestId, KeyValueResponse>,
     applies_retries: bool,
 }
 

@@ -3,6 +3,7 @@
 use super::{Effect, Server, Service};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::LargeMap;
 use netsplit_models_common::part::Data;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -57,12 +58,12 @@ impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for TableMessage<K, V> {
 pub(super) struct Table<K: Ord, V> {
     pub(super) entries: BTreeMap<K, V>,
     /// Whether each call has written, so that a retry gets the same response. A read that comes again reads again.
-    applied: BTreeMap<RequestId, bool>,
+    applied: LargeMap<RequestId, bool>,
 }
 
 impl<K: Ord, V: Eq> Table<K, V> {
     pub(super) fn new() -> Self {
-        Table { entries: BTreeMap::new(), applied: BTreeMap::new() }
+        Table { entries: BTreeMap::new(), applied: LargeMap::new() }
     }
 
     /// Returns whether the operation has written.

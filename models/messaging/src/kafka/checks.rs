@@ -6,9 +6,8 @@ use super::{
 };
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeSet, Map, Set};
 use netsplit::world::Checkpoint;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Returns the leader of a partition and its replica, if the controller is up and the leader knows that it leads.
@@ -31,7 +30,7 @@ pub struct Acknowledged {
 /// The acknowledged records of a partition.
 #[derive(Clone, Debug, Default, Hash)]
 struct AcknowledgedRecords {
-    records: BTreeSet<RequestId>,
+    records: LargeSet<RequestId>,
     /// Those that were acknowledged since the leader was last seen.
     new: Vec<RequestId>,
     /// The epoch whose leader has all other records.

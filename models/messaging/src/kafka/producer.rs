@@ -11,9 +11,8 @@ use super::{Acks, Message, Partition, Record};
 use netsplit::client::{Arrivals, Burst, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, Map};
 use netsplit_models_common::transport::{self, Event, Sockets};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The options of a producer.
@@ -86,7 +85,7 @@ pub struct Producer {
     /// The sequence number of the last record.
     sequence: u64,
     is_over: bool,
-    open: BTreeMap<u64, Open>,
+    open: LargeMap<u64, Open>,
     in_flight: Map<Partition, Request>,
     last_acknowledged: Map<Partition, u64>,
 }
@@ -101,7 +100,7 @@ impl Producer {
             burst: Burst::default(),
             sequence: 0,
             is_over: false,
-            open: BTreeMap::new(),
+            open: LargeMap::new(),
             in_flight: Map::new(),
             last_acknowledged: Map::new(),
         }

@@ -5,9 +5,9 @@ use crate::kafka::{Offset, Partition};
 use netsplit::client::{Arrivals, Burst, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeSet, Map};
 use netsplit_models_common::transport::{self, Sockets};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// The options of a client.
@@ -62,7 +62,7 @@ pub struct Client {
     /// The number of the last input.
     last: u64,
     /// The inputs without a result.
-    open: BTreeSet<u64>,
+    open: LargeSet<u64>,
     inputs: Map<Partition, Inputs>,
     positions: Map<Partition, Offset>,
     /// How many results came again, and for which input the last one.
@@ -79,7 +79,7 @@ impl Client {
             options,
             burst: Burst::default(),
             last: 0,
-            open: BTreeSet::new(),
+            open: LargeSet::new(),
             inputs: Map::new(),
             positions: Map::new(),
             again: 0,

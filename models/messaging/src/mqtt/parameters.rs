@@ -6,9 +6,9 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
+use netsplit::sorted::LargeSet;
 use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// An injected bug, for `netsplit zoo`.
@@ -111,7 +111,7 @@ impl Model for Mqtt {
                 client.is_publisher || client.parameters.qos == 1 || client.inbox().repeated == 0
             }),
             Property::always("no two subscribers get a reading that they share, unless at QoS 1", |world| {
-                let mut seen = BTreeSet::new();
+                let mut seen = LargeSet::new();
                 let mut readings =
                     subscribers(world).filter(|client| client.parameters.qos != 1).flat_map(Client::shared);
                 readings.all(|reading| seen.insert(reading))

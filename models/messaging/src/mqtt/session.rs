@@ -1,9 +1,9 @@
 //! The state of a session (section 4.1), and the delivery protocols (section 4.3). Client and server are equal in this.
 
 use super::{Message, Packet};
-use netsplit::sorted::Set;
+use netsplit::sorted::{LargeMap, Set};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// What one side must know of its deliveries when a connection breaks.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
@@ -11,11 +11,11 @@ pub struct Session {
     /// The identifier of the last message.
     last: u64,
     /// For each message that is not completely acknowledged, the packet to send again.
-    unacknowledged: BTreeMap<u64, Packet>,
+    unacknowledged: LargeMap<u64, Packet>,
     /// The messages that wait, because too many are not acknowledged.
     queue: VecDeque<Message>,
     /// For an injected bug: the messages of QoS 2 that the other side has received, and whether that was said again.
-    released: BTreeMap<u64, (Packet, bool)>,
+    released: LargeMap<u64, (Packet, bool)>,
     /// The identifiers of the QoS 2 messages that the other side may send again.
     pub(super) received: Set<u64>,
 }
@@ -106,7 +106,7 @@ impl Session {
 
     /// The injected bug of mosquitto: if a second connection breaks before PUBCOMP, PUBLISH is sent again, and not PUBREL.
     pub(super) fn forget_releases(&mut self) {
-        for (id, (packet, was_said_again)) in &mut self.released {
+        for (id, (packet, was_said_again)) in self.released.iter_mut() {
             if std::mem::replace(was_said_again, true) {
                 self.unacknowledged.insert(*id, *packet);
             }

@@ -13,9 +13,9 @@ use super::{Confirm, Durability, Guarantee, Known, Message, MessageId, Tag, Wind
 pub(super) use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use netsplit_models_common::part::Relay;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// The options of a broker.
@@ -58,7 +58,7 @@ struct Delivery {
 #[derive(Clone, Debug, Hash)]
 struct Subscription {
     session: u64,
-    unacknowledged: BTreeSet<Tag>,
+    unacknowledged: LargeSet<Tag>,
 }
 
 /// The gauge with the number of messages in line.
@@ -78,7 +78,7 @@ pub struct Broker {
     /// The number of tags that this incarnation has used.
     tags: u64,
     line: VecDeque<Item>,
-    handed_out: BTreeMap<Tag, Delivery>,
+    handed_out: LargeMap<Tag, Delivery>,
     consumers: Map<NodeId, Subscription>,
     last_served: Option<NodeId>,
     publications: Map<NodeId, Window<u64, Status>>,
@@ -98,7 +98,7 @@ impl Broker {
             incarnation: 0,
             tags: 0,
             line: VecDeque::new(),
-            handed_out: BTreeMap::new(),
+            handed_out: LargeMap::new(),
             consumers: Map::new(),
             last_served: None,
             publications: Map::new(),

@@ -4,16 +4,15 @@ use super::broker::LogEntry;
 use super::consumer::Effect;
 use super::{Broker, Consumer, Durability, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use netsplit::world::Checkpoint;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// What consumers have processed so far, according to their logs.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Processed {
     /// How much of each log was read.
     read: Vec<usize>,
-    times: BTreeMap<MessageId, u64>,
+    times: LargeMap<MessageId, u64>,
     seen: Checkpoint,
 }
 
@@ -132,7 +131,7 @@ pub fn confirmed_messages_are_processed(due: &mut Due, world: &World) -> Result<
 pub fn count_lost(world: &World) -> Option<u64> {
     let is_whole = world.ids().all(|id| world.is_up(id));
     let broker = world.each::<Broker>().next().filter(|_| is_whole && is_audited(world))?;
-    let mut waiting: BTreeSet<MessageId> = broker.line().collect();
+    let mut waiting: LargeSet<MessageId> = broker.line().collect();
     waiting.extend(broker.handed_out().map(|(id, _)| id));
     waiting.extend(world.each::<Consumer>().flat_map(Consumer::in_hand));
     let processed = Processed::so_far(world);
@@ -189,7 +188,7 @@ pub struct Order {
     read: usize,
     accepted: Vec<MessageId>,
     /// The place of each message in `accepted`. A producer can publish a message again under another number.
-    places: BTreeMap<MessageId, usize>,
+    places: LargeMap<MessageId, usize>,
     /// The number of messages, from the first, that are all processed, or lost under at most once.
     done: usize,
     /// Whether the prefetch is above one. Remembered for the time in which the broker is down.

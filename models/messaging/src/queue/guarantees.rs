@@ -6,9 +6,9 @@ use netsplit::prelude::*;
 use netsplit::process::Value;
 use netsplit::property::Property;
 use netsplit::simulation::Checks;
+use netsplit::sorted::{LargeMap, LargeSet};
 use netsplit::world::Checkpoint;
 use netsplit_models_common::part::{Carrier, Data};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the checks that a broker with these options must pass.
 pub(super) fn checks<M: Data>(node: NodeId, options: &BrokerOptions) -> Checks {
@@ -48,12 +48,12 @@ fn all_are_published<M: Data>(_: &mut (), node: NodeId, world: &World) -> Result
 
 /// `confirmed` has the confirmed messages that no consumer has acknowledged.
 fn none_is_lost<M: Data>(
-    confirmed: &mut BTreeMap<MessageId, M>,
+    confirmed: &mut LargeMap<MessageId, M>,
     node: NodeId,
     world: &World,
 ) -> Result<(), String> {
     let Some(broker) = world.get::<Carrier<Broker, M>>(node) else { return Ok(()) };
-    let held: BTreeSet<MessageId> = broker.process().held().collect();
+    let held: LargeSet<MessageId> = broker.process().held().collect();
     let is_acknowledged = |id: MessageId| {
         let mut log = world.storage(node).log().rev().flatten();
         log.any(|entry| matches!(entry, LogEntry::Forgotten(item) if item.id == id))
@@ -77,8 +77,8 @@ fn none_is_lost<M: Data>(
 
 #[derive(Clone, Debug, Default, Hash)]
 struct Delivered {
-    ever: BTreeSet<MessageId>,
-    unacknowledged: BTreeSet<MessageId>,
+    ever: LargeSet<MessageId>,
+    unacknowledged: LargeSet<MessageId>,
 }
 
 fn none_is_repeated<M: Data>(delivered: &mut Delivered, node: NodeId, world: &World) -> Result<(), String> {

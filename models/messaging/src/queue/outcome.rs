@@ -5,10 +5,9 @@ use super::{Broker, Consumer, MessageId, Processed};
 use netsplit::metrics::Operation;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use netsplit_models_common::words::{counted, counted_are, halted};
 use netsplit_scenario::model::Ended;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The fate of a message that is not processed. Each has exactly one, so the counts add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,8 +76,8 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
 }
 
 /// Returns the messages that some node holds. If one has several copies, the most advanced counts.
-fn held(world: &World) -> BTreeMap<MessageId, Fate> {
-    let mut held = BTreeMap::new();
+fn held(world: &World) -> LargeMap<MessageId, Fate> {
+    let mut held = LargeMap::new();
     for node in world.nodes_of::<Broker>() {
         if let Some(broker) = world.get::<Broker>(node) {
             held.extend(broker.line().map(|id| (id, Fate::Waiting)));
@@ -93,7 +92,7 @@ fn held(world: &World) -> BTreeMap<MessageId, Fate> {
 
 /// Returns the messages that a crashed broker is going to recover.
 fn on_disk(world: &World, broker: NodeId) -> impl Iterator<Item = MessageId> {
-    let mut items = BTreeSet::new();
+    let mut items = LargeSet::new();
     for entry in world.storage(broker).log().flatten() {
         match entry {
             LogEntry::Accepted(item) | LogEntry::HandedOut(item, ..) => items.insert(item),

@@ -7,7 +7,7 @@ use super::{Guarantee, Message, MessageId};
 use netsplit::client::{Arrivals, Burst};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::{LargeMap, LargeSet};
 use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
@@ -69,9 +69,9 @@ pub struct Producer {
     is_over: bool,
     /// The last known incarnation of the broker.
     incarnation: u64,
-    open: BTreeMap<u64, Open>,
-    open_numbers: BTreeSet<u64>,
-    confirmed: BTreeSet<u64>,
+    open: LargeMap<u64, Open>,
+    open_numbers: LargeSet<u64>,
+    confirmed: LargeSet<u64>,
 }
 
 impl Producer {
@@ -87,9 +87,9 @@ impl Producer {
             number: 0,
             is_over: false,
             incarnation: 0,
-            open: BTreeMap::new(),
-            open_numbers: BTreeSet::new(),
-            confirmed: BTreeSet::new(),
+            open: LargeMap::new(),
+            open_numbers: LargeSet::new(),
+            confirmed: LargeSet::new(),
         }
     }
 

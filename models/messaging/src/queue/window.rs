@@ -3,14 +3,14 @@
 //! With every message, the sender also sends the lowest of its numbers that is still open. All numbers below it are
 //! settled, and the receiver forgets them. So it only remembers as many numbers as are open at a time.
 
-use std::collections::BTreeMap;
+use netsplit::sorted::LargeMap;
 
 /// The numbers of one sender that a receiver has seen, each with its status.
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
 pub struct Window<K, T> {
     /// None before the first message.
     first_open: Option<K>,
-    seen: BTreeMap<K, T>,
+    seen: LargeMap<K, T>,
 }
 
 /// What a receiver knows of a number.
@@ -26,7 +26,7 @@ pub enum Known<T> {
 
 impl<K, T> Default for Window<K, T> {
     fn default() -> Self {
-        Window { first_open: None, seen: BTreeMap::new() }
+        Window { first_open: None, seen: LargeMap::new() }
     }
 }
 
@@ -35,10 +35,8 @@ impl<K: Ord + Copy, T: Copy> Window<K, T> {
     pub fn settle_below(&mut self, first_open: K) {
         if self.first_open < Some(first_open) {
             self.first_open = Some(first_open);
-            while let Some(entry) = self.seen.first_entry()
-                && *entry.key() < first_open
-            {
-                entry.remove();
+            while self.seen.first_key_value().is_some_and(|(number, _)| *number < first_open) {
+                self.seen.pop_first();
             }
         }
     }

@@ -4,9 +4,8 @@ use super::{Consumer, DeliveryTag, Node, Publisher, VirtualHost};
 use crate::raft::leader_of;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use netsplit::world::Checkpoint;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// A message in a queue.
@@ -15,13 +14,13 @@ type InQueue = (String, RequestId);
 /// What is known of the messages that were confirmed or processed, for [`confirmed_messages_stay`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Confirmed {
-    processed: BTreeSet<InQueue>,
+    processed: LargeSet<InQueue>,
     /// How much of the log of each consumer was read.
     read: Vec<usize>,
     /// The last message of each publisher that was confirmed.
     latest: Map<NodeId, RequestId>,
     /// The messages that are confirmed, but not processed.
-    waiting: BTreeSet<InQueue>,
+    waiting: LargeSet<InQueue>,
     /// The term and the commit index of the leader at the last comparison.
     compared: (u64, usize),
     /// Up to where consumers, publishers and nodes were followed.
@@ -93,7 +92,7 @@ pub fn confirmed_messages_stay(known: &mut Confirmed, world: &World) -> Result<(
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Hands {
     /// The messages of each consumer, by the tags of their deliveries.
-    held: BTreeMap<NodeId, BTreeMap<DeliveryTag, RequestId>>,
+    held: LargeMap<NodeId, LargeMap<DeliveryTag, RequestId>>,
     /// How much of the log of each consumer was read.
     read: Vec<usize>,
     seen: Checkpoint,
@@ -109,13 +108,13 @@ pub fn consumers_lose_nothing(known: &mut Hands, world: &World) -> Result<(), St
     let consumers =
         world.changed::<Consumer>(&mut known.seen).filter(|consumer| !world.is_syncing(*consumer));
     for consumer in consumers.collect::<Vec<_>>() {
-        let processed: BTreeSet<InQueue> =
+        let processed: LargeSet<InQueue> =
             world.logs_from(std::iter::once(consumer), &mut known.read).map(|(_, message)| message).collect();
         let held = known.held.entry(consumer.id()).or_default();
         let process = world.get::<Consumer>(consumer);
         let first = process.and_then(|process| process.in_hand().next()).map_or(u64::MAX, |(tag, _)| tag);
-        while let Some(entry) = held.first_entry().filter(|entry| *entry.key() < first) {
-            let id = entry.remove();
+        while let Some((&tag, &id)) = held.first_key_value().filter(|(tag, _)| **tag < first) {
+            held.remove(&tag);
             if !processed.iter().any(|(_, processed)| *processed == id) {
                 return Err(format!("{} had {id:?}, and has not processed it", world.name(consumer)));
             }
@@ -203,8 +202,8 @@ pub fn works(last: &mut Option<u64>, world: &World) -> bool {
 }
 
 /// Returns how often each message was processed.
-fn processed(world: &World) -> BTreeMap<InQueue, u64> {
-    let mut times = BTreeMap::new();
+fn processed(world: &World) -> LargeMap<InQueue, u64> {
+    let mut times = LargeMap::new();
     for consumer in world.nodes_of::<Consumer>() {
         for message in world.storage(consumer).log::<InQueue>().flatten() {
             *times.entry(message).or_default() += 1;
@@ -226,7 +225,7 @@ pub fn count_lost(world: &World) -> Option<u64> {
         let queue = consumer.queue().to_string();
         consumer.in_hand().map(|(_, id)| (queue.clone(), id)).collect::<Vec<_>>()
     };
-    let held: BTreeSet<InQueue> = world.each::<Consumer>().flat_map(held).collect();
+    let held: LargeSet<InQueue> = world.each::<Consumer>().flat_map(held).collect();
     let mut lost = 0;
     for publisher in world.nodes_of::<Publisher>() {
         let client = world.get::<Publisher>(publisher).filter(|client| client.open() == 0)?;

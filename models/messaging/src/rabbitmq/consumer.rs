@@ -5,9 +5,8 @@ use crate::raft;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::process::Mark;
-use netsplit::sorted::Set;
+use netsplit::sorted::{LargeMap, Set};
 use netsplit_models_common::transport::{self, Framed, Sockets};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The timers of a consumer.
@@ -45,15 +44,15 @@ pub struct Consumer {
     sockets: Sockets<Message>,
     channel: u64,
     /// The first one is being processed.
-    in_hand: BTreeMap<DeliveryTag, InHand>,
+    in_hand: LargeMap<DeliveryTag, InHand>,
     /// Its answers to the deliveries on this channel.
-    answers: BTreeMap<DeliveryTag, Message>,
+    answers: LargeMap<DeliveryTag, Message>,
 }
 
 impl Consumer {
     /// Creates a consumer of `queue`.
     pub fn new(nodes: Vec<NodeId>, queue: String, options: Arc<Parameters>) -> Self {
-        let (in_hand, answers) = (BTreeMap::new(), BTreeMap::new());
+        let (in_hand, answers) = (LargeMap::new(), LargeMap::new());
         let sockets = Sockets::with_timeout(options.heartbeat.saturating_mul(2));
         Consumer { nodes, queue, options, sockets, channel: 1, in_hand, answers }
     }

@@ -5,8 +5,8 @@ use crate::raft;
 use netsplit::client::{Arrivals, Burst, NoReply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome, Value};
+use netsplit::sorted::{LargeMap, LargeSet};
 use netsplit_models_common::transport::{self, Event, Framed, Sockets};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,9 +48,9 @@ pub struct Publisher {
     is_over: bool,
     /// The newest message that was confirmed.
     latest: Option<RequestId>,
-    unconfirmed: BTreeMap<u64, Unconfirmed>,
+    unconfirmed: LargeMap<u64, Unconfirmed>,
     /// The messages that it has given up, for late confirms.
-    unknown: BTreeSet<u64>,
+    unknown: LargeSet<u64>,
 }
 
 impl Publisher {

@@ -3,8 +3,9 @@
 use super::Parameters;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::LargeMap;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// A message in a queue.
 #[derive(Clone, Debug, Hash, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +42,7 @@ pub(super) struct Consumer {
 
 #[derive(Clone, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Queue {
-    ready: BTreeMap<Place, Queued>,
+    ready: LargeMap<Place, Queued>,
     /// How many messages have returned.
     returns: u64,
     /// The next one first.

@@ -11,8 +11,8 @@ use crate::raft::Effect;
 use delivery::Delivery;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::{LargeMap, LargeSet, Map};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// A command of the replicated log.
@@ -53,8 +53,8 @@ pub struct VirtualHost {
     /// Not in snapshots on disk.
     #[serde(skip)]
     options: Arc<Parameters>,
-    queues: BTreeMap<String, Queue>,
-    unacked: BTreeMap<DeliveryTag, Delivery>,
+    queues: Map<String, Queue>,
+    unacked: LargeMap<DeliveryTag, Delivery>,
     last_position: u64,
     last_tag: DeliveryTag,
 }
@@ -64,7 +64,7 @@ impl VirtualHost {
     pub fn new(options: Arc<Parameters>) -> Self {
         let names = options.queues.keys().chain(options.dead_letters_to());
         let queues = names.map(|name| (name.clone(), Queue::default())).collect();
-        VirtualHost { options, queues, unacked: BTreeMap::new(), last_position: 0, last_tag: 0 }
+        VirtualHost { options, queues, unacked: LargeMap::new(), last_position: 0, last_tag: 0 }
     }
 
     /// Returns the parameters of the model.
@@ -96,7 +96,7 @@ impl VirtualHost {
             .iter()
             .flat_map(|(name, queue)| queue.ready().map(|message| (message.id, name.as_str())));
         let delivered = self.unacked.values().map(|delivery| (delivery.message.id, delivery.queue.as_str()));
-        let messages: BTreeSet<(RequestId, &str)> = ready.chain(delivered).collect();
+        let messages: LargeSet<(RequestId, &str)> = ready.chain(delivered).collect();
         let dead_letters = self.options.dead_letters_to();
         move |queue, id| {
             messages.contains(&(id, queue)) || dead_letters.is_some_and(|name| messages.contains(&(id, name)))
@@ -206,7 +206,8 @@ impl VirtualHost {
 
     /// A message expires when it is in its queue, or as soon as it returns there.
     fn expire(&mut self, position: u64) {
-        if let Some(message) = self.queues.values_mut().find_map(|queue| queue.remove(position)) {
+        let queued = self.queues.values_mut().find_map(|queue| queue.remove(position));
+        if let Some(message) = queued {
             self.dead_letter(message);
         }
         let mut delivered = self.unacked.values_mut();

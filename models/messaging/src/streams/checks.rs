@@ -3,19 +3,19 @@
 use super::{DeliveryGuarantee, Pane, Partition, Record, Sink, Task, TimeWindow, Timing, Transaction};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::{LargeMap, LargeSet};
 use netsplit::world::Checkpoint;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The events in the log, and those that results have.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Published {
     /// How much of each node's log was read.
     read: Vec<usize>,
-    published: BTreeSet<RequestId>,
+    published: LargeSet<RequestId>,
     /// The events in the last result of each window and key, if there can be another one.
-    results: BTreeMap<(TimeWindow, u64), Vec<RequestId>>,
+    results: LargeMap<(TimeWindow, u64), Vec<RequestId>>,
     /// The events in the log that no result has.
-    open: BTreeSet<RequestId>,
+    open: LargeSet<RequestId>,
     /// Up to where the sinks and the partitions were followed.
     seen: [Checkpoint; 2],
 }

@@ -3,8 +3,8 @@
 use super::{Message, Record};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::sorted::LargeSet;
 use netsplit::time::Time;
-use std::collections::BTreeSet;
 
 /// The gauge with the number of events that the source has not read.
 pub const UNREAD: &str = "unread events";
@@ -13,7 +13,7 @@ pub const UNREAD: &str = "unread events";
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Partition {
     records: Vec<Record>,
-    ids: BTreeSet<RequestId>,
+    ids: LargeSet<RequestId>,
     /// The offset that was last asked for.
     read: u64,
     /// The largest number of records in an answer.

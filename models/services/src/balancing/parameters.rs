@@ -7,9 +7,9 @@ use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
+use netsplit::sorted::LargeMap;
 use netsplit_scenario::model::{Model, Setup};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -119,7 +119,7 @@ impl Model for Balancing {
             timeout,
             mistake,
             load: servers.iter().map(|server| (*server, 0)).collect(),
-            open: BTreeMap::new(),
+            open: LargeMap::new(),
             last: 0,
         };
         let balancers = sim.add_group("balancer", balancers, |_, _| balancer.clone());

@@ -4,9 +4,8 @@ use super::{Message, Parameters, Service, StatusCode, Timer};
 use netsplit::client::RequestId;
 use netsplit::distribution::Decimal;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::sorted::{LargeMap, Map};
 use netsplit_models_common::transport::Sockets;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A call: the request that it is for, and the service that is called.
@@ -46,8 +45,8 @@ pub struct Stub {
     options: Arc<Parameters>,
     /// The number of the last attempt.
     pub(super) last: u64,
-    calls: BTreeMap<Call, Attempts>,
-    open: BTreeMap<u64, Call>,
+    calls: LargeMap<Call, Attempts>,
+    open: LargeMap<u64, Call>,
     peers: Map<NodeId, Peer>,
     /// All connections of the service, also those of its callers.
     pub(super) sockets: Sockets<Message>,

@@ -4,9 +4,8 @@ use super::{AfterRead, Contact, Numbered, Replica, Requests};
 use crate::key_value::StoreClient;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeSet, Map, Set};
 use netsplit::world::Checkpoint;
-use std::collections::BTreeSet;
 
 /// What clients were told, and therefore must stay stored.
 #[derive(Clone, Debug, Default, Hash)]
@@ -17,7 +16,7 @@ pub(super) struct Told {
     down: Set<NodeId>,
     /// What the latest answer to each client tells it, by client and by key and value.
     answers: Map<NodeId, (u64, RequestId)>,
-    clients: BTreeSet<(u64, RequestId, NodeId)>,
+    clients: LargeSet<(u64, RequestId, NodeId)>,
     /// Up to where replicas and clients were followed.
     seen: [Checkpoint; 2],
 }
@@ -49,7 +48,7 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
     let Told { newest, down, answers, clients, seen } = told;
     let mut has_restarted = false;
     // Answers whose value may be the newest now.
-    let mut answered: BTreeSet<(u64, RequestId)> = BTreeSet::new();
+    let mut answered: LargeSet<(u64, RequestId)> = LargeSet::new();
     for node in world.changed::<Replica>(&mut seen[0]) {
         let Some(replica) = world.get::<Replica>(node) else {
             down.extend(members.contains(&node.id()).then_some(node.id()));

@@ -5,8 +5,7 @@ mod status;
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
-use std::collections::BTreeSet;
+use netsplit::sorted::{LargeSet, Map, Set};
 
 /// The timers of a coordinator.
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
@@ -43,7 +42,7 @@ pub struct Replica {
     stored: Map<u64, Numbered>,
     calls: Map<RequestId, Call>,
     /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
-    seen: BTreeSet<RequestId>,
+    seen: LargeSet<RequestId>,
 }
 
 fn key_of(operation: KeyValueOperation) -> u64 {
@@ -61,7 +60,7 @@ impl Replica {
             is_member: replicas.contains(&id),
             stored: Map::new(),
             calls: Map::new(),
-            seen: BTreeSet::new(),
+            seen: LargeSet::new(),
         }
     }
 

@@ -6,12 +6,12 @@ use super::log::{Event, Key, Log};
 use super::readable;
 use crate::base::node::Names;
 use crate::base::sort::ColdSort;
+use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Run, Stop, Trial};
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
 use crate::observe::named::Named;
-use std::collections::BTreeMap;
 use std::fmt;
 
 /// What differs between two runs.
@@ -48,7 +48,7 @@ impl Comparison {
     /// Compares two runs until the end of the first.
     pub(super) fn of(one: &Log, other: &Log) -> Comparison {
         let end = one.events.last().map_or(Time::ZERO, |(_, event)| event.time);
-        let mut left: BTreeMap<&Key, &Event> = other.events.iter().map(|(key, event)| (key, event)).collect();
+        let mut left: LargeMap<&Key, &Event> = other.events.iter().map(|(key, event)| (key, event)).collect();
         let (mut rows, mut same) = (Vec::new(), Vec::new());
         for ((key, event), led_to_end) in one.events.iter().zip(one.led_to_last()) {
             match left.remove(key) {

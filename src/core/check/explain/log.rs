@@ -1,13 +1,12 @@
 //! The events of a run, named so that those of two runs can be compared.
 
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::Time;
 use crate::network::Address;
 use crate::observe::fields::{Fields, fields};
 use crate::observe::named::transmission;
 use crate::observe::record::{Observer, Record, What};
-use std::collections::BTreeMap;
 
 /// An event of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,9 +28,9 @@ pub(super) type Key = (String, u64);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Log {
     pub(super) events: Vec<(Key, Event)>,
-    occurred: BTreeMap<String, u64>,
+    occurred: LargeMap<String, u64>,
     /// The number of events when each message was sent.
-    sent: BTreeMap<Address, usize>,
+    sent: LargeMap<Address, usize>,
     /// For each event that handled a message, the number of events when the message was sent.
     causes: Map<usize, (NodeId, usize)>,
     /// The latest state of each process.

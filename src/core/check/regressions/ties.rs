@@ -1,6 +1,7 @@
 //! Ties: the events that faults and edits hit, in terms that outlast a change of timing.
 
 use crate::base::node::NodeId;
+use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::check::shrink::Spell;
 use crate::faults::fault::{Edit, Fault};
@@ -9,7 +10,6 @@ use crate::observe::record::{DropReason, Observer, Record, What, is_name, kind_o
 use crate::protocol::exchange::Answer;
 use crate::protocol::process::AnyValue;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// An action of a node. Messages have the node at their other end.
@@ -77,11 +77,11 @@ pub(super) struct Occurrence {
 /// An observer that records when each event occurs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
-    occurrences: BTreeMap<Event, Vec<Occurrence>>,
+    occurrences: LargeMap<Event, Vec<Occurrence>>,
     /// The messages that partitions dropped or slow links delayed.
     hit: Vec<(Time, Address)>,
     /// The request of each call, by its client and number.
-    requests: BTreeMap<(NodeId, u64), Arc<dyn AnyValue>>,
+    requests: LargeMap<(NodeId, u64), Arc<dyn AnyValue>>,
     /// The number of all occurrences.
     pub(super) events: u64,
     now: Time,

@@ -10,7 +10,7 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
 use crate::base::sort::ColdSort;
-use crate::base::sorted::Set;
+use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::shrink::{Case, Listener, Spell};
@@ -21,7 +21,6 @@ use crate::judging::property::{Property, When};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
 use crate::simulation::Engine;
-use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
@@ -278,7 +277,7 @@ impl Sampler for Cut<'_> {
 
         // Only messages that were sent keep their edits, which then name their kinds.
         let sent = sim.observer(listener?).heard(&sim).messages;
-        let mut kinds: BTreeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
+        let mut kinds: LargeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
         let mut whole = case.clone();
         whole.edits.retain_mut(|edit| {
             edit.kind = kinds.remove(&edit.address);

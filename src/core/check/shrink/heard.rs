@@ -2,14 +2,13 @@
 
 use super::Case;
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{LargeMap, LargeSet, Map};
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit, ThreadFault};
 use crate::network::{Address, Fate};
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::protocol::value::AnyValue;
 use crate::simulation::Engine;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// An observer that records messages and operations. Attach it before the first step. It misses the fate of
@@ -19,10 +18,10 @@ use std::time::Duration;
 pub struct Listener {
     messages: Vec<Message>,
     /// The first arrival of each message.
-    arrivals: BTreeMap<Address, Time>,
-    lost: BTreeSet<Address>,
-    doubled: BTreeSet<Address>,
-    slowed: BTreeSet<Address>,
+    arrivals: LargeMap<Address, Time>,
+    lost: LargeSet<Address>,
+    doubled: LargeSet<Address>,
+    slowed: LargeSet<Address>,
     operations: Map<NodeId, Vec<(u64, Time)>>,
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,

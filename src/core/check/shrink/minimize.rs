@@ -10,12 +10,11 @@ use super::candidates::{
 use super::retime::retimed;
 use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::property::Phase;
 use crate::network::Address;
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::panic::resume_unwind;
 use std::thread;
@@ -67,7 +66,7 @@ struct Minimizer<'a> {
     /// The [last times](Case::last_times) of the original run. With later ones, a correct system may have no time to recover.
     latest: Option<[Option<Time>; 2]>,
     /// Cases that do not fail in the same way.
-    rejected: BTreeSet<String>,
+    rejected: LargeSet<String>,
 }
 
 /// Which end of a list is removed first.
@@ -98,7 +97,7 @@ pub(crate) fn shrink(
         order: RemovalOrder::Back,
         best: case.clone(),
         latest: None,
-        rejected: BTreeSet::new(),
+        rejected: LargeSet::new(),
     };
     let operations = match subject.phase {
         None | Some(Phase::Drain) => search.operations(&heard),

@@ -1,7 +1,7 @@
 //! Whether the clients of programs and async nodes get answers. If they never do, every safety check holds.
 
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::Time;
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::protocol::effect::Outcome;
@@ -81,11 +81,11 @@ impl Answers {
 pub(super) struct RequestObserver {
     has_programs: bool,
     /// For each node and each kind of its requests, whether one was answered.
-    answered: BTreeMap<NodeId, Map<String, bool>>,
+    answered: LargeMap<NodeId, Map<String, bool>>,
     /// The kinds of the open operations.
-    open: BTreeMap<(NodeId, u64), String>,
+    open: LargeMap<(NodeId, u64), String>,
     /// The last contact of each program, which counts in place of its operations.
-    contacts: BTreeMap<NodeId, Contact>,
+    contacts: LargeMap<NodeId, Contact>,
 }
 
 impl RequestObserver {

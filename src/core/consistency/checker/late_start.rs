@@ -3,6 +3,7 @@
 use super::minimize::{ATTEMPT, LONG, Minimizer, position};
 use super::object::{IMPOSSIBLE, Interval, Machine};
 use super::verdict::Decision;
+use crate::base::sort::ColdSort;
 
 /// A valid order of operations, with the states between them.
 struct Run<'m> {
@@ -37,7 +38,7 @@ impl Minimizer<'_> {
             if part.len() >= prefix.len() || part.len() > LONG {
                 return None;
             }
-            part.sort_unstable_by_key(|operation| operation.index);
+            part.cold_sort_by_key(|operation| operation.index);
             let mut with_others = part.clone();
             for other in prefix {
                 let is_part = part.binary_search_by_key(&other.index, |one| one.index).is_ok();
@@ -47,7 +48,7 @@ impl Minimizer<'_> {
                     with_others.push(unknown);
                 }
             }
-            with_others.sort_unstable_by_key(|operation| operation.index);
+            with_others.cold_sort_by_key(|operation| operation.index);
             if matches!(self.decide(&with_others, ATTEMPT), Decision::Violated(_)) {
                 return Some(part);
             }

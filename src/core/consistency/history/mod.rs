@@ -23,12 +23,11 @@ pub use recorded::{Kind, Recorded, RecordedHistory};
 
 use crate::base::names;
 use crate::base::node::NodeId;
-use crate::base::sorted::Set;
+use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::Time;
 use crate::observe::record::{ClientNumbers, Observer, Record, What};
 use crate::protocol::process::{AnyMessage, AnyValue, Outcome};
 use std::any::{Any, TypeId};
-use std::collections::BTreeMap;
 use std::fmt;
 
 /// A client, which does one operation at a time.
@@ -118,7 +117,7 @@ pub struct History<O, R> {
     operations: Vec<Operation<O, R>>,
     events: u64,
     /// The open operations of a run, by node and operation number.
-    open: BTreeMap<(NodeId, u64), usize>,
+    open: LargeMap<(NodeId, u64), usize>,
     numbers: ClientNumbers,
     /// The nodes of a run that are not clients.
     servers: Set<NodeId>,
@@ -131,7 +130,7 @@ impl<O, R> Default for History<O, R> {
         History {
             operations: Vec::new(),
             events: 0,
-            open: BTreeMap::new(),
+            open: LargeMap::new(),
             numbers: ClientNumbers::default(),
             servers: Set::new(),
             has_clients: false,

@@ -7,6 +7,7 @@
 use super::Datum;
 use super::datum::is_number;
 use super::event::HistoryError;
+use crate::base::sort::ColdSort;
 
 /// The maximum nesting depth of values.
 const DEPTH: usize = 100;
@@ -136,7 +137,7 @@ impl<'a> Reader<'a> {
                 Some(c) if c == end => {
                     self.next();
                     if end == '}' {
-                        list.sort();
+                        list.cold_sort();
                     }
                     return Ok(Datum::List(list.into()));
                 }
@@ -153,7 +154,7 @@ impl<'a> Reader<'a> {
                 None => return self.truncated("`}`"),
                 Some('}') => {
                     self.next();
-                    pairs.sort();
+                    pairs.cold_sort();
                     return Ok(Datum::Map(pairs.into()));
                 }
                 Some(_) => {}

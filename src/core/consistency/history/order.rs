@@ -1,6 +1,7 @@
 //! Puts the events of a file in order.
 
 use super::event::{HistoryError, Kind, Parsed, Recorded};
+use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 
@@ -14,7 +15,7 @@ pub(super) fn sort(events: &mut [Parsed]) -> Option<HistoryError> {
         indices.sort_unstable();
         if indices.windows(2).all(|pair| pair[0] != pair[1]) {
             if !is_sorted {
-                events.sort_by_key(|event| event.index);
+                events.cold_sort_by_key(|event| event.index);
             }
             return None;
         }
@@ -83,9 +84,9 @@ pub(super) fn sort_calls(events: &mut Vec<Parsed>) {
     while let Some(response) = events.pop() {
         calls.push(events.pop().into_iter().chain([response]).collect());
     }
-    calls.sort_by_key(|call| [0, 1].map(|place| call[place].event.time));
+    calls.cold_sort_by_key(|call| [0, 1].map(|place| call[place].event.time));
     events.extend(calls.into_iter().flatten());
-    events.sort_by_key(|parsed| parsed.event.time);
+    events.cold_sort_by_key(|parsed| parsed.event.time);
     for tied in events.chunk_by_mut(|one, other| one.event.time == other.event.time) {
         order_tied(tied);
     }

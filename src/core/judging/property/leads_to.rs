@@ -3,11 +3,11 @@
 use super::liveness::{Kind, LeadsTo, Outstanding};
 use super::{Memory, Property, When};
 use crate::base::sort::ColdSort;
+use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::protocol::process::Value;
 use crate::world::World;
 use std::any::type_name_of_val;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The memory of such a property.
@@ -16,7 +16,7 @@ struct Items<K> {
     /// The items that the last state has listed.
     listed: Vec<K>,
     /// The items that have not ended, each with the time at which it was first seen.
-    outstanding: BTreeMap<K, Time>,
+    outstanding: LargeMap<K, Time>,
     has_any: bool,
 }
 
@@ -88,7 +88,7 @@ impl<'a> Property<'a> {
         let update = Arc::new(update);
         let shared = update.clone();
 
-        let start = Items { listed: Vec::new(), outstanding: BTreeMap::new(), has_any: false };
+        let start = Items { listed: Vec::new(), outstanding: LargeMap::new(), has_any: false };
         let mut property =
             Property::remembering(When::EventuallyAfterHeal, name, start, move |items, world| {
                 shared(items, world);

@@ -2,6 +2,7 @@
 
 use super::operations::Probe;
 use super::{Band, percentile};
+use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, seconds};
 
 /// An operation that meets a fault stalls if it takes this many times the usual p90.
@@ -30,7 +31,7 @@ impl Stoppages {
 
 /// Marks those of a client's operations that a fault has held up.
 pub(super) fn mark(own: &mut [&mut Probe], stoppages: &Stoppages) {
-    own.sort_by_key(|probe| probe.details.kind);
+    own.sort_by_number(|probe| probe.details.kind as u64);
     for alike in own.chunk_by_mut(|a, b| a.details.kind == b.details.kind) {
         let Some(usual) = usual_p90(alike, stoppages) else { continue };
         let mut previous = alike[0].operation.invoked;

@@ -7,6 +7,7 @@ use super::operations::{Answer, Probe};
 use super::stalls::{self, Stoppages};
 use super::{Details, Measures, Metrics, Operation};
 use crate::base::node::NodeId;
+use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::protocol::process::Outcome;
 use std::collections::BTreeMap;
@@ -42,7 +43,7 @@ impl Metrics {
         };
         let mut probes: Vec<Probe> = operations.into_iter().map(probe).collect();
 
-        let mut clients: BTreeMap<NodeId, Vec<&mut Probe>> = BTreeMap::new();
+        let mut clients: LargeMap<NodeId, Vec<&mut Probe>> = LargeMap::new();
         for probe in &mut probes {
             clients.entry(probe.operation.client).or_default().push(probe);
         }
@@ -54,7 +55,7 @@ impl Metrics {
         // If no client has a second operation, as in Paxos, each stands for the rest of the run.
         if clients.values().any(|own| own.len() > 1) {
             let stoppages = Stoppages::of(self.stoppages.iter().map(|index| &self.bands[*index]));
-            for (client, own) in &mut clients {
+            for (client, own) in clients.iter_mut() {
                 divide_time(own, self.halts.get(client).map_or(&[], Vec::as_slice));
                 stalls::mark(own, &stoppages);
             }

@@ -12,13 +12,13 @@ pub(crate) use past::Moment;
 pub(crate) use subject::Topic;
 
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::{LargeMap, Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::process::AnyValue;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The number of lines that are kept, unless the whole run is.
@@ -39,9 +39,9 @@ pub struct Story {
     /// The number of lines that were not kept.
     forgotten: usize,
     /// The number of lines when each message was sent. Only recorded if the whole run is kept.
-    sent: BTreeMap<Address, usize>,
+    sent: LargeMap<Address, usize>,
     /// The time at which each of these messages was sent.
-    sent_at: BTreeMap<Address, Time>,
+    sent_at: LargeMap<Address, Time>,
 }
 
 #[derive(Clone, Debug)]

@@ -9,7 +9,6 @@ use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
-use std::collections::BTreeMap;
 
 /// Longer runs have several windows in each period.
 const MAX_PERIODS: u64 = 200;
@@ -76,10 +75,10 @@ pub(super) type Sample = (u64, Event, Option<Event>);
 pub struct Examples {
     runs: u64,
     pub(super) period: u64,
-    pub(super) samples: BTreeMap<Subject, BTreeMap<Slot, Sample>>,
+    pub(super) samples: Map<Subject, Map<Slot, Sample>>,
 }
 
-/// [`Examples`] with lists for its maps, because the keys of JSON are strings.
+/// The form of [`Examples`] in files.
 type Stored = (u64, u64, Vec<(Subject, Vec<(Slot, Sample)>)>);
 
 impl From<Examples> for Stored {
@@ -90,7 +89,7 @@ impl From<Examples> for Stored {
 
 impl From<Stored> for Examples {
     fn from((runs, period, samples): Stored) -> Examples {
-        let samples = samples.into_iter().map(|(subject, all)| (subject, BTreeMap::from_iter(all)));
+        let samples = samples.into_iter().map(|(subject, all)| (subject, Map::from_iter(all)));
         Examples { runs, period, samples: samples.collect() }
     }
 }

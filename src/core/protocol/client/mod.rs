@@ -27,6 +27,7 @@ mod activity;
 mod options;
 mod workload;
 
+use crate::base::sorted::{LargeMap, LargeSet};
 pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
 pub use activity::Activity;
 pub use options::{Arrivals, Burst, ClientOptions};
@@ -38,7 +39,6 @@ pub use workload::{
 use crate::base::node::{NodeId, Nodes};
 use crate::protocol::process::{Context, Mark, Outcome, Process, Status, Value};
 use activity::Ending;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use workload::{ARRIVAL_SLOT, OPERATION_SLOT};
 
@@ -94,9 +94,9 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     is_over: bool,
     /// The latest operation that took effect, with its number and its response.
     latest: Option<(u64, P::Operation, P::Response)>,
-    open: BTreeMap<u64, Open<P::Operation>>,
+    open: LargeMap<u64, Open<P::Operation>>,
     /// Operations whose outcome is unknown, for late responses.
-    unknown: BTreeSet<u64>,
+    unknown: LargeSet<u64>,
     burst: Burst,
     ending: Ending,
 }
@@ -162,8 +162,8 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             manual: 0,
             is_over: false,
             latest: None,
-            open: BTreeMap::new(),
-            unknown: BTreeSet::new(),
+            open: LargeMap::new(),
+            unknown: LargeSet::new(),
             burst: Burst::default(),
             ending: Ending::None,
         }

@@ -16,6 +16,7 @@
 use super::days::{Days, Entry};
 use super::far::Far;
 use super::slots::{NONE, Slots};
+use crate::base::sort::ColdSort;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
@@ -345,7 +346,7 @@ impl Calendar {
         let mut all: Vec<u32> = self.array.drain(..).rev().map(|entry| entry.1).collect();
         all.extend(self.today.drain(..).skip(self.taken).map(|entry| entry.slot));
         let mut late: Vec<_> = self.late.drain().collect();
-        late.sort_unstable();
+        late.cold_sort();
         all.extend(late.into_iter().rev().map(|late| late.0.2));
         // Any order of days will do: events with equal times are in the same day.
         let mut entries = Vec::new();

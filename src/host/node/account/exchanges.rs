@@ -2,8 +2,8 @@
 
 use crate::wire::{Derived, Id};
 use netsplit::node::NodeId;
+use netsplit::sorted::{LargeMap, Map};
 use netsplit::time::Time;
-use std::collections::BTreeMap;
 
 /// A request, or an attempt to connect.
 pub(super) struct Exchange {
@@ -40,9 +40,9 @@ impl Exchange {
 pub(super) struct Exchanges {
     /// In the order of their beginnings.
     all: Vec<Exchange>,
-    servers: BTreeMap<(NodeId, u64), String>,
+    servers: LargeMap<(NodeId, u64), String>,
     /// The indices of those without an outcome.
-    open: BTreeMap<(NodeId, Id), usize>,
+    open: Map<(NodeId, Id), usize>,
 }
 
 impl Exchanges {

@@ -18,10 +18,10 @@ use netsplit::page::{Entry, EntryKind};
 use netsplit::property::When;
 use netsplit::record::Observer;
 use netsplit::simulation::programs::Violated;
+use netsplit::sorted::Map;
 use netsplit::time::Time;
 use netsplit::world::World;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// The lines of an account. With the heading of a report, they fill a screen of 25.
 const LINES: usize = 20;
@@ -137,7 +137,7 @@ impl Account<'_> {
     /// Returns the last message of each kind that the subject has sent to each peer: its very last one, those that a fault stopped,
     /// and the most frequent ones. They show when it stopped doing something, or turned to another node.
     fn requests(&self, room: usize) -> Vec<Entry> {
-        let mut kinds = BTreeMap::<_, Vec<&Message>>::new();
+        let mut kinds = Map::<_, Vec<&Message>>::new();
         let requests = self.events.sent.iter().filter(|it| it.has_data && it.topic != Topic::Body);
         let own = requests.filter(|it| it.at <= self.end && self.subject == Some(it.from));
         own.for_each(|message| kinds.entry((message.to, &message.kind)).or_default().push(message));
@@ -167,7 +167,7 @@ impl Account<'_> {
 
     /// Returns the most frequent reasons for which requests of the subject have failed, each at its last time.
     fn failures(&self) -> Vec<Entry> {
-        let mut reasons = BTreeMap::<_, Vec<&Line>>::new();
+        let mut reasons = Map::<_, Vec<&Line>>::new();
         let own = self.events.failures.iter().filter(|it| it.at <= self.end && self.subject == Some(it.node));
         own.for_each(|failure| reasons.entry(&failure.text).or_default().push(failure));
         let mut reasons: Vec<_> = reasons.into_values().collect();

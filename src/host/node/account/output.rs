@@ -3,9 +3,9 @@
 use super::Account;
 use super::events::Line;
 use netsplit::page::Entry;
+use netsplit::sorted::{LargeMap, LargeSet};
 use netsplit::time::Time;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Parts of the words with which programs report trouble, and changes of their role.
 #[rustfmt::skip]
@@ -30,12 +30,12 @@ impl Account<'_> {
 
         let (old, new): (Vec<_>, Vec<_>) =
             lines.into_iter().partition(|(line, _)| line.at < self.first_fault());
-        let known: BTreeSet<_> = old.into_iter().map(|(line, _)| (line.node, shape(&line.text))).collect();
-        let (mut places, mut groups) = (BTreeMap::new(), Vec::<Group<'_>>::new());
+        let known: LargeSet<_> = old.into_iter().map(|(line, _)| (line.node, shape(&line.text))).collect();
+        let (mut places, mut groups) = (LargeMap::new(), Vec::<Group<'_>>::new());
         for (line, is_printed) in new.into_iter().filter(|(line, _)| !self.how.contains(&line.text)) {
             let shape = shape(&line.text);
             if !known.contains(&(line.node, shape.clone())) {
-                let place = *places.entry(shape).or_insert_with_key(|shape| {
+                let place = *places.entry(shape.clone()).or_insert_with(|| {
                     let signs = SIGNS.iter().filter(|sign| shape.contains(**sign)).count().min(2);
                     groups.push(Group { place: groups.len(), first: line, is_printed, count: 0, signs });
                     groups.len() - 1

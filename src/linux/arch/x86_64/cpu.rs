@@ -2,8 +2,8 @@
 
 use super::registers::Registers;
 use crate::arch::setting::Setting;
+use netsplit::sorted::Map;
 use std::arch::x86_64::__cpuid_count;
-use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 /// The trap for `rdtsc` survives `execve`.
@@ -64,7 +64,7 @@ fn cpuid(leaf: u32, subleaf: u32) -> [u32; 4] {
     const RDRAND: u32 = 1 << 30;
     const RDSEED: u32 = 1 << 18;
     // In a virtual machine, the instruction takes microseconds.
-    static KNOWN: Mutex<BTreeMap<(u32, u32), [u32; 4]>> = Mutex::new(BTreeMap::new());
+    static KNOWN: Mutex<Map<(u32, u32), [u32; 4]>> = Mutex::new(Map::new());
     let mut known = KNOWN.lock().expect("nothing panics with the lock");
     *known.entry((leaf, subleaf)).or_insert_with(|| {
         set_traps(false);

@@ -12,7 +12,6 @@ use crate::random::Random;
 use crate::tracer::code::Functions;
 use crate::tracer::stepper::{Halt, Stepper};
 use netsplit::process::sorted::Map;
-use std::collections::BTreeMap;
 
 const MILLISECOND: u64 = 1_000_000;
 /// A thread is stalled for at most this long plus a quarter of the time, so that a correct system keeps up with its work.
@@ -38,7 +37,7 @@ pub(super) struct Picker {
     since: u64,
     style: Style,
     /// The number of visits of each site, and the code after it.
-    sites: BTreeMap<Site, (usize, Trail)>,
+    sites: Map<Site, (usize, Trail)>,
     threads: Map<Tid, Budget>,
     last_thread: Tid,
     bonuses: u32,
@@ -85,7 +84,7 @@ impl Picker {
             style: Style::sample(&mut random),
             random,
             since: now,
-            sites: BTreeMap::new(),
+            sites: Map::new(),
             threads: Map::new(),
             last_thread: 0,
             bonuses: 0,

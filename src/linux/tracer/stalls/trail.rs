@@ -8,7 +8,7 @@ use crate::internal::Route;
 use crate::random::Random;
 use crate::tracer::code::Mappings;
 use crate::tracer::stepper::{Halt, Stepper};
-use std::collections::{BTreeMap, BTreeSet};
+use netsplit::sorted::{LargeSet, Map};
 
 /// The bytes on both sides of the stack pointer that are searched for return addresses.
 const STACK: u64 = 2_048;
@@ -22,7 +22,7 @@ const CANDIDATES: usize = 8;
 pub(super) struct Trail {
     /// The instructions, in the order in which they were first seen.
     addresses: Vec<u64>,
-    known: BTreeSet<u64>,
+    known: LargeSet<u64>,
     /// The arrivals at atomic instructions.
     atomics: Vec<(u64, u32)>,
     /// How often steps have got to the next syscall.
@@ -51,7 +51,7 @@ impl Trail {
         };
         let mut route = start.map_or(Ok(Route::default()), |address| run_to((address, 1), stepper))?;
 
-        let mut arrivals = BTreeMap::new();
+        let mut arrivals = Map::new();
         for _ in 0..steps {
             let (address, code) = stepper.instruction();
             if is_first && debug::is_atomic(code) && random.below(4) == 0 {

@@ -3,8 +3,8 @@
 use super::{Broker, Delivery};
 use crate::queue::{Durability, MessageId, Tag};
 use netsplit::prelude::*;
+use netsplit::sorted::LargeMap;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// An accepted publication of a message. A repetition with another number is another item.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ impl Broker {
     /// Replays the entries that decode. The others are payloads of a part, or torn: these were never synced, so no message depends on them.
     pub(super) fn recover(&mut self, log: impl Iterator<Item = LogEntry>) {
         let mut order = Vec::new();
-        let mut pending: BTreeMap<Item, Option<(Tag, NodeId)>> = BTreeMap::new();
+        let mut pending: LargeMap<Item, Option<(Tag, NodeId)>> = LargeMap::new();
         for entry in log {
             let (item, status) = match entry {
                 LogEntry::Accepted(item) => {

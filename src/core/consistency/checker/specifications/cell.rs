@@ -1,10 +1,11 @@
 //! One key of a key-value store: get, put and append.
 
 use super::placed::{Judgement, Placed, judge_values};
+use crate::base::sort::ColdSort;
 use crate::base::sort::order;
+use crate::base::sorted::LargeMap;
 use crate::consistency::checker::{Entry, EntryOf, Specification};
 use crate::consistency::history::Datum;
-use std::collections::BTreeMap;
 
 /// How many gets are searched for a written value.
 const GETS: usize = 32;
@@ -105,7 +106,7 @@ impl Specification for Cell {
         if !initial.is_empty() {
             texts.push((initial, 0));
         }
-        texts.sort_unstable();
+        texts.cold_sort();
         let is_ambiguous = |pair: &[(&str, usize)]| pair[1].0.starts_with(pair[0].0);
         if texts.first().is_some_and(|(text, _)| text.is_empty()) || texts.windows(2).any(is_ambiguous) {
             return None;
@@ -113,7 +114,7 @@ impl Specification for Cell {
         let replaces = |number: usize| number == 0 || matches!(history[number - 1].operation, Put(_));
         // For each text, the put that it follows and its place after it; and the text at each of these places. Each with a
         // get that shows it.
-        let (mut places, mut numbers) = (vec![None; history.len() + 1], BTreeMap::new());
+        let (mut places, mut numbers) = (vec![None; history.len() + 1], LargeMap::new());
         let mut operations = Vec::with_capacity(history.len() + 1);
         for (get, entry) in history.iter().enumerate() {
             let impossible = Some(Err(vec![get]));

@@ -2,6 +2,7 @@
 
 use super::placed::{Judgement, Placed, judge_order};
 use super::{Content, Sequence, at, by, listed};
+use crate::base::sort::ColdSort;
 use crate::consistency::checker::intern::Interner;
 use crate::consistency::checker::{EntryOf, Specification};
 use std::collections::BTreeMap;
@@ -161,7 +162,7 @@ impl<V: Content> Specification for Log<V> {
             };
             operations.push(Placed { value: 0, place: place as usize, invoked, responded, entry: number });
         }
-        operations.sort_unstable_by_key(|operation| operation.place);
+        operations.sort_by_number(|operation| operation.place as u64);
         Some(judge_order(&operations).map_err(|found| {
             if missing > 0 {
                 // The operations that contradict depend on how the gaps are filled.

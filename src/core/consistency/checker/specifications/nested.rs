@@ -1,6 +1,7 @@
 //! Judges histories of stacks: values must leave in the reverse order in which they came.
 
 use super::taken::Held;
+use crate::base::sort::ColdSort;
 
 /// A value that is certainly on the stack for some time.
 #[derive(Clone, Copy)]
@@ -22,7 +23,7 @@ struct Nested {
 /// If there is no such value, there is no order. Takes time in proportion to n log n and to the operations at a time.
 pub(super) fn judge_nesting(values: &[Held]) -> Result<(), Vec<usize>> {
     let mut nested: Vec<Nested> = values.iter().filter_map(Nested::new).collect();
-    nested.sort_unstable_by_key(|value| value.in_by);
+    nested.sort_by_number(|value| value.in_by);
     let open = open_pushes(&nested);
     // For each value, how many of those before it are certainly there when its push has ended.
     let mut covers = Covers::new(nested.len());
@@ -72,7 +73,7 @@ impl Nested {
 /// Returns for each value those whose pushes can take effect when its own ends. The values are sorted by that moment.
 fn open_pushes(nested: &[Nested]) -> Vec<Box<[usize]>> {
     let mut by_begin: Vec<usize> = (0..nested.len()).collect();
-    by_begin.sort_unstable_by_key(|place| nested[*place].from);
+    by_begin.sort_by_number(|place| nested[*place].from);
     let (mut begun, mut open) = (by_begin.into_iter().peekable(), Vec::new());
     let mut at_end = |place: usize| {
         while let Some(next) = begun.next_if(|next| nested[*next].from < nested[place].in_by) {

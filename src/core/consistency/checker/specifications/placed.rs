@@ -1,5 +1,7 @@
 //! Decides histories whose responses show the order in which operations took effect.
 
+use crate::base::sort::ColdSort;
+
 /// The result for a history: the places of a few operations that contradict each other, if there are any. `None` if only a
 /// search can tell.
 pub(super) type Judgement = Option<Result<(), Vec<usize>>>;
@@ -84,7 +86,7 @@ pub(super) fn judge_values(mut operations: Vec<Placed>) -> Result<(), Vec<usize>
         let entries = one.entries.into_iter().chain(other.entries);
         add(one.end.max(other.end), entries.filter(|entry| *entry != usize::MAX).collect());
     };
-    forward.sort_unstable_by_key(|zone| zone.from);
+    forward.sort_by_number(|zone| zone.from);
     for pair in forward.windows(2).filter(|pair| pair[1].from <= pair[0].to) {
         add_zones(&pair[0], &pair[1]);
     }

@@ -4,6 +4,7 @@ use super::Content;
 use super::placed::Judgement;
 use super::queue_operation::{QueueOperation, QueueResponse, describe, explain, put, take, taken_at};
 use super::taken::{Takes, find_excess};
+use crate::base::sort::ColdSort;
 use crate::base::sort::ranks;
 use crate::consistency::checker::{EntryOf, Specification};
 use QueueOperation::{Put, Take};
@@ -68,7 +69,7 @@ impl<V: Content + Ord> Specification for PriorityQueue<V> {
         let (ranks, _) = ranks(history.len(), &|one, other| value(one).cmp(&value(other)));
         let find = |takes: &Takes| {
             let mut values = takes.values.clone();
-            values.sort_unstable_by_key(|held| ranks[held.put.entry]);
+            values.sort_by_number(|held| ranks[held.put.entry] as u64);
             takes.find_blocked(Some(&values))
         };
         if let Some((_, found)) = find(&takes.assume_all()) {

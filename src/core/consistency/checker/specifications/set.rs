@@ -3,8 +3,9 @@
 use super::placed::{Judgement, Placed, judge_order};
 use super::{Content, at, by, listed, tree_bytes};
 use crate::base::sort::ColdSort;
+use crate::base::sorted::LargeMap;
 use crate::consistency::checker::{EntryOf, Specification};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::marker::PhantomData;
 
 /// A set, initially empty. Its elements are checked separately unless a client [reads](SetOperation::Read) all of them.
@@ -97,7 +98,7 @@ impl<V: Content + Ord> Specification for Set<V> {
     /// Other histories are not linearizable if a read has an element that nobody had added; the rest is searched.
     fn judge(&self, history: &[EntryOf<'_, Self>]) -> Judgement {
         // For each element, the first invocation that adds it, and its place in the history.
-        let mut added: BTreeMap<&V, (u64, usize)> = BTreeMap::new();
+        let mut added: LargeMap<&V, (u64, usize)> = LargeMap::new();
         let mut reads = Vec::new();
         for (number, entry) in history.iter().enumerate() {
             match (entry.operation, entry.response) {
@@ -136,7 +137,7 @@ impl<V: Content + Ord> Specification for Set<V> {
                     .collect()));
             }
         }
-        let mut places: BTreeMap<&V, usize> = BTreeMap::new();
+        let mut places: LargeMap<&V, usize> = LargeMap::new();
         for (elements, ..) in &reads {
             for element in *elements {
                 places.entry(element).or_insert(elements.len());
@@ -156,7 +157,7 @@ impl<V: Content + Ord> Specification for Set<V> {
             let responded = entry.responded.unwrap_or(u64::MAX);
             operations.push(Placed { value: 0, place, invoked, responded, entry: number });
         }
-        operations.sort_unstable_by_key(|operation| operation.place);
+        operations.sort_by_number(|operation| operation.place as u64);
         Some(judge_order(&operations).map_err(|mut found| {
             // The place of the first one is known from the smallest read that has its element.
             if let Add(element) = history[found[0]].operation {

@@ -2,6 +2,7 @@
 
 use super::Content;
 use super::queue_operation::{QueueEntry, QueueOperation, QueueResponse};
+use crate::base::sort::ColdSort;
 use crate::consistency::checker::intern::Interner;
 use QueueOperation::{Put, Take};
 use QueueResponse::{Empty, Value};
@@ -114,7 +115,7 @@ impl Takes {
         let mut assumed = self.clone();
         let mut left: Vec<&mut Held> =
             assumed.values.iter_mut().filter(|value| value.taken.is_none()).collect();
-        left.sort_unstable_by_key(|value| value.put.to);
+        left.sort_by_number(|value| value.put.to);
         for (value, &from) in left.into_iter().zip(&self.unknown) {
             value.taken = Some(Span { from, to: u64::MAX, entry: value.put.entry });
         }
@@ -138,7 +139,7 @@ impl Takes {
         limits.sort_unstable();
         let mut left: Vec<&mut Held> =
             assumed.values.iter_mut().filter(|value| value.taken.is_none()).collect();
-        left.sort_unstable_by_key(|value| value.put.to);
+        left.sort_by_number(|value| value.put.to);
         // Of the takes that begin after a put, the first to end is the moment by which its value must be gone.
         let (mut first, mut needed) = (Latest(vec![(0, usize::MAX); limits.len() + 1]), Vec::new());
         for value in left.into_iter().rev() {
@@ -151,7 +152,7 @@ impl Takes {
                 needed.push((u64::MAX - end, value));
             }
         }
-        needed.sort_unstable_by_key(|(end, _)| *end);
+        needed.sort_by_number(|(end, _)| *end);
         for ((_, value), &from) in needed.into_iter().zip(&self.unknown) {
             value.taken = Some(Span { from, to: u64::MAX, entry: value.put.entry });
         }
@@ -166,11 +167,11 @@ impl Takes {
     pub fn find_overtaken(&self, rank: &dyn Fn(&Span) -> [u64; 2]) -> Option<Conflict> {
         // The values by the ends of their puts, and those that are taken by the moment from which that is possible.
         let mut by_end: Vec<&Held> = self.values.iter().collect();
-        by_end.sort_unstable_by_key(|value| value.put.to);
+        by_end.sort_by_number(|value| value.put.to);
         let start = |(value, taken): &(&Held, Span)| value.put.from.max(taken.from);
         let mut taken: Vec<(&Held, Span)> =
             self.values.iter().filter_map(|value| Some((value, value.taken?))).collect();
-        taken.sort_unstable_by_key(start);
+        taken.sort_by_number(start);
         let mut ranks: Vec<u64> = self.values.iter().map(|value| rank(&value.put)[0]).collect();
         ranks.sort_unstable();
         let mut latest = Latest(vec![(0, usize::MAX); ranks.len() + 1]);

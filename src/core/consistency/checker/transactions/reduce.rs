@@ -4,10 +4,10 @@ use super::anomaly::Anomaly;
 use super::decide::{Decision, decide};
 use super::numbered::Numbered;
 use super::{Action, Isolation, Step, TransactionHistory};
+use crate::base::sorted::LargeSet;
 use crate::consistency::checker::object::SHOWN;
 use crate::consistency::checker::verdict::Budget;
 use crate::consistency::history::Datum;
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The steps that go into a better witness, once the verdict is known.
@@ -77,7 +77,7 @@ fn all_steps(part: &TransactionHistory) -> impl Iterator<Item = &Step> {
 fn without(part: &TransactionHistory, range: Range<usize>) -> TransactionHistory {
     let removed = all_steps(part).take(range.end).skip(range.start);
     let writes = removed.filter(|step| step.action != Action::Read);
-    let writes: BTreeSet<_> =
+    let writes: LargeSet<_> =
         writes.map(|step| (step.action == Action::Append, &step.key, &step.value)).collect();
 
     let remainder = |step: &Step| match step.value.list() {

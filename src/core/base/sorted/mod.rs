@@ -1,10 +1,13 @@
-//! Maps and sets that are sorted vectors. They print, compare, hash and store on disk like `BTreeMap` and `BTreeSet`.
+//! Maps and sets that print, compare, hash and store on disk like `BTreeMap` and `BTreeSet`, and compile to a fraction of their code.
 //!
-//! Nodes keep few entries, which a sorted vector finds and copies faster than a B-tree does. Above all, it compiles to less code:
-//! with B-trees, the models were half as large again, and took longer to build. Use a `BTreeMap` for what can grow to many thousands
-//! of entries, unless it only changes at its end: each other entry that comes or goes moves all those behind it. Also use one for
-//! JSON, where a [`Map`] is a list of pairs.
+//! Nodes keep few entries, which the sorted vector of a [`Map`] finds and copies faster than a B-tree does. But each entry that comes or
+//! goes moves all those behind it, so use a [`LargeMap`] for what can grow to many thousands of entries. Use a `BTreeMap` for JSON, where
+//! both are lists of pairs, and where searches in a large map are hot.
 
+mod large;
+mod order;
+
+pub use large::{LargeEntry, LargeIter, LargeMap, LargeSet};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;
 use std::fmt;
