@@ -6,8 +6,6 @@
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::service::{Async, Node, Request};
-use netsplit::strategies::{crashes, fault_plans};
-use proptest::prelude::*;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
@@ -367,9 +365,13 @@ fn a_file_of_the_first_release_runs_with_neighbours_and_can_be_rewritten() {
 }
 
 /// Does nothing unless the test below runs it in another process.
+#[cfg(feature = "proptest")]
 #[test]
 #[ignore = "it must be replayed although it is ignored"]
 fn generated() {
+    use netsplit::strategies::{crashes, fault_plans};
+    use proptest::prelude::*;
+
     let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };
     let plans = fault_plans(crashes(NodeId::new(0)), seconds(1), 0..=8);
     let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(100_000) };
@@ -379,7 +381,7 @@ fn generated() {
     });
 }
 
-#[cfg(unix)]
+#[cfg(all(unix, feature = "proptest"))]
 #[test]
 fn the_replay_line_replays_an_ignored_test_under_proptest() {
     let run = |line: &str| {

@@ -195,6 +195,39 @@ fn each_file_says_what_it_is() {
     }
 }
 
+/// Cargo does not look for tests beside a manifest.
+#[test]
+fn each_test_of_this_directory_is_in_its_manifest() {
+    let directory = root().join("tests");
+    let manifest = fs::read_to_string(directory.join("Cargo.toml")).expect("a readable file");
+    for entry in fs::read_dir(&directory).expect("a readable directory") {
+        let name = entry.expect("a readable directory").file_name().display().to_string();
+        let path = if name.ends_with(".rs") { name } else { format!("{name}/main.rs") };
+        let text = fs::read_to_string(directory.join(&path)).unwrap_or_default();
+        if text.contains("#[test]") || text.contains("\nmod ") {
+            assert!(manifest.contains(&format!("path = \"{path}\"")), "tests/Cargo.toml lacks {path}");
+        }
+    }
+}
+
+/// `doctest = false` saves half a second for each crate, and would skip a new example in silence.
+#[test]
+fn crates_without_doctests_have_no_examples() {
+    let crates = ["src", "models"].map(|parent| fs::read_dir(root().join(parent)).expect("the crates"));
+    for directory in crates.into_iter().flatten().map(|entry| entry.expect("a readable directory").path()) {
+        let manifest = fs::read_to_string(directory.join("Cargo.toml")).unwrap_or_default();
+        if !manifest.contains("doctest = false") {
+            continue;
+        }
+        for file in files(&directory) {
+            let text = fs::read_to_string(&file).expect("a readable file");
+            let fences = text.lines().filter_map(|line| Some(line.split_once(" ```")?.1));
+            let has_example = fences.step_by(2).any(|language| !["text", "toml", "sh"].contains(&language));
+            assert!(!has_example, "{} has an example, so remove `doctest = false`", file.display());
+        }
+    }
+}
+
 /// A page joins its modules to one script, which does not start if a name is there twice.
 #[test]
 fn no_two_modules_of_the_page_define_the_same_name() {

@@ -1,5 +1,7 @@
 //! Helpers for the tests of all crates.
 
+pub mod skip;
+
 use std::path::Path;
 
 /// Returns the root of the repository.

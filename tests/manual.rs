@@ -1,9 +1,7 @@
 //! The manual is plain Markdown that works on a code host and in a terminal.
 
-#[path = "../src/host/tests/skip/mod.rs"]
-mod skip;
-
 use netsplit_tests::root;
+use netsplit_tests::skip;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -36,6 +36,7 @@ mod services;
 mod slow_links;
 mod specifications;
 mod statuses;
+#[cfg(feature = "proptest")]
 mod strategies;
 mod timing;
 mod transactions;

@@ -5,6 +5,7 @@ mod checks;
 mod endings;
 mod escapes;
 mod histories;
+#[cfg(feature = "tracing")]
 mod logs;
 mod maps;
 mod parts;

@@ -133,6 +133,7 @@ fn a_passing_sweep_says_what_it_covered_in_one_line() {
     );
 }
 
+#[cfg(feature = "proptest")]
 #[test]
 fn one_case_of_proptest_may_have_no_operations() {
     let scripts = netsplit::strategies::scripts(proptest::strategy::Just(Order), 0..=0);

@@ -11,12 +11,9 @@ use claim::{each_model, from_environment, run, runner};
 use netsplit::check::tally::{Lack, Unjudged, Verdict};
 use netsplit::property::When;
 
-/// A sample that has all models.
-const ALL: usize = 1_000;
-
 #[test]
 fn no_liveness_check_holds_in_a_nanosecond() {
-    each_model(ALL, |model, _| {
+    each_model(netsplit_models::all().iter().count(), |model, _| {
         let runner = runner(&toml::toml! { model = model  duration = "1ns" })?;
         let finished = run(&runner, 1, &|_| {});
 

@@ -5,6 +5,7 @@
 
 use crate::skip;
 use crate::support::{Capture, Output, command, empty_directory, netsplit};
+use netsplit_tests::root;
 use netsplit_tests::sample;
 use serde_json::{Value, json};
 use std::fs;
@@ -24,7 +25,7 @@ const SOLUTIONS: [(&str, &str, &str, &str); 7] = [
 ];
 
 pub(crate) fn examples() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples")
+    root().join("examples")
 }
 
 /// Expects the exit status of an error, and returns stderr.

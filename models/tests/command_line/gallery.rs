@@ -1,12 +1,13 @@
 //! The gallery of `docs/figures.md`: its commands draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
 
 use crate::support::{Capture, Output, command, empty_directory};
+use netsplit_tests::root;
 use serde_json::Value as Json;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 fn docs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs")
+    root().join("docs")
 }
 
 /// Returns the gallery, and a new directory with its scenarios.
@@ -102,6 +103,7 @@ fn the_table_the_files_and_the_figures_state_one_p99() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_figure_that_cannot_be_drawn_loses_no_runs() {
     let (_, directory) = gallery("errors");
     let error = |line: &str| {

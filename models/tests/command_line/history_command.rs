@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 fn histories() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/histories")
+    root().join("tests/histories")
 }
 
 fn check(file: &Path, arguments: &[&str]) -> (i32, String, String) {

@@ -45,6 +45,7 @@ fn passed(program: &str, exercise: &str, only: &str, arguments: &[&str]) -> Vec<
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn lazy_nodes_get_points_only_for_tasks_that_they_solve() {
     if !has("python3") {
         return;
@@ -105,6 +106,7 @@ fn run(directory: &Path, workload: &str, kind: &str, change: &str, flags: &str) 
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn lazy_nodes_fail_each_workload_that_they_do_not_solve() {
     if !has("python3") {
         return;

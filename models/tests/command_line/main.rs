@@ -32,8 +32,6 @@ mod reference;
 mod refusals;
 mod released;
 mod shipped;
-#[path = "../../../src/host/tests/skip/mod.rs"]
-mod skip;
 mod space_time;
 #[path = "../support/mod.rs"]
 mod support;
@@ -41,6 +39,7 @@ mod sweep;
 mod tallies;
 mod verdicts;
 
+use netsplit_tests::skip;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;

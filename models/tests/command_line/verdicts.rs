@@ -1,8 +1,9 @@
 //! Verdicts that a run cannot give, and pages that do not show all of it.
 
 use crate::support::{empty_directory, netsplit};
+use netsplit_tests::root;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Creates a folder with a scenario in which one of three servers crashes at `moment`.
 fn folder(name: &str, crash: &str, moment: &str, lasting: &str) -> PathBuf {
@@ -70,7 +71,7 @@ fn a_check_holds_if_it_is_judged_in_some_seeds() {
 #[test]
 fn a_saved_violation_of_a_check_that_is_not_judged_still_opens() {
     let folder = folder("saved", "replica-2", "1s", "for = \"100ms\"");
-    let saved = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/corpus/failure/plan.json");
+    let saved = root().join("tests/fuzz/corpus/failure/plan.json");
     let said = netsplit(&folder, &["replay", &saved.display().to_string()]).assert_code(1).text();
     assert!(said.contains("differs  eventually: clients are served"), "{said}");
     assert!(said.contains("now inconclusive: no client with operations reaches the quorum"), "{said}");

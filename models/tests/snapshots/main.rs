@@ -3,11 +3,10 @@
 
 mod commands;
 mod rust;
-#[path = "../../../src/host/tests/skip/mod.rs"]
-mod skip;
 #[path = "../support/mod.rs"]
 mod support;
 
+use netsplit_tests::skip;
 use snapbox::assert::Action;
 use snapbox::{Assert, Data};
 use std::path::{Path, PathBuf};

@@ -1,8 +1,7 @@
 //! The code of the guide's page `binaries`, as the page shows it.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-mod skip;
-
+use netsplit_tests::skip;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 

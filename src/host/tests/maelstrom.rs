@@ -3,18 +3,17 @@
 //! They need Python 3.10 and Node.js. Where these are missing, their tests are skipped, but not in CI.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-mod skip;
-
 use netsplit::checker::transactions::Isolation;
 use netsplit::prelude::*;
 use netsplit_host::maelstrom::{Test, Topology, Workload};
 use netsplit_host::{Host, Packet};
+use netsplit_tests::root;
+use netsplit_tests::skip;
 use netsplit_tests::{is_full, sample, sized};
-use std::path::PathBuf;
 
 /// Returns a program of `examples/maelstrom`, or the example `store`, which Cargo builds with the tests.
 fn program(name: &str, arguments: &[&str]) -> Host {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../examples/maelstrom");
+    let folder = root().join("examples/maelstrom");
     let path = match name {
         "store" => {
             let tests = std::env::current_exe().expect("this test has a file");
@@ -99,6 +98,7 @@ fn a_run_ends_although_messages_multiply() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn identifiers_of_different_nodes_differ_by_their_names() {
     need!("sh");
     holds(&test(Workload::UniqueIds), &program("unique_ids.sh", &[]));
@@ -106,6 +106,7 @@ fn identifiers_of_different_nodes_differ_by_their_names() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn sets_and_counters_merge() {
     need!("node");
     if is_full() {

@@ -12,10 +12,9 @@
 
 mod diff;
 mod run;
-#[path = "../skip/mod.rs"]
-mod skip;
 
 use netsplit_tests::sized;
+use netsplit_tests::skip;
 use run::{Case, Native};
 use std::env;
 use std::ops::Range;

@@ -27,6 +27,7 @@ async fn count_up(node: Node) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_async_client_finds_the_missing_sync_of_a_program() {
     need_namespaces!();
     let sweep = |variable: &'static str| {

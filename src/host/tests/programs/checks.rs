@@ -7,7 +7,6 @@ use netsplit::property::Property;
 use netsplit::time::Time;
 use netsplit_host::checks::{ends_with_status, no_program_fails};
 use netsplit_host::harness::Harness;
-use netsplit_tests::sample;
 
 /// Returns a simulation in which `host` runs beside a program that ends well.
 fn pair(seed: u64, host: Host) -> Simulation<Packet> {
@@ -107,20 +106,18 @@ time.sleep(999)"#
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_false_assertion_fails_the_sweep_in_any_readable_form() {
     need_python!();
     assert_eq!(violated(sweep(|| reporting("always(True)"))), None);
-    for record in sample(
-        2,
-        [
-            r"always(False) + '\n'",
-            r"always(False, 'caf\udce9') + '\n'",
-            r"always(False, float('nan')) + '\n'",
-            r"always(False, 'x' * 3_000_000) + '\n'",
-            "always(False)",
-            "always(True) + always(False)",
-        ],
-    ) {
+    for record in [
+        r"always(False) + '\n'",
+        r"always(False, 'caf\udce9') + '\n'",
+        r"always(False, float('nan')) + '\n'",
+        r"always(False, 'x' * 3_000_000) + '\n'",
+        "always(False)",
+        "always(True) + always(False)",
+    ] {
         assert_eq!(violated(sweep(|| reporting(record))).as_deref(), Some("no assertion fails"), "{record}");
     }
 }

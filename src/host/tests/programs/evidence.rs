@@ -2,7 +2,6 @@
 
 use super::*;
 use netsplit::check::Sweep;
-use netsplit_tests::sample;
 
 /// Port 80 never replies, 81 is closed, 82 echoes, 83 sends unasked, and 84 replies with an error.
 const SERVER: &str = r"
@@ -34,26 +33,24 @@ fn with_client(script: &str) -> Sweep<'_> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_client_without_an_answer_is_told_why() {
     need_python!();
     let silence = "server:80: connected, but no response";
-    for (script, why) in sample(
-        3,
-        [
-            ("sleep(99)", "it contacts no other node"),
-            ("connect(80, 'sever')", "gaierror"),
-            ("connect(80, 'localhost')", "ConnectionRefusedError"),
-            ("connect(81)", "server:81: connection refused"),
-            ("connect(80).recv(9)", silence),
-            ("s = connect(80); s.send(b'ping'); s.recv(9)", silence),
-            ("s = connect(80); sleep(1); s.send(GET); s.recv(9)", silence),
-            ("connect(80).close(); s = connect(80); s.send(GET); s.recv(9)", silence),
-            ("s = connect(80); s.send(b'get a key'); s.settimeout(1); s.recv(9)", "the client gave up"),
-            ("s = connect(80)\nwhile True: s.send(b'get a key'); sleep(1)", "server:80"),
-            ("socket.socket(type=socket.SOCK_DGRAM).sendto(b'get a key', ('server', 80))", "gets none"),
-            ("s = connect(84); sleep(1); s.send(GET); s.recv(99)", "503"),
-        ],
-    ) {
+    for (script, why) in [
+        ("sleep(99)", "it contacts no other node"),
+        ("connect(80, 'sever')", "gaierror"),
+        ("connect(80, 'localhost')", "ConnectionRefusedError"),
+        ("connect(81)", "server:81: connection refused"),
+        ("connect(80).recv(9)", silence),
+        ("s = connect(80); s.send(b'ping'); s.recv(9)", silence),
+        ("s = connect(80); sleep(1); s.send(GET); s.recv(9)", silence),
+        ("connect(80).close(); s = connect(80); s.send(GET); s.recv(9)", silence),
+        ("s = connect(80); s.send(b'get a key'); s.settimeout(1); s.recv(9)", "the client gave up"),
+        ("s = connect(80)\nwhile True: s.send(b'get a key'); sleep(1)", "server:80"),
+        ("socket.socket(type=socket.SOCK_DGRAM).sendto(b'get a key', ('server', 80))", "gets none"),
+        ("s = connect(84); sleep(1); s.send(GET); s.recv(99)", "503"),
+    ] {
         let report = panic_of(|| with_client(script).run());
         assert!(report.contains(why) && report.contains("allow_unanswered()"), "{script}: {report}");
     }
@@ -61,19 +58,17 @@ fn a_client_without_an_answer_is_told_why() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_client_passes_if_it_gets_an_answer_or_needs_none() {
     need_python!();
-    for script in sample(
-        2,
-        [
-            "s = connect(82); s.send(b'ping'); s.recv(9)",
-            r#"print('{"type": "log"}'); s = connect(82); s.send(b'get a key'); s.recv(9)"#,
-            "connect(83).recv(9)",
-            "connect(80).close(); connect(81)",
-            "connect(80).send(b'a message')",
-            "s = connect(80); sleep(1); s.send(b'a message'); s.close()",
-        ],
-    ) {
+    for script in [
+        "s = connect(82); s.send(b'ping'); s.recv(9)",
+        r#"print('{"type": "log"}'); s = connect(82); s.send(b'get a key'); s.recv(9)"#,
+        "connect(83).recv(9)",
+        "connect(80).close(); connect(81)",
+        "connect(80).send(b'a message')",
+        "s = connect(80); sleep(1); s.send(b'a message'); s.close()",
+    ] {
         let report = with_client(script).report();
         assert!(
             report.violation.is_none() && report.unreached.is_empty(),

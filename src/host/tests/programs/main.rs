@@ -6,6 +6,7 @@ use netsplit::fault::Edit;
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit_host::{Host, Packet};
+use netsplit_tests::skip;
 use std::path::{Path, PathBuf};
 
 macro_rules! need_namespaces {
@@ -40,8 +41,6 @@ mod repeats;
 mod reports;
 mod runs;
 mod sanitizers;
-#[path = "../skip/mod.rs"]
-mod skip;
 mod socket_options;
 mod starting;
 mod traffic;

@@ -1,18 +1,15 @@
 //! Programs that were built with a sanitizer.
 
 use super::*;
-use netsplit_tests::sample;
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn sanitizers_start_and_their_findings_fail_a_sweep() {
     need_namespaces!();
-    for (flag, finding) in sample(
-        1,
-        [
-            ("-fsanitize=thread", "status 66: ThreadSanitizer: data race"),
-            ("-fsanitize=address", "status 1: AddressSanitizer: heap-use-after-free"),
-        ],
-    ) {
+    for (flag, finding) in [
+        ("-fsanitize=thread", "status 66: ThreadSanitizer: data race"),
+        ("-fsanitize=address", "status 1: AddressSanitizer: heap-use-after-free"),
+    ] {
         let host = compiled("sanitizers", &[flag, "-pthread"]).env("TSAN_OPTIONS", "halt_on_error=1");
         let sweep = netsplit::check(|seed| {
             let mut sim = Simulation::<Packet>::new(seed);

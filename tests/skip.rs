@@ -1,5 +1,4 @@
-//! Skips tests that the machine cannot run, and says so. The tests of the command use this module, too.
-#![allow(dead_code, reason = "each test crate uses a part")]
+//! Skips tests that the machine cannot run, and says so.
 
 use std::io::Write;
 use std::process::Command;
