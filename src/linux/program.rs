@@ -1,6 +1,5 @@
 //! The description of a node: its program, and the other hosts that it can name.
 
-use netsplit::sorted::LargeMap;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
@@ -94,7 +93,7 @@ impl Hosts {
     /// Returns the index of each host in `/etc/hosts`, and its line after the address. Shared names are left to the name server, since
     /// the C library would find only their first line.
     fn lines(&self) -> Vec<(usize, String)> {
-        let mut owners = LargeMap::<&str, usize>::new();
+        let mut owners = std::collections::BTreeMap::<&str, usize>::new();
         self.all.iter().flat_map(|(_, names)| names).for_each(|name| *owners.entry(name).or_default() += 1);
 
         let mut lines = Vec::new();
