@@ -44,8 +44,9 @@ fn replicas_share_a_bind_mount_in_each_run_and_in_a_replay() {
     let read = |path| fs::read_to_string(place.0.join(path)).expect("a file");
     assert_eq!([read("below/count"), read("out/files/a-0/v/count")], ["5\n", "7\n"]);
 
+    // The scenario then no longer loads, so it cannot allow the failure file to read `flock`.
     fs::remove_dir_all(place.0.join("below")).expect("it exists");
-    expect(place.netsplit(&format!("replay {file} --images images")), 0, "same     digest");
+    expect(place.netsplit(&format!("replay {file} --images images --trust")), 0, "same     digest");
 }
 
 #[test]
