@@ -173,6 +173,8 @@ fn client<W: Workload<Operation = KeyValueOperation>>(
 fn start(id: usize, ports: &[u16], folder: &Path) -> io::Result<Child> {
     let ports: Vec<String> = ports.iter().map(u16::to_string).collect();
     let mut command = Command::new(env::current_exe()?);
+    // If this program is the test below, its harness must run that test again.
+    command.args(cfg!(test).then_some("--ignored"));
     command.env("REPLICA", id.to_string()).env("PORTS", ports.join(" "));
     command.env("JOURNAL", folder.join(format!("replica-{id}"))).spawn()
 }
