@@ -118,7 +118,9 @@ impl Service {
     /// Creates a service that calls `callees`, all at once, for each request. It sends them plain messages, which may be lost.
     pub fn new(options: Arc<Parameters>, callees: Vec<NodeId>) -> Self {
         let stub = Stub::new(options.clone(), &callees);
-        let (backlog, waiting, threads) = (VecDeque::new(), LargeMap::new(), LargeMap::new());
+        let backlog = VecDeque::new();
+        let waiting = LargeMap::new();
+        let threads = LargeMap::new();
         Service { options, callees, backlog, waiting, threads, stub }
     }
 

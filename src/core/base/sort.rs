@@ -85,7 +85,8 @@ mod tests {
     proptest! {
         #[test]
         fn the_order_is_that_of_a_stable_sort(mut cold in prop::collection::vec((0..9u8, 0..99u8), 0..60)) {
-            let (mut stable, mut numbered) = (cold.clone(), cold.clone());
+            let mut stable = cold.clone();
+            let mut numbered = cold.clone();
             stable.sort_by_key(|(key, _)| *key);
             cold.cold_sort_by_key(|(key, _)| *key);
             numbered.sort_by_number(|(key, _)| u64::from(*key));

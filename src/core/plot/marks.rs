@@ -89,10 +89,11 @@ impl Area<'_> {
         let pixels: Vec<Pixel> = path.iter().map(|shares| self.pixel(*shares)).collect();
         let mut kept = Vec::new();
         for column in pixels.chunk_by(|a, b| a.0 == b.0) {
-            let (all, height) = (0..column.len(), |index: &usize| column[*index].1);
-            let mut indices =
-                [Some(0), all.clone().max_by_key(height), all.clone().min_by_key(height), all.last()];
-            indices.cold_sort();
+            let all = 0..column.len();
+            let height = |index: &usize| column[*index].1;
+            let highest = all.clone().max_by_key(height);
+            let lowest = all.clone().min_by_key(height);
+            let indices = [Some(0), highest.min(lowest), highest.max(lowest), all.last()];
             kept.extend(indices.into_iter().flatten().map(|index| column[index]));
         }
         kept.dedup();

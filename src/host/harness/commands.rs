@@ -128,7 +128,9 @@ impl TestCommands {
     /// Returns the client. An `eventually_` or `finally_` command is due `driving` after the
     /// [start-up](Harness::end_start_up), when all faults must be repaired.
     pub fn new(harness: Harness, driving: Duration) -> TestCommands {
-        let (commands, running, last) = (Vec::new(), Map::new(), (0, Time::ZERO));
+        let commands = Vec::new();
+        let running = Map::new();
+        let last = (0, Time::ZERO);
         TestCommands {
             harness,
             driving,

@@ -13,13 +13,13 @@ use netsplit_tests::{is_full, sample, sized};
 
 /// Returns a program of `examples/maelstrom`, or the example `store`, which Cargo builds with the tests.
 fn program(name: &str, arguments: &[&str]) -> Host {
-    let folder = root().join("examples/maelstrom");
+    let directory = root().join("examples/maelstrom");
     let path = match name {
         "store" => {
             let tests = std::env::current_exe().expect("this test has a file");
-            tests.parent().and_then(|deps| deps.parent()).expect("a target folder").join("examples/store")
+            tests.parent().and_then(|deps| deps.parent()).expect("a target directory").join("examples/store")
         }
-        script => folder.canonicalize().expect("the folder of the examples").join(script),
+        script => directory.canonicalize().expect("the directory of the examples").join(script),
     };
     Host::program(path.display().to_string()).args(arguments.iter().copied())
 }

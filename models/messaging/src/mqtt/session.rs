@@ -106,7 +106,7 @@ impl Session {
 
     /// The injected bug of mosquitto: if a second connection breaks before PUBCOMP, PUBLISH is sent again, and not PUBREL.
     pub(super) fn forget_releases(&mut self) {
-        for (id, (packet, was_said_again)) in self.released.iter_mut() {
+        for (id, (packet, was_said_again)) in &mut self.released {
             if std::mem::replace(was_said_again, true) {
                 self.unacknowledged.insert(*id, *packet);
             }

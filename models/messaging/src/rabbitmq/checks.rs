@@ -113,8 +113,9 @@ pub fn consumers_lose_nothing(known: &mut Hands, world: &World) -> Result<(), St
         let held = known.held.entry(consumer.id()).or_default();
         let process = world.get::<Consumer>(consumer);
         let first = process.and_then(|process| process.in_hand().next()).map_or(u64::MAX, |(tag, _)| tag);
-        while let Some((&tag, &id)) = held.first_key_value().filter(|(tag, _)| **tag < first) {
-            held.remove(&tag);
+        while held.first_key_value().is_some_and(|(tag, _)| *tag < first)
+            && let Some((_, id)) = held.pop_first()
+        {
             if !processed.iter().any(|(_, processed)| *processed == id) {
                 return Err(format!("{} had {id:?}, and has not processed it", world.name(consumer)));
             }

@@ -52,7 +52,8 @@ pub struct Consumer {
 impl Consumer {
     /// Creates a consumer of `queue`.
     pub fn new(nodes: Vec<NodeId>, queue: String, options: Arc<Parameters>) -> Self {
-        let (in_hand, answers) = (LargeMap::new(), LargeMap::new());
+        let in_hand = LargeMap::new();
+        let answers = LargeMap::new();
         let sockets = Sockets::with_timeout(options.heartbeat.saturating_mul(2));
         Consumer { nodes, queue, options, sockets, channel: 1, in_hand, answers }
     }

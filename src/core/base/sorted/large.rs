@@ -1,11 +1,11 @@
-//! Maps and sets for any number of entries. The entries are in a vector in any order, and an [`Order`] sorts their indices.
+//! Maps and sets for up to four billion entries. The entries are in a vector in any order, and an [`Order`] sorts their indices.
 
+use super::IterMut;
 use super::order::{Indices, Order, Place};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;
-use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::ops::{Bound, Index, RangeBounds};
+use std::ops::{Bound, RangeBounds};
 
 /// A sorted map that stays fast with millions of entries.
 #[derive(Clone)]
@@ -63,7 +63,7 @@ impl<K, V> LargeMap<K, V> {
         self.order.all().map(|index| &self.entries[index].1)
     }
 
-    pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> {
+    pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
         self.arrange();
         self.entries.iter_mut().map(|(key, value)| (&*key, value))
     }
@@ -78,12 +78,16 @@ impl<K, V> LargeMap<K, V> {
 
     pub fn retain(&mut self, mut keeps: impl FnMut(&K, &mut V) -> bool) {
         // All are asked first, so that a panic of `keeps` leaves the order whole.
-        let kept = Vec::from_iter(self.iter_mut().map(|(key, value)| keeps(key, value)));
-        if kept.contains(&false) {
-            let mut kept = kept.into_iter();
-            self.entries.retain(|_| kept.next() == Some(true));
-            self.order = Order::ascending(self.len());
+        let answers = self.iter_mut().map(|(key, value)| keeps(key, value));
+        let kept_from_first_removed = Vec::from_iter(answers.skip_while(|is_kept| *is_kept));
+        if kept_from_first_removed.is_empty() {
+            return;
         }
+
+        let first_removed = self.len() - kept_from_first_removed.len();
+        let mut kept = std::iter::repeat_n(true, first_removed).chain(kept_from_first_removed);
+        self.entries.retain(|_| kept.next() == Some(true));
+        self.order = Order::ascending(self.len());
     }
 
     /// Sorts the vector of entries.
@@ -281,30 +285,6 @@ impl<K, V> DoubleEndedIterator for LargeIter<'_, K, V> {
     }
 }
 
-impl<K, V> Default for LargeMap<K, V> {
-    fn default() -> Self {
-        LargeMap::new()
-    }
-}
-
-impl<T> Default for LargeSet<T> {
-    fn default() -> Self {
-        LargeSet::new()
-    }
-}
-
-impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for LargeMap<K, V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_map().entries(self.iter()).finish()
-    }
-}
-
-impl<T: fmt::Debug> fmt::Debug for LargeSet<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.iter()).finish()
-    }
-}
-
 impl<K: Hash, V: Hash> Hash for LargeMap<K, V> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
@@ -321,38 +301,6 @@ impl<K: PartialEq, V: PartialEq> PartialEq for LargeMap<K, V> {
 }
 
 impl<K: Eq, V: Eq> Eq for LargeMap<K, V> {}
-
-impl<K: Ord, V> Extend<(K, V)> for LargeMap<K, V> {
-    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
-        for (key, value) in entries {
-            self.insert(key, value);
-        }
-    }
-}
-
-impl<T: Ord> Extend<T> for LargeSet<T> {
-    fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
-        for item in items {
-            self.insert(item);
-        }
-    }
-}
-
-impl<K: Ord, V> FromIterator<(K, V)> for LargeMap<K, V> {
-    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
-        let mut map = LargeMap::new();
-        map.extend(entries);
-        map
-    }
-}
-
-impl<T: Ord> FromIterator<T> for LargeSet<T> {
-    fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
-        let mut set = LargeSet::new();
-        set.extend(items);
-        set
-    }
-}
 
 impl<K, V> IntoIterator for LargeMap<K, V> {
     type Item = (K, V);
@@ -382,11 +330,21 @@ impl<'m, K, V> IntoIterator for &'m LargeMap<K, V> {
     }
 }
 
-impl<K: Ord + Borrow<Q>, Q: Ord + ?Sized, V> Index<&Q> for LargeMap<K, V> {
-    type Output = V;
+impl<'m, K, V> IntoIterator for &'m mut LargeMap<K, V> {
+    type Item = (&'m K, &'m mut V);
+    type IntoIter = IterMut<'m, K, V>;
 
-    fn index(&self, key: &Q) -> &V {
-        self.get(key).expect("no entry found for key")
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter_mut()
+    }
+}
+
+impl<'s, T> IntoIterator for &'s LargeSet<T> {
+    type Item = &'s T;
+    type IntoIter = std::iter::Map<LargeIter<'s, T, ()>, fn((&'s T, &'s ())) -> &'s T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.iter().map(|(item, ())| item)
     }
 }
 
@@ -424,7 +382,8 @@ mod tests {
     proptest! {
         #[test]
         fn a_large_map_does_what_a_b_tree_does(steps in prop::collection::vec((0..9, 0..40u64, 0..40u64), 0..90)) {
-            let (mut map, mut tree) = (LargeMap::new(), BTreeMap::new());
+            let mut map = LargeMap::new();
+            let mut tree = BTreeMap::new();
             for (step, key, value) in steps {
                 match step {
                     0 | 1 => prop_assert_eq!(map.remove(&key), tree.remove(&key)),
@@ -455,7 +414,8 @@ mod tests {
 
         #[test]
         fn a_large_set_does_what_a_b_tree_does(steps in prop::collection::vec((0..5, 0..40u64), 0..90)) {
-            let (mut set, mut tree) = (LargeSet::new(), BTreeSet::new());
+            let mut set = LargeSet::new();
+            let mut tree = BTreeSet::new();
             for (step, item) in steps {
                 match step {
                     0 | 1 => prop_assert_eq!(set.remove(&item), tree.remove(&item)),
@@ -467,6 +427,7 @@ mod tests {
             prop_assert_eq!((format!("{set:?}"), fingerprint(&set)), (format!("{tree:?}"), fingerprint(&tree)));
             let bytes = postcard::to_allocvec(&tree).expect("numbers");
             prop_assert_eq!(&bytes, &postcard::to_allocvec(&set).expect("numbers"));
+            prop_assert!((&set).into_iter().eq(&tree));
             prop_assert_eq!(postcard::from_bytes::<LargeSet<u64>>(&bytes).expect("a set"), set);
         }
     }

@@ -38,7 +38,7 @@ impl Minimizer<'_> {
             if part.len() >= prefix.len() || part.len() > LONG {
                 return None;
             }
-            part.cold_sort_by_key(|operation| operation.index);
+            part.sort_by_number(|operation| operation.index as u64);
             let mut with_others = part.clone();
             for other in prefix {
                 let is_part = part.binary_search_by_key(&other.index, |one| one.index).is_ok();
@@ -48,7 +48,7 @@ impl Minimizer<'_> {
                     with_others.push(unknown);
                 }
             }
-            with_others.cold_sort_by_key(|operation| operation.index);
+            with_others.sort_by_number(|operation| operation.index as u64);
             if matches!(self.decide(&with_others, ATTEMPT), Decision::Violated(_)) {
                 return Some(part);
             }

@@ -55,7 +55,7 @@ impl Metrics {
         // If no client has a second operation, as in Paxos, each stands for the rest of the run.
         if clients.values().any(|own| own.len() > 1) {
             let stoppages = Stoppages::of(self.stoppages.iter().map(|index| &self.bands[*index]));
-            for (client, own) in clients.iter_mut() {
+            for (client, own) in &mut clients {
                 divide_time(own, self.halts.get(client).map_or(&[], Vec::as_slice));
                 stalls::mark(own, &stoppages);
             }

@@ -31,7 +31,8 @@ impl Account<'_> {
         let (old, new): (Vec<_>, Vec<_>) =
             lines.into_iter().partition(|(line, _)| line.at < self.first_fault());
         let known: LargeSet<_> = old.into_iter().map(|(line, _)| (line.node, shape(&line.text))).collect();
-        let (mut places, mut groups) = (LargeMap::new(), Vec::<Group<'_>>::new());
+        let mut places = LargeMap::new();
+        let mut groups = Vec::<Group<'_>>::new();
         for (line, is_printed) in new.into_iter().filter(|(line, _)| !self.how.contains(&line.text)) {
             let shape = shape(&line.text);
             if !known.contains(&(line.node, shape.clone())) {

@@ -114,7 +114,8 @@ impl Specification for Cell {
         let replaces = |number: usize| number == 0 || matches!(history[number - 1].operation, Put(_));
         // For each text, the put that it follows and its place after it; and the text at each of these places. Each with a
         // get that shows it.
-        let (mut places, mut numbers) = (vec![None; history.len() + 1], LargeMap::new());
+        let mut places = vec![None; history.len() + 1];
+        let mut numbers = LargeMap::new();
         let mut operations = Vec::with_capacity(history.len() + 1);
         for (get, entry) in history.iter().enumerate() {
             let impossible = Some(Err(vec![get]));
