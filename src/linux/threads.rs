@@ -73,6 +73,8 @@ pub enum ThreadEvent {
     },
     /// A thread is in a loop that changes nothing, or has computed for very long without a syscall.
     Spins(Position),
+    /// It follows `Spins` for a thread that computes. From now on, simulated time passes no faster than real time.
+    ComputesOn(Position),
     /// That thread has got further, or has ended.
     StopsSpinning(i32),
 }

@@ -12,6 +12,7 @@ mod operations;
 mod output;
 mod recovery;
 mod repeats;
+mod reports;
 mod services;
 mod threads;
 mod trust;

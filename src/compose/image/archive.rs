@@ -62,6 +62,16 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
+/// Returns the descriptors of an index, with those for this platform first.
+fn manifests(index: &Value) -> Vec<&Value> {
+    let is_foreign = |descriptor: &&Value| {
+        let platform = &descriptor["platform"];
+        platform.is_object() && (platform["os"] != "linux" || platform["architecture"] != ARCHITECTURE)
+    };
+    let (foreign, own): (Vec<_>, Vec<_>) = list(&index["manifests"]).iter().partition(is_foreign);
+    [own, foreign].concat()
+}
+
 pub(super) fn texts(value: &Value) -> Vec<String> {
     list(value).iter().filter_map(Value::as_str).map(str::to_string).collect()
 }
@@ -81,7 +91,7 @@ impl Store {
     pub(super) fn images(&self) -> Result<Vec<Listed>> {
         let (index, saved) = (self.json("index.json", None)?, self.json("manifest.json", None)?);
         let mut images = Vec::new();
-        for descriptor in list(&index["manifests"]) {
+        for descriptor in manifests(&index) {
             let keys = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
             let mut names: Vec<String> = keys
                 .iter()
@@ -110,15 +120,26 @@ impl Store {
         let digest = descriptor["digest"].as_str().context("expected a digest for each manifest")?;
         let manifest = self.json(&blob(descriptor), Some(digest))?;
         names.push(digest.into());
-        let mut platforms = list(&manifest["manifests"]).to_vec();
-        platforms.sort_by_key(|it| {
-            (it["platform"]["os"] != "linux", it["platform"]["architecture"] != ARCHITECTURE)
-        });
-        platforms.iter().try_for_each(|platform| self.add_manifest(platform, names.clone(), images))?;
+        for platform in manifests(&manifest) {
+            self.add_manifest(platform, names.clone(), images)?;
+        }
         if manifest["config"].is_object() {
             let layers = list(&manifest["layers"]).iter().map(blob).collect();
             images.push(Listed { names, config: blob(&manifest["config"]), layers });
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_manifest_for_this_platform_comes_first() {
+        let of = |os, architecture| json!({ "platform": { "os": os, "architecture": architecture } });
+        let index = json!({ "manifests": [of("linux", "s390x"), of("windows", ARCHITECTURE), of("linux", ARCHITECTURE)] });
+        assert_eq!(manifests(&index)[0], &of("linux", ARCHITECTURE));
     }
 }

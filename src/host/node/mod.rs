@@ -305,7 +305,10 @@ impl Process for Host {
                 self.seen.is_terminated = true;
                 self.turn(Event::Signal { process: None, signal: self.stop_signal.0 }, ctx);
             }
-            Notice::Reset => self.turn(Event::Reset, ctx),
+            Notice::Reset => {
+                self.wire.reset();
+                self.turn(Event::Reset, ctx);
+            }
             // The next turn moves the deadlines.
             Notice::Clock if self.running.is_some() && self.seen.ended.is_none() => {
                 ctx.set_timer(Runs, Duration::ZERO)

@@ -9,6 +9,7 @@ use netsplit::process::sorted::Set;
 use netsplit::time::{Duration, Time, nanoseconds_of};
 use netsplit::world::World;
 use netsplit_linux::internal::{self as kernel, Position, Route, ThreadEvent, ThreadFaults};
+use std::sync::{Mutex, PoisonError};
 
 #[derive(Clone, Default)]
 pub(super) struct Threads {
@@ -70,6 +71,7 @@ impl Threads {
                 ctx.report_fact(ThreadFault::Stall(stall));
             }
             ThreadEvent::Spins(position) => self.spinners.push((position.clone(), ctx.true_time())),
+            ThreadEvent::ComputesOn(position) => return say_spin(&ctx.name(ctx.id()), position),
             ThreadEvent::StopsSpinning(thread) => {
                 let ended = self.spinners.extract_if(.., |(position, _)| position.thread == *thread);
                 self.pollers.extend(ended.filter(|(_, since)| *since >= self.stalled_until).map(|_| *thread));
@@ -82,6 +84,20 @@ impl Threads {
     /// Returns the thread that has spun for longest, unless it polls on purpose.
     pub(super) fn spinner(&self) -> Option<&(Position, Time)> {
         self.spinners.iter().find(|(position, _)| !self.pollers.contains(&position.thread))
+    }
+}
+
+/// Names a thread that computes without end, once for each node. The verdict can take minutes, and the user may not wait for it.
+fn say_spin(node: &str, position: &Position) {
+    static SAID: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    let mut said = SAID.lock().unwrap_or_else(PoisonError::into_inner);
+    if !said.iter().any(|known| known == node) {
+        said.push(node.to_string());
+        let place = describe(position);
+        eprintln!(
+            "netsplit: {} spins without a syscall in {place}; its run goes on in real time",
+            node.escape_debug()
+        );
     }
 }
 

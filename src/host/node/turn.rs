@@ -200,6 +200,7 @@ impl Host {
     /// Sends a packet to the node at its address, if there is one, or to all others.
     fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
         let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
+        let from = packet.from;
         let SocketAddr::V4(to) = packet.to else { return };
         let receiver = self.owner(*to.ip(), ctx);
         let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
@@ -214,7 +215,13 @@ impl Host {
             None if is_for_many => {
                 ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
             }
-            None => {}
+            // Within the network, as in a real one, an address may have no host.
+            None if matches!(from, SocketAddr::V4(from) if from.ip().octets()[..2] == to.ip().octets()[..2]) =>
+                {}
+            None => ctx.caveat(
+                Caveat::NotSimulated,
+                format!("the address {}, which is outside the network", to.ip()),
+            ),
         }
     }
 }

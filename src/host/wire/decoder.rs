@@ -151,6 +151,6 @@ impl From<postgres::End> for Decoder {
 fn undecoded(bytes: &[u8]) -> String {
     match first_line(bytes) {
         Some(line) => format!("Text {line}"),
-        None => format!("Data {}", size(bytes.len() as u64)),
+        None => format!("Data {}", super::text::describe(bytes)),
     }
 }

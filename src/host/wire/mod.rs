@@ -129,6 +129,13 @@ impl Wire {
         }
     }
 
+    /// Notes that a fault resets all established connections. No packet tells this end.
+    pub(crate) fn reset(&mut self) {
+        for connection in self.connections.values_mut().filter(|connection| connection.incoming.is_some()) {
+            connection.was_reset = true;
+        }
+    }
+
     /// Ends the operations of a connection that is closed.
     pub(crate) fn close(&mut self, Closed { local, remote, by_program }: Closed) {
         let Some(connection) = self.connections.get_mut(&(local, remote)) else { return };

@@ -124,8 +124,8 @@ impl Changes {
         }
     }
 
-    /// Turns the current content of the file into what a power failure leaves.
-    pub(super) fn crash(mut self, content: &mut Content, random: &mut Random) {
+    /// Turns the current content of the file into what a power failure leaves. The journal has the sizes of the appends up to `committed`.
+    pub(super) fn crash(mut self, content: &mut Content, committed: Option<Seq>, random: &mut Random) {
         let is_resize = |change: &Change| !matches!(change, Change::Overwrite { .. });
         let resizes: Vec<usize> =
             (0..self.log.len()).filter(|index| is_resize(&self.log[*index].1)).collect();
@@ -183,6 +183,14 @@ impl Changes {
                 None => luck.survivors(versions.len()),
             };
             versions[..versions.len() - kept].iter().for_each(|(_, offset, old)| content.write(*offset, old));
+        }
+
+        // ext4 journals the size of an append to an allocated block at once, and writes its data later. So the file can end in zeros.
+        let lost = self.log.iter().skip(first_lost).take_while(|(seq, _)| Some(*seq) <= committed);
+        let sizes = lost
+            .filter_map(|(_, change)| if let Change::Grow { to, .. } = change { Some(*to) } else { None });
+        if let Some(size) = sizes.last() {
+            content.resize(size.min(content.size().next_multiple_of(PAGE)));
         }
     }
 }
@@ -271,13 +279,34 @@ mod tests {
 
     /// Returns all contents that a crash leaves, separated by `|`.
     fn outcomes(durable: &str, work: impl Fn(&mut Model)) -> String {
+        outcomes_after(None, durable, work)
+    }
+
+    fn outcomes_after(committed: Option<Seq>, durable: &str, work: impl Fn(&mut Model)) -> String {
         let outcome = |seed| {
             let mut model = Model(Content::new(&expand(durable)), Changes::default(), 0);
             work(&mut model);
-            model.1.crash(&mut model.0, &mut Random::new(seed));
+            model.1.crash(&mut model.0, committed, &mut Random::new(seed));
             model.0.bytes().iter().step_by(UNIT).map(|byte| (*byte).max(b'.') as char).collect()
         };
         Vec::from_iter((0..500).map(outcome).collect::<BTreeSet<String>>()).join("|")
+    }
+
+    #[test]
+    fn a_committed_size_leaves_zeros_up_to_the_end_of_the_block() {
+        let append = |model: &mut Model| {
+            model.write(1, "b");
+            model.write(2, "c");
+        };
+        assert_eq!(outcomes_after(None, "a", append), "a|ab|abc");
+        assert_eq!(outcomes_after(Some(1), "a", append), "a.|ab|abc");
+        assert_eq!(outcomes_after(Some(2), "a", append), "a..|ab.|abc");
+
+        let block = "a".repeat(16);
+        assert_eq!(
+            outcomes_after(Some(1), &block, |model| model.write(16, "b")),
+            format!("{block}|{block}b")
+        );
     }
 
     #[test]

@@ -217,11 +217,15 @@ impl Disk {
             return Ok(Stored { image, losses: Vec::new(), unsynced });
         };
         let mut losses = Losses::before(&image);
+        // These numbers are apart, so that the other choices of a seed do not depend on them.
+        let mut of_sizes = Random::new(!random.state());
+        let committed = self.write_back.sample_commit(&mut of_sizes);
         journal.crash(&mut image, random);
         for (ino, tracked) in inodes.into_iter().filter(|(_, tracked)| !tracked.changes.is_empty()) {
             if let Some(Kind::File(content)) = image.inodes.get_mut(&ino).map(|inode| &mut inode.kind) {
                 let before = content.clone();
-                tracked.changes.crash(content, random);
+                let keeps_size = of_sizes.below(2) == 0;
+                tracked.changes.crash(content, keeps_size.then_some(committed), random);
                 losses.compare(ino, &before, content);
             }
         }

@@ -5,6 +5,7 @@
 use super::{Disk, Seq, Sync};
 use crate::SECOND;
 use crate::errno::Result;
+use crate::random::Random;
 use std::collections::VecDeque;
 
 /// The mount option `commit` of ext4.
@@ -20,6 +21,17 @@ pub(super) struct WriteBack {
     now: u64,
     names: Deadlines,
     data: Deadlines,
+    /// The last change whose deadline in `names` has passed.
+    committed: Seq,
+}
+
+impl WriteBack {
+    /// Samples the last change before the last commit of the journal, which was up to [`COMMIT_AGE`] ago.
+    pub(super) fn sample_commit(&self, random: &mut Random) -> Seq {
+        let ahead = self.now + random.below(COMMIT_AGE as usize) as u64;
+        let earlier = self.names.0.iter().take_while(|(deadline, _)| *deadline <= ahead);
+        earlier.last().map_or(self.committed, |(_, last)| *last)
+    }
 }
 
 /// Times in ascending order, each with the last change that is durable from then on.
@@ -52,6 +64,7 @@ impl Disk {
         }
 
         if let Some(last) = self.write_back.names.take_due(now) {
+            self.write_back.committed = last;
             let committed = self.journal.commit(last);
             self.forget_deleted(committed);
         }

@@ -329,6 +329,9 @@ impl Kernel {
         self.turn.closed = std::mem::take(&mut self.net.closed);
         self.turn.lookups = std::mem::take(&mut self.net.dns.lookups);
         self.turn.faulty_lookups = std::mem::take(&mut self.net.dns.events);
+        for what in std::mem::take(&mut self.net.dns.unsupported) {
+            self.note(Note::Unsupported(what));
+        }
         self.output.drain_into(&mut self.turn, self.processes.is_empty());
         self.turn.wake = if self.has_work() { Some(self.now) } else { self.deadline() };
         self.turn.received = self.net.received;

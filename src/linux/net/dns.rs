@@ -14,8 +14,11 @@ const HEADER: usize = 12;
 const A: u16 = 1;
 const PTR: u16 = 12;
 const NXDOMAIN: u8 = 3;
-/// A response has at most 512 bytes.
-const MAX_RECORDS: usize = 24;
+const OPT: u8 = 41;
+/// The max size of a response, unless the query has a larger one (RFC 6891).
+const MAX_SIZE: usize = 512;
+/// The size of an A record.
+const RECORD: usize = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NameServer {
@@ -29,6 +32,8 @@ pub(crate) struct NameServer {
     waiting: Set<Lookup>,
     /// For [`Turn::faulty_lookups`](crate::internal::Turn::faulty_lookups).
     pub(crate) events: Vec<(Lookup, LookupEvent)>,
+    /// What the run must report as not simulated.
+    pub(crate) unsupported: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -105,6 +110,15 @@ impl Network {
             return;
         }
 
+        // With the flag TC, a resolver would ask again over TCP, and the lookup would fail.
+        if query.kind == A && records.len() > query.room {
+            let name = query.name.escape_debug();
+            self.dns.unsupported.push(format!(
+                "DNS over TCP, so the name {name} resolves to only {} of its nodes",
+                query.room
+            ));
+        }
+
         let end = if records.is_empty() { LookupEvent::Fails } else { LookupEvent::Resolves };
         let payload = Payload::Udp(query.response(records, &mut self.random));
         let packet = Packet { from: SERVER.into(), to: client, payload };
@@ -124,6 +138,8 @@ struct Query<'q> {
     question: &'q [u8],
     name: String,
     kind: u16,
+    /// The number of records that fit into its response.
+    room: usize,
 }
 
 impl Query<'_> {
@@ -138,7 +154,12 @@ impl Query<'_> {
 
         let question = data.get(HEADER..at + 5)?;
         let kind = u16::from_be_bytes([data[at + 1], data[at + 2]]);
-        Some(Query { header, question, name: labels.join("."), kind })
+        let size = match data[at + 5..] {
+            [0, 0, OPT, high, low, ..] => usize::from(u16::from_be_bytes([high, low])).max(MAX_SIZE),
+            _ => MAX_SIZE,
+        };
+        let room = (size.saturating_sub(at + 5) / RECORD).clamp(1, u8::MAX.into());
+        Some(Query { header, question, name: labels.join("."), kind, room })
     }
 
     /// Returns the record that a host has under the queried name, of any type.
@@ -160,7 +181,7 @@ impl Query<'_> {
             // Clients take the first address, so this spreads them over the replicas.
             let first = random.below(records.len());
             records.rotate_left(first);
-            records.truncate(MAX_RECORDS);
+            records.truncate(self.room);
         }
 
         // An authoritative response with one question, in which recursion is available.

@@ -8,8 +8,8 @@ use libc::{IPPROTO_TCP as TCP, SOL_SOCKET};
 const BUFFER: usize = 1 << 18;
 /// The payload of an Ethernet frame.
 pub(super) const MSS: usize = 1_448;
-/// Half of the first window, to which Linux limits the segments on loopback.
-const LOOPBACK_MSS: usize = 1 << 15;
+/// The payload of a packet on loopback. Linux reaches it once the window has grown.
+const LOOPBACK_MSS: usize = 65_483;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Tuning {

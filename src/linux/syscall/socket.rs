@@ -216,6 +216,11 @@ fn connect_tcp(
     socket: crate::net::SocketId,
     to: std::net::SocketAddr,
 ) -> Result<Reply> {
+    if to.is_ipv6() && !to.ip().is_loopback() && !to.ip().is_unspecified() {
+        call.kernel
+            .note(crate::Note::Unsupported(format!("the address {}: IPv6 has only loopback", to.ip())));
+    }
+
     let mut result = call.kernel.net.connect_tcp(socket, to);
     call.kernel.settle_network();
     if result == Err(EINPROGRESS) && call.is_blocking(id) {

@@ -113,7 +113,10 @@ pub(super) fn setsockopt(
             ensure(!(is_bound && key == (IPPROTO_IPV6, libc::IPV6_V6ONLY)), EINVAL)?;
             let value = known.normalize(i32::from_bytes(&bytes)).ok_or(EINVAL)?;
             options(call, id).set(key, value);
-            if known.ignores(value) {
+            // The value of `IP_MULTICAST_IF` can be a structure that begins with zeros.
+            let has_interface =
+                key == (IPPROTO_IP, libc::IP_MULTICAST_IF) && bytes.iter().any(|byte| *byte != 0);
+            if known.ignores(value) || has_interface {
                 call.kernel.note_ignored(known.name);
             }
 
@@ -185,6 +188,10 @@ pub(super) fn getsockopt(
         _ if options::find(key).is_some() => bytes![options(call, id).get(key)],
         _ => return Err(unknown(call, key)),
     };
+    if key == (IPPROTO_TCP, libc::TCP_INFO) && room > 1 {
+        call.kernel.note(crate::Note::Unsupported("the fields of TCP_INFO other than the state".to_string()));
+    }
+
     bytes.truncate(room);
     value.write_many(call, &bytes)?;
     length.write(call, &(bytes.len() as i32))

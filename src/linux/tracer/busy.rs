@@ -109,7 +109,9 @@ impl Tracer {
 
         self.busy.seconds += turns;
         if self.busy.seconds >= ENDLESS || self.busy.is_spinning(tid) {
-            self.report_spin(kernel, tid, real);
+            if self.report_spin(kernel, tid, real) {
+                kernel.turn.threads.push(ThreadEvent::ComputesOn(self.stalls.functions.position(tid, real)));
+            }
             kernel.spend(watch::TURN);
         }
         kernel.turn.guesses += u64::from(!kernel.ready.is_empty());

@@ -64,6 +64,25 @@ CASE(nagle_waits_for_a_delayed_ack) {
     SEEN(two_writes_take(0, tcp_pair(), 0, 0));
 }
 
+// The first part is shorter than a segment of loopback, once a large request has opened the window.
+static bool large_and_small_write_take(long expected) {
+    struct pair pair = interactive_pair();
+    long start = 0;
+    for (int i = 0; i < 6; i++) {
+        start = now_ms();
+        MUST(send(pair.a, buffer, 40000, 0));
+        MUST(send(pair.a, buffer, 10, 0));
+        take(pair.b, 40010);
+        MUST(put(pair.b, "!"));
+        take(pair.a, 1);
+    }
+    return took(start, expected);
+}
+
+CASE(nagle_waits_after_a_large_write) {
+    SEEN(large_and_small_write_take(DELAYED_ACK));
+}
+
 CASE(quickack_follows_the_traffic) {
     struct pair pair = tcp_pair();
     SHOW(option(pair.b, IPPROTO_TCP, TCP_QUICKACK));
