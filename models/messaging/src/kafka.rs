@@ -64,6 +64,7 @@
 //! [`kafka_transactions`](crate::kafka_transactions) has transactions. Left out: more brokers than replicas, compaction and
 //! retention. The producer's wait for a killed or frozen leader has been compared with a real server, but only with Kafka 0.9.
 
+mod acks;
 pub mod broker;
 pub mod checks;
 mod cluster;
@@ -103,7 +104,7 @@ pub type Partition = u64;
 pub type Offset = u64;
 
 /// When a record is acknowledged.
-#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Acks {
     /// When it is sent. Nobody answers the producer (`acks=0`).

@@ -58,8 +58,8 @@ netsplit_scenario::parameters! {
         max_poll_records: usize = 500,
         /// time to process a record
         processing: Distribution = constant(milliseconds(1)),
-        /// time after which the coordinator aborts an open transaction
-        transaction_timeout: Duration = seconds(60),
+        /// time after which the coordinator aborts an open transaction; the default is that of Kafka Streams
+        transaction_timeout: Duration = seconds(10),
         /// interval between heartbeats of a processor
         heartbeat_interval: Duration = seconds(3),
         /// time without a heartbeat after which a processor loses its partitions

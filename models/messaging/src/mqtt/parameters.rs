@@ -52,7 +52,7 @@ netsplit_scenario::parameters! {
         reconnect_delay: Duration = seconds(1),
         /// number of messages of QoS 1 and 2 that a client or the server sends before one is acknowledged
         receive_maximum: usize = 20,
-        /// number of further messages that the server keeps for a subscriber
+        /// number of further messages that the server keeps for a subscriber; 0: no limit
         max_queued_messages: usize = 1_000,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,

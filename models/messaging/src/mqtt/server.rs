@@ -113,7 +113,7 @@ impl Server {
         self.state.retained.insert(message.topic, message);
         for id in self.state.subscribers(self.is_shared(message.topic)) {
             let client = self.state.clients.get_mut(&id).expect("a subscriber");
-            if client.session.waiting() < max_queued_messages {
+            if max_queued_messages == 0 || client.session.waiting() < max_queued_messages {
                 out.extend(client.session.offer(message, qos, receive_maximum).1.map(|packet| (id, packet)));
             }
         }

@@ -17,6 +17,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Ten years, the longest TTL that RabbitMQ accepts.
+pub(super) const MAX_TTL: Duration = seconds(3_650 * 86_400);
+
 /// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -134,8 +137,8 @@ netsplit_scenario::parameters! {
         heartbeat: Duration = seconds(60),
         /// interval at which a consumer asks for messages, in case that its channel is closed
         consume_interval: Duration = milliseconds(200),
-        /// time after which a message in a queue expires; 0s: never
-        message_ttl: Duration = Duration::ZERO,
+        /// time after which a message in a queue expires; 0s: unless it is delivered at once; 3650d, the max: never
+        message_ttl: Duration = MAX_TTL,
         /// max number of messages that wait in a queue; 0: no limit
         max_length: usize = 0,
         /// what happens when a queue is full: drop_head or reject_publish
@@ -203,7 +206,7 @@ impl Parameters {
     pub(super) fn drops_messages(&self) -> bool {
         let counts_refusals = self.is_quorum() && (self.reject || self.version == Version::V4_2);
         let drops_refused = self.nack_percent > 0 && (!self.requeue || counts_refusals);
-        self.auto_ack || self.dead_letters_to().is_none() && (!self.message_ttl.is_zero() || drops_refused)
+        self.auto_ack || self.dead_letters_to().is_none() && (self.message_ttl < MAX_TTL || drops_refused)
     }
 
     fn raft(&self) -> raft::Parameters {

@@ -235,6 +235,7 @@ impl VirtualHost {
 
     fn expires_later(&self, position: u64) -> Option<Effect<Message>> {
         let message_ttl = self.options.message_ttl;
-        (!message_ttl.is_zero()).then_some(Effect::Later(message_ttl, Message::Expired(position)))
+        (message_ttl < super::parameters::MAX_TTL)
+            .then_some(Effect::Later(message_ttl, Message::Expired(position)))
     }
 }

@@ -95,6 +95,7 @@ fn a_break_loses_readings_or_repeats_them_or_neither() {
     assert!((500..=772).contains(&lost), "{lost} are lost");
     let (lost, repeated) = outage(Parameters { session_expiry: Duration::ZERO, ..one(2) }, cut);
     assert!((500..=772).contains(&lost) && repeated == 0, "{lost} are lost, {repeated} arrive twice");
+    assert_eq!(outage(Parameters { max_queued_messages: 0, ..one(2) }, cut), (0, 0), "0 is no limit");
     assert_eq!(outage(one(1), cut_acknowledgements), (0, 20));
     assert_eq!(outage(one(2), cut_acknowledgements), (0, 0));
 }

@@ -228,6 +228,15 @@ fn a_message_that_expires_while_a_consumer_has_it_may_still_be_processed() {
 }
 
 #[test]
+fn a_time_to_live_of_zero_is_over_at_once_and_the_default_never() {
+    for (message_ttl, expires) in [(seconds(0), true), (Parameters::default().message_ttl, false)] {
+        let mut queue = Queue::new(Parameters { message_ttl, ..Parameters::default() });
+        queue.publish();
+        assert_eq!(queue.host.resume().contains(&Effect::Later(message_ttl, Message::Expired(1))), expires);
+    }
+}
+
+#[test]
 fn a_new_leader_sets_the_time_to_live_of_all_messages_also_of_unacknowledged_ones() {
     let message_ttl = seconds(1);
     let mut queue = Queue::new(Parameters { message_ttl, prefetch: 1, ..Parameters::default() });
