@@ -543,3 +543,21 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn registers_that_repeat_values_are_checked_for_strict_serializability() {
+    let verdict = |last_read: [u64; 2], isolation| {
+        let write = |x: u64, y: u64| vec![Step::write("x", x), Step::write("y", y)];
+        let read = vec![Step::read("x", last_read[0].into()), Step::read("y", last_read[1].into())];
+        let mut history = History::new();
+        for steps in [write(1, 1), write(2, 2), write(2, 1), read] {
+            let index = history.invoke(1_u64, steps.clone(), None);
+            history.respond(index, Outcome::Ok, Some(steps), None);
+        }
+        check(&history, isolation).map(|verdict| verdict.holds())
+    };
+
+    assert_eq!(verdict([2, 1], Isolation::StrictSerializable), Ok(Some(true)));
+    assert_eq!(verdict([1, 1], Isolation::StrictSerializable), Ok(Some(false)));
+    assert!(verdict([2, 1], Isolation::Serializable).is_err());
+}

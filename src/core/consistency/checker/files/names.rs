@@ -181,6 +181,18 @@ impl CheckedFile<'_> {
                 }
             },
             "bank" => self.check_bank(budget),
+            "transactions"
+                if self.initial.is_some()
+                    && self.consistency == Consistency::Isolation(Isolation::StrictSerializable) =>
+            {
+                let initial = self.initial.clone().unwrap_or(Datum::Nil);
+                let verdict = transactions::registers::check(&read_transactions(self.file)?, initial, budget);
+                verdict.ok_or_else(|| {
+                    CannotCheck::Asked(
+                        "lists are empty at first, and have no other initial value".to_string(),
+                    )
+                })
+            }
             name if self.initial.is_some() && SPECIFICATIONS.contains(&name) => Err(CannotCheck::Asked(
                 format!("the initial value of the specification {name} cannot be changed"),
             )),

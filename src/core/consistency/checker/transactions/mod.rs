@@ -4,7 +4,8 @@
 //! The operations of the history are transactions: lists of [`Step`]s, and the response repeats them with the values that
 //! were read. Keys hold lists that are appended to, or registers that are written. Every value of a key is written once, so
 //! a read shows which transaction it depends on. If the dependencies form a cycle, no order of the transactions explains
-//! what they saw. A level holds only if an order exists.
+//! what they saw. A level holds only if an order exists. Registers that repeat values can be checked for strict serializability,
+//! which is the linearizability of all of them together.
 //!
 //! ```
 //! use netsplit::checker::history::{Datum, History};
@@ -55,6 +56,7 @@ mod numbered;
 mod order;
 mod polygraph;
 mod reduce;
+pub(in crate::consistency) mod registers;
 mod search;
 mod versions;
 
@@ -175,7 +177,7 @@ pub type TransactionHistory = History<Vec<Step>, Vec<Step>>;
 /// Checks whether a history keeps a level of isolation, within the default [`Budget`].
 ///
 /// # Errors
-/// Returns an error if a value is written twice, or if a key holds both a list and a register.
+/// Returns an error if a value is written twice, except for strict serializability of registers, or if a key holds both a list and a register.
 pub fn check(history: &TransactionHistory, isolation: Isolation) -> Result<Verdict, String> {
     check_within(history, isolation, &Budget::default())
 }
@@ -189,7 +191,12 @@ pub fn check_within(
     isolation: Isolation,
     budget: &Budget<'_>,
 ) -> Result<Verdict, String> {
-    let numbered = numbered::Numbered::new(history)?;
+    let numbered = match numbered::Numbered::new(history) {
+        Err(problem) if isolation == Isolation::StrictSerializable => {
+            return registers::check(history, Datum::Nil, budget).ok_or(problem);
+        }
+        numbered => numbered?,
+    };
     let mut steps = 0;
     let (level, anomaly) = match decide(&numbered, isolation, budget, &mut steps) {
         Decision::Holds => return Ok(Verdict::Holds),

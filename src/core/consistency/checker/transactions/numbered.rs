@@ -54,7 +54,8 @@ impl<'h> Numbered<'h> {
                 numbered.is_list[place] = is_list;
                 if step.value == Datum::Nil || !numbered.values.number((key, &step.value)).1 {
                     return Err(format!(
-                        "isolation needs unique values: \"{step:?}\" occurs twice or has the initial value"
+                        "isolation needs unique values: \"{step:?}\" occurs twice or has the initial value; registers can repeat values \
+                         only under strict-serializable"
                     ));
                 }
                 if let Some(previous) = latest[place].replace(numbered.writes.len()) {
