@@ -56,7 +56,7 @@ fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
 impl FaultSchedule {
     /// Returns the nemesis for the nodes of `world`, which can differ from seed to seed.
     pub(super) fn nemesis_in(&self, world: &World) -> Option<Nemesis> {
-        Some(self.nemesis.as_ref()?.with_clients(world.ids(), servers(world).len()))
+        Some(self.nemesis.as_ref()?.with_clients(world.ids(), &servers(world)))
     }
 
     /// Returns the faults and edits that the nemesis and the plan allow.

@@ -13,7 +13,7 @@ use std::fmt;
 
 /// The usual sources of nondeterminism, and their remedies.
 const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
-     of a HashMap or of an unbiased select!; use now() and choose() of its ctx or node, and BTreeMap";
+     of a HashMap, of an unbiased select! or of the waiters of tokio::sync::watch; use now() and choose() of its ctx or node, and BTreeMap";
 /// The same for programs, whose clocks, random numbers and threads follow the seed.
 const SOURCES_IN_PROGRAMS: &str = "a program must not read a mounted file that changes, use the CPU's random numbers, or \
      compute for seconds without a system call; see `netsplit guide limits`";

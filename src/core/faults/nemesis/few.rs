@@ -1,5 +1,6 @@
 //! The nemesis for real programs, whose runs are expensive: few faults in each, and every kind within a few seeds.
 
+use super::Victims;
 use super::ambush::{Ambush, Strike};
 use super::kind::{AnyKind, Kind, magnitude, one_of};
 use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
@@ -40,21 +41,37 @@ const KINDS: [(AnyKind, u64, bool); 12] = [
 /// Generates two to six faults for each seed, from a millisecond to 90 seconds long. Start with this nemesis for real programs.
 ///
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
-/// them, in turn. Some kills and crashes hit all `servers` at once. `clients` keep their processes and disks, and get all other faults.
+/// them, in turn. Some kills and crashes hit all servers at once. Clients keep their processes and disks, and get all other faults.
 /// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](super::stalls).
 /// In half of the seeds, a killed or crashed node has [no name](super::missing_names) until it restarts.
 ///
 /// Some faults are [aimed](crate::guide::faults#aimed-faults-of-programs) at reconnects, requests, renames and syncs, and a kind that
 /// cannot affect a node yields to another.
-pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
-    let mut all = [servers, clients].concat();
-    all.cold_sort();
-    let of = |(kind, weight, hits_clients): (AnyKind, u64, bool)| {
-        let mut nemesis = Nemesis::of_any(kind).among("", if hits_clients { &all } else { servers }, &all);
+pub fn programs() -> Nemesis {
+    let of = |(kind, weight, _): (AnyKind, u64, bool)| {
+        let mut nemesis = Nemesis::of_any(kind);
         nemesis.actions[0].weight = Some(weight);
         nemesis
     };
     KINDS.into_iter().map(of).reduce(Nemesis::and).expect("there are kinds")
+}
+
+/// Like [`programs`], for these nodes only. [`programs`] takes the servers and clients of the simulation.
+pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
+    let mut all = [servers, clients].concat();
+    all.cold_sort();
+    let mut nemesis = programs();
+    aim(&mut nemesis.actions, servers, &all);
+    nemesis
+}
+
+/// Gives the kinds of [`programs`] their nodes, unless they have some.
+pub(super) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
+    for action in actions.iter_mut().filter(|action| action.weight.is_some() && action.victims.is_none()) {
+        let hits_clients = KINDS.iter().any(|(kind, _, hits_clients)| *kind == action.kind && *hits_clients);
+        let nodes = if hits_clients { all } else { servers };
+        action.victims = Some(Victims { name: String::new(), nodes: nodes.to_vec(), all: all.to_vec() });
+    }
 }
 
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.

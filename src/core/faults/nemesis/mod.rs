@@ -22,7 +22,7 @@ mod stalls;
 
 pub(crate) use allowed::AllowedFaults;
 pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
-pub use few::for_programs;
+pub use few::{for_programs, programs};
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub use lookups::{missing_names, slow_lookups, unanswered_lookups};
@@ -41,7 +41,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A generator of random fault plans. Clients are spared, except by [`all`], [`losses`], [`duplicates`], [`for_programs`] and [`Nemesis::among`].
+/// A generator of random fault plans. Clients are spared, except by [`all`], [`losses`], [`duplicates`], [`programs`] and [`Nemesis::among`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
     actions: Vec<Action>,
@@ -502,11 +502,15 @@ impl Nemesis {
         self.actions.iter().any(|action| action.timeout.is_some())
     }
 
-    /// Extends the kinds that hit the links of clients to `all` nodes, of which so many are `servers`.
-    pub(crate) fn with_clients(&self, all: impl Iterator<Item = NodeId>, servers: usize) -> Self {
+    /// Extends the kinds that hit the links of clients to `all` nodes.
+    pub(crate) fn with_clients(&self, all: impl Iterator<Item = NodeId>, servers: &[NodeId]) -> Self {
         let all = LazyCell::new(|| Vec::from_iter(all));
         let mut nemesis = self.clone();
-        for action in nemesis.actions.iter_mut().filter(|it| it.victims.is_none() && it.hits_clients(servers))
+        if nemesis.actions.iter().any(|action| action.weight.is_some()) {
+            few::aim(&mut nemesis.actions, servers, &all);
+        }
+        for action in
+            nemesis.actions.iter_mut().filter(|it| it.victims.is_none() && it.hits_clients(servers.len()))
         {
             action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
         }
