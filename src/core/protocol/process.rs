@@ -529,6 +529,11 @@ impl<P: Process> Context<'_, P> {
         self.core.storage.log()
     }
 
+    /// Returns the number of entries in the log, with the torn ones. A process with a checkpoint reads only the later entries, from the end.
+    pub fn log_len(&self) -> usize {
+        self.core.storage.log_len()
+    }
+
     /// Records that this node, as a client, invokes operation number `operation`.
     ///
     /// Metrics and histories are made from these records and those of [`respond`](Context::respond).

@@ -206,6 +206,8 @@ impl Storage {
     /// Keeps the first `kept` unsynced writes and loses the rest. If `torn`, the next write is torn if it is an
     /// append.
     pub(crate) fn crash(&mut self, kept: usize, torn: bool) {
+        // Copying the whole log would make a long run with many crashes quadratic.
+        let common = self.durable.log.len().min(self.view.log.len());
         let mut unsynced = std::mem::take(&mut self.unsynced).into_iter();
         for write in unsynced.by_ref().take(kept) {
             self.durable.apply(write);
@@ -213,7 +215,10 @@ impl Storage {
         if torn && let Some(Write::Append(_)) = unsynced.next() {
             self.durable.log.push(None);
         }
-        self.view = self.durable.clone();
+
+        self.view.records.clone_from(&self.durable.records);
+        self.view.log.truncate(common);
+        self.view.log.extend_from_slice(&self.durable.log[common..]);
         self.syncing = 0;
     }
 }

@@ -1,5 +1,6 @@
 //! A replica: stores values, and coordinates the operations of clients.
 
+mod checkpoint;
 mod status;
 
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
@@ -41,7 +42,7 @@ pub struct Replica {
     is_member: bool,
     stored: Map<u64, Numbered>,
     calls: Map<RequestId, Call>,
-    /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
+    /// All requests since its start, to recognise copies. After a restart, the writes that it has stored since its checkpoint.
     seen: LargeSet<RequestId>,
 }
 
@@ -106,7 +107,8 @@ impl Replica {
 
     /// Enabled once for each request, as the network may duplicate it.
     fn on_request(&mut self, id: RequestId, operation: KeyValueOperation, ctx: &mut Context<Self>) {
-        if !self.seen.insert(id) {
+        let is_write = matches!(operation, KeyValueOperation::Write { .. });
+        if !self.seen.insert(id) || is_write && checkpoint::covers(id, ctx) {
             return;
         }
         ctx.set_timer(Timer::GiveUp(id), self.options.give_up);
@@ -300,13 +302,8 @@ impl Process for Replica {
         }
     }
 
-    /// Reads its values from the log. A torn entry was never acknowledged, so it is skipped.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        for (key, value) in ctx.log::<(u64, Numbered)>().flatten() {
-            self.seen.insert(value.value);
-            let newest = self.stored.entry(key).or_insert(value);
-            *newest = value.max(*newest);
-        }
+        (self.stored, self.seen) = checkpoint::recover(ctx);
     }
 
     fn status(&self) -> Option<Status> {
