@@ -3,8 +3,7 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{Settings, flags, warn_of_overridden};
-use crate::system::output::protect;
+use crate::settings::{SHORT_KEYS, Settings, flags, warn_of_overridden};
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, ensure};
@@ -37,7 +36,14 @@ impl ScenarioArguments {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
         let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
-        scenario.inputs.iter().for_each(|input| protect(input));
+        let is_set = |key: &str| settings.iter().any(|setting| setting.key() == key);
+        for (short, long) in SHORT_KEYS {
+            let is_twice = is_set(short) && is_set(long) && !scenario.content.parameters.contains_key(short);
+            ensure!(
+                !is_twice,
+                "the flags set both {short} and {long}, which are the same key; leave one of them out"
+            );
+        }
         warn_of_overridden(&scenario);
         Ok(scenario)
     }
@@ -141,10 +147,7 @@ impl PlotOptions {
         for flags in [&self.earlier, &self.plot] {
             scenario.plots.choose(flags.iter().map(parse).collect::<Result<_>>()?);
         }
-        scenario.plots.read_files(&|file| {
-            protect(Path::new(file));
-            read_text(Path::new(file), "the reference curve")
-        })?;
+        scenario.plots.read_files(&|file| read_text(Path::new(file), "the reference curve"))?;
         Ok(scenario)
     }
 }

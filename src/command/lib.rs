@@ -11,7 +11,6 @@
 mod arguments;
 mod commands;
 mod consent;
-mod guesses;
 mod inert;
 mod inspection;
 mod programs;
@@ -20,6 +19,7 @@ mod resolve;
 mod results;
 mod settings;
 mod system;
+mod usage;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
 pub use commands::explore::{Looked, look_for};
@@ -206,20 +206,6 @@ pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     })
 }
 
-/// Prints the help or a usage error. A corrected line takes the place of the parser's own tips.
-fn say_usage(models: &Models, mut error: clap::Error) {
-    if error.use_stderr()
-        && let Some(advice) = guesses::advice(models, Arguments::command())
-    {
-        terminal::say_aside(error.to_string().split("\n\n").next().unwrap_or_default());
-        terminal::say_aside(&advice);
-    } else {
-        // Its tip to put an unknown flag after `--` would make that the name of a file.
-        error.remove(clap::error::ContextKind::Suggested);
-        _ = error.print();
-    }
-}
-
 /// Runs the command line of this process with these models.
 pub fn main(models: Models) -> ExitCode {
     let models = with_programs(&models);
@@ -229,7 +215,7 @@ pub fn main(models: Models) -> ExitCode {
         Ok(arguments) => arguments,
         Err(error) => {
             let status = error.exit_code() as u8;
-            say_usage(&models, error);
+            usage::say(&models, Arguments::command(), error);
             return ExitCode::from(status);
         }
     };
@@ -264,8 +250,6 @@ pub fn main(models: Models) -> ExitCode {
         Ok(exit) => exit as u8,
         Err(error) => {
             terminal::say_aside(&format!("error: {error:#}"));
-            let advice = guesses::advice(&models, Arguments::command());
-            advice.iter().for_each(|advice| terminal::say_aside(advice));
             2
         }
     })

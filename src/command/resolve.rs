@@ -3,7 +3,7 @@
 use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::{Lesson, is_same};
-use crate::system::output::protect;
+use crate::settings::SHORT_KEYS;
 use crate::system::terminal::{is_new, say_aside, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
@@ -46,7 +46,7 @@ pub(crate) fn resolve(models: &Models, name: &Path) -> Result<Named> {
 }
 
 /// Returns the names of the models, the subjects and the built-in scenarios.
-pub(crate) fn known_names(models: &Models) -> Vec<String> {
+fn known_names(models: &Models) -> Vec<String> {
     let scenarios = models.scenarios();
     let mut known = Vec::from_iter(models.iter().map(|model| model.name()));
     known.extend(Lesson::all(models).filter_map(|lesson| lesson.subject()));
@@ -74,19 +74,22 @@ pub(crate) fn read(
     let typed = name.display().to_string();
     let (scenario, meaning) = match resolve(models, name)? {
         Named::Scenario(file) => {
-            let scenario = read_file(&file, settings)?;
+            let scenario = with_short_keys(models, settings, &|settings| read_file(&file, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
             (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
         }
         Named::Model(model) => {
             let meaning =
                 format!("the model with its defaults; `netsplit list {model}` shows them, and its scenarios");
-            (of_model(model, settings)?, Some(meaning))
+            (with_short_keys(models, settings, &|settings| of_model(model, settings))?, Some(meaning))
         }
         Named::Failure(file) => {
-            protect(&file);
+            let saved = consent.open(models, &file)?;
             let meaning = format!("its scenario; `{}` runs the failure itself", replay_line(&typed));
-            (consent.open(models, &file)?.scenario(models, settings, &warn_once)?, Some(meaning))
+            (
+                with_short_keys(models, settings, &|settings| saved.scenario(models, settings, &warn_once))?,
+                Some(meaning),
+            )
         }
     };
 
@@ -95,8 +98,32 @@ pub(crate) fn read(
     Ok(scenario)
 }
 
+/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters of its model, reads it again with the long ones.
+fn with_short_keys(
+    models: &Models,
+    settings: &[Setting],
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
+    let scenario = read(settings)?;
+    let long_key = |setting: &Setting| {
+        SHORT_KEYS.iter().find(|(short, _)| *short == setting.key()).map(|(_, long)| *long)
+    };
+    if settings.iter().all(|setting| long_key(setting).is_none()) {
+        return Ok(scenario);
+    }
+
+    let parameters = models.of(&scenario)?.parameters(None)?;
+    let spell_out = |setting: &Setting| match long_key(setting) {
+        Some(long) if parameters.iter().all(|parameter| parameter.name != setting.key()) => {
+            setting.with_key(long)
+        }
+        _ => setting.clone(),
+    };
+    read(&Vec::from_iter(settings.iter().map(spell_out)))
+}
+
 /// Returns the scenario of a model with its defaults and `settings`.
-pub(crate) fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
+fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
     // Its settings name the nodes, whose files are in the working directory.
     if model == PROGRAMS && !settings.is_empty() {
         let text = Scenario::text_with(model, format!("duration = \"{DURATION}\"\n"), settings)?;

@@ -1,9 +1,10 @@
 //! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
 
 use crate::system::terminal::{quoted, warn_once};
+use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::ADD_FAULT;
+use netsplit_scenario::file::overrides::{ADD_FAULT, path_of};
+use netsplit_scenario::file::{Content, Scenario};
 use serde::{Deserialize, Serialize};
 
 #[derive(Args)]
@@ -49,6 +50,29 @@ impl From<Flags> for Settings {
     }
 }
 
+/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
+pub(crate) const SHORT_KEYS: [(&str, &str); 2] =
+    [("loss", "network.loss_probability"), ("delay", "network.delay")];
+
+/// Returns the problem if a setting would undo an earlier one. A table can be refined by later keys.
+fn contradiction(settings: &[String]) -> Option<String> {
+    let names = Content::names();
+    let values =
+        settings.iter().filter(|setting| !setting.starts_with(ADD_FAULT)).filter_map(|it| it.split_once('='));
+    let values = Vec::from_iter(values.map(|(key, value)| (path_of(key, &names), key.trim(), value.trim())));
+
+    for (index, (path, key, value)) in values.iter().enumerate() {
+        let is_undone =
+            |(earlier, _, other): &&(Vec<&str>, &str, &str)| earlier.starts_with(path) && other != value;
+        if let Some((_, earlier, other)) = values[..index].iter().find(is_undone) {
+            return Some(format!(
+                "the flags set both {earlier}={other} and {key}={value}; leave one of them out"
+            ));
+        }
+    }
+    None
+}
+
 /// Returns the flags for these settings, each after a space.
 pub(crate) fn flags(settings: &[String]) -> String {
     let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
@@ -67,6 +91,11 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
     }
 
     let (has_delay, has_loss) = (is_set(&["network", "delay"]), is_set(&["network", "loss_probability"]));
+    if has_loss && text.find(&["network", "loss_probability"]).is_some_and(|value| &text.text[value] == "1") {
+        warn_once(
+            "a loss of 1 is every message; write 1% for one in a hundred, or 100% to say that you mean it",
+        );
+    }
     if has_delay && !setup.placement.is_empty() {
         warn_once(
             "network.delay (--delay) does not apply between nodes in regions; --set topology.jitter=10ms adds to their delays",
@@ -86,7 +115,12 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
 
 impl FromArgMatches for Settings {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Settings, Error> {
-        Flags::from_arg_matches(matches).map(Settings::from)
+        let settings = Settings::from(Flags::from_arg_matches(matches)?);
+        let seed = matches.try_get_one::<u64>("seed").ok().flatten().map(|seed| format!("seed={seed}"));
+        match contradiction(&Vec::from_iter(seed.into_iter().chain(settings.0.iter().cloned()))) {
+            Some(problem) => Err(Error::raw(ErrorKind::ArgumentConflict, problem)),
+            None => Ok(settings),
+        }
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {

@@ -19,6 +19,7 @@ impl Environment {
     pub(crate) fn read(compose: &Path, directory: &Path) -> Environment {
         let path = compose.with_file_name(".env");
         let file = path.strip_prefix(directory).unwrap_or(&path).display().to_string();
+        netsplit_scenario::file::inputs::record(&path);
         Environment { file, text: std::fs::read_to_string(path).unwrap_or_default() }
     }
 

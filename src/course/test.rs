@@ -122,8 +122,8 @@ impl Test {
         let no_matrix = |_: &str| bail!("a test has no topology section");
         let slowness = if command.first().is_some_and(|program| program == "java") { 5 } else { 1 };
         let command = Setting::new("the program", &format!("parameters.command={}", json!(command)));
-        let scenario = Scenario::parse(shown.clone(), name, text, &[command], no_matrix)?;
-        let scenario = Scenario { boundary: boundary.cloned(), ..scenario };
+        let mut scenario = Scenario::parse(shown.clone(), name, text, &[command], no_matrix)?;
+        scenario.boundary = boundary.cloned();
         let Some(grade) = scenario.content.grade.clone() else {
             bail!("{shown}: expected a section [grade] with the points of the test");
         };

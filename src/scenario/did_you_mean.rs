@@ -24,24 +24,38 @@ pub fn unknown_for(kind: &str, name: &str, meant: Option<&str>, known: &[impl As
     format!("unknown {kind} \"{name}\"; {hint}")
 }
 
-/// Returns the known name that a misspelt one stands for, if only one is close.
+/// Returns the known name that a misspelt one stands for, if there is exactly one.
 pub fn closest<'k>(name: &str, known: &'k [impl AsRef<str>]) -> Option<&'k str> {
-    let mut all: Vec<(usize, &str)> =
-        known.iter().map(|known| (distance(name, known.as_ref()), known.as_ref())).collect();
-    all.retain(|(distance, _)| *distance > 0);
-    all.sort_unstable();
-    all.dedup();
-    let (near, closest) = *all.first()?;
-    // "replica-9" is equally close to all replicas.
-    let is_tie = all.get(1).is_some_and(|(next, _)| *next == near);
-    if near * 5 <= name.chars().count() * 2 && !is_tie {
-        return Some(closest);
+    let others = known.iter().map(AsRef::as_ref).filter(|known| *known != name);
+    let mut near = Vec::from_iter(others.filter_map(|known| Some((typing_errors(name, known)?, known))));
+    near.sort_unstable();
+    near.dedup();
+    match near[..] {
+        [(least, _), (next, _), ..] if least == next => None,
+        _ => near.first().map(|(_, known)| *known),
+    }
+}
+
+/// Returns the number of errors in a typed name, unless they are so many that it can be another word.
+fn typing_errors(typed: &str, known: &str) -> Option<usize> {
+    let [typed, known] = [typed, known].map(|name| name.to_lowercase().replace('-', "_"));
+    // `replica-3` is another node than `replica-2`, and `p95` another measure than `p99`.
+    if !typed.chars().filter(char::is_ascii_digit).eq(known.chars().filter(char::is_ascii_digit)) {
+        return None;
     }
 
-    // "loss" is a word of "network.loss_probability".
-    let words = |name: &str| format!("_{}_", name.replace(['.', '/'], "_"));
-    all.retain(|(_, known)| words(known).contains(&words(name)));
-    if let [(_, only)] = all[..] { Some(only) } else { None }
+    // The section or the directory may be missing: `sync_latency` for `storage.sync_latency`.
+    let last = known.rsplit(['.', '/']).next().unwrap_or(&known);
+    let errors = distance(&typed, &known).min(distance(&typed, last));
+    let allowed = match typed.chars().count() {
+        0..3 => 0,
+        // In a short word, one other letter gives another word: `mtbf` and `mttf`.
+        3..5 if typed.len() == last.len() && !typed.chars().all(|letter| last.contains(letter)) => 0,
+        // So does a prefix: `reordered` and `ordered`.
+        7.. if typed.chars().next() == last.chars().next() || typed.contains(['.', '/']) => 2,
+        _ => 1,
+    };
+    (errors <= allowed).then_some(errors + usize::from(last != known && !typed.contains(['.', '/'])))
 }
 
 /// Returns the number of typing errors between two names: letters that are missing, added, wrong, or swapped with the next one.
@@ -73,7 +87,10 @@ mod tests {
         assert_eq!(unknown("key", "nodes", &keys), format!(r#"unknown key "nodes"; {all}"#));
         assert_eq!(closest("craeful", &["careful", "useful"]), Some("careful"));
         assert_eq!(closest("nodes", &["nodes"]), None);
-        assert_eq!(closest("loss", &["delay", "loss_probability"]), Some("loss_probability"));
+        assert_eq!(closest("ordered", &["delay", "network.ordered"]), Some("network.ordered"));
+        assert_eq!(closest("reordered", &["ordered"]).or(closest("mtbf", &["mttf"])), None);
+        assert_eq!(closest("plots", &["parts", "figures"]), None);
+        assert_eq!(closest("proposer-1", &["proposer", "proposer-0"]), None);
         let nodes = ["n-0", "n-1"];
         assert_eq!(unknown("node", "n-7", &nodes), r#"unknown node "n-7"; expected one of "n-0", "n-1""#);
         assert_eq!(unknown("target", "@king", &[""; 0]), r#"unknown target "@king"; there are no targets"#);

@@ -4,6 +4,7 @@ use crate::did_you_mean::unknown;
 use crate::executables::Ending;
 use crate::file::file_fault::{FileFault, ends, place};
 use crate::file::unused::UnusedKeys;
+use crate::file::{FaultLine, format_time};
 use crate::file::{Scenario, roles_of};
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
@@ -157,7 +158,8 @@ impl Runner {
         let clients =
             requests.map(|entry| entry.clients(sim.world(), &roles_of(sim.world()))).unwrap_or_default();
         let (replaying, times) = (clients.clone(), scenario.requests.clone());
-        let (failures, duration) = (scenario.failures(sim.world())?, scenario.content.duration);
+        let failures = scenario.failures(sim.world(), &mut faults.plan)?;
+        let duration = scenario.content.duration;
         let (cues, file) =
             (Vec::from_iter(file_faults.iter().filter_map(|it| it.cue.clone())), scenario.clone());
         let simulation = move |seed| {
@@ -391,9 +393,12 @@ impl Runner {
         let metrics = &finished.metrics;
         let ends = ends(&finished.entries, &finished.plan, metrics);
         let span = |(band, end): (&Band, Option<Time>)| match end {
-            Some(end) if end == band.from => format!("{}, at {end}", band.label),
-            Some(end) => format!("{}, {} to {end}", band.label, band.from),
-            None => format!("{}, {} to the end", band.label, band.from),
+            // Without an end, other faults would read as lasting.
+            Some(end) if end == band.from && FaultLine::takes_no_time(&band.label) => {
+                format!("{}, at {}", band.label, format_time(end))
+            }
+            Some(end) => format!("{}, {} to {}", band.label, format_time(band.from), format_time(end)),
+            None => format!("{}, {} to the end", band.label, format_time(band.from)),
         };
         metrics
             .bands()

@@ -89,6 +89,7 @@ fn a_bad_change_is_explained() {
     for (change, expected) in [
         (r#"{"case": "seed 7\ndrop"}"#, "line 2"),
         (r#"{"seed": "1", "settings": ["workres=3"]}"#, "did you mean \"workers\"?"),
+        (r#"{"seed": "1", "settings": ["topology.round_trip_times=Cargo.toml"]}"#, "unknown setting"),
         (r#"{"seed": "1", "settings": ["workers=0"]}"#, "workers is 0"),
         (r#"{"case": "seed 1\ncrash n99 at 1s"}"#, "n99"),
         (r#"{}"#, "either a case or a seed"),
@@ -104,6 +105,22 @@ fn a_web_site_cannot_reach_the_lab_under_its_own_name() {
     let lab = Lab::of("models/scenarios/zoo/lock_no_fencing.toml");
     let (status, answer) = lab.ask("GET /lock_no_fencing/", "attacker.example", "");
     assert!(status == 400 && answer.contains("answers only to"), "{status} {answer}");
+}
+
+#[test]
+fn only_the_pages_of_the_lab_can_start_runs() {
+    let lab = Lab::of("models/scenarios/zoo/lock_no_fencing.toml");
+    let own = format!("http://{}", lab.host());
+    for (origin, expected) in
+        [(&*own, 200), ("https://example.org", 400), ("http://127.0.0.1:1", 400), ("null", 400)]
+    {
+        let headers = format!("{}\r\nOrigin: {origin}", lab.host());
+        assert_eq!(
+            lab.ask("POST /lock_no_fencing/run", &headers, r#"{"seed": "1"}"#).0,
+            expected,
+            "{origin}"
+        );
+    }
 }
 
 #[test]

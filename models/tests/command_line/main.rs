@@ -9,14 +9,15 @@ mod failures;
 mod faults;
 mod figures;
 mod first_steps;
+mod flags;
 mod gallery;
 mod grader;
-mod guesses;
 mod guidance;
 mod history_command;
 mod inputs;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod junit;
+mod kept_inputs;
 mod lab;
 mod lazy_nodes;
 mod measures;
@@ -27,10 +28,12 @@ mod parts;
 mod placed_faults;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod programs;
+mod recorded_failures;
 mod reference;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod refusals;
 mod released;
+mod roles;
 mod shipped;
 mod space_time;
 #[path = "../support/mod.rs"]

@@ -89,8 +89,15 @@ enum NetworkOption {
 }
 
 /// The keys of `--loss`, `--delay`, `--fault`, `--nemesis` and `--duration`.
-const TIMED_KEYS: [&str; 5] =
-    ["network.loss_probability=", "network.delay=", "faults+=", "nemesis.kinds=", "duration="];
+const TIMED_KEYS: [&str; 7] = [
+    "loss=",
+    "delay=",
+    "network.loss_probability=",
+    "network.delay=",
+    "faults+=",
+    "nemesis.kinds=",
+    "duration=",
+];
 
 /// The result of a search.
 struct Searched {
@@ -110,7 +117,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
     }
-    let is_timed = |setting: &&String| TIMED_KEYS.iter().any(|key| setting.starts_with(key));
+    let is_parameter = |key: &str| scenario.content.parameters.contains_key(key.trim_end_matches('='));
+    let is_timed =
+        |setting: &&String| TIMED_KEYS.iter().any(|key| setting.starts_with(key) && !is_parameter(key));
     for setting in options.input.set.0.iter().filter(is_timed) {
         warn(&format!("the search ignores {setting}; its faults are --drops, --crashes and --partitions"));
     }

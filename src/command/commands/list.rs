@@ -95,7 +95,7 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Returns whether a word names a part of the overview, as in `netsplit list models`.
-pub(crate) fn is_heading(word: &str) -> bool {
+fn is_heading(word: &str) -> bool {
     ["models", "protocols", "scenarios", "subjects", "lessons"].contains(&word)
 }
 

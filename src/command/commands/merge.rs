@@ -14,6 +14,7 @@ use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::Driver;
+use netsplit_scenario::file::inputs;
 use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -44,6 +45,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     }
     let mut parts: BTreeMap<u64, (PathBuf, Progress)> = BTreeMap::new();
     for path in files(&options.parts)? {
+        inputs::record(&path);
         let Some(progress) = Progress::read(&path)? else { continue };
         if let Some((first, other)) = parts.values().next() {
             progress.check_same(&path, other, &first.display().to_string())?;
@@ -99,6 +101,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
         "{}: this sweep is finished; give --junit to `netsplit sweep`",
         directory.display()
     );
+    inputs::record(&path);
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
     let mut rows = plan.rows(models, true, &plots)?;
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;

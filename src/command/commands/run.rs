@@ -7,6 +7,7 @@ use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
+use crate::results::operations::rate;
 use crate::results::operations::{Operations, percent, three_digits};
 use crate::results::outcome;
 use crate::results::received::{Per, Received};
@@ -27,9 +28,10 @@ use netsplit::plot::{self, Measure};
 use netsplit::process::Outcome;
 use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
-use netsplit::time::{Time, format_span};
+use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::format_long;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
@@ -94,6 +96,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = &*runner.scenario;
     let names = scenario.plots.check(None)?;
     ensure!(options.plots.plot.is_empty() || options.out.is_some(), "--plot needs --out DIR");
+    if options.out.is_some() && !names.is_empty() {
+        scenario.window()?;
+    }
     let files = ["index.html", "summary.json", "reads.csv"];
     let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
     let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &figures));
@@ -139,7 +144,6 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     }
 
     gaps::warn_of_unused_keys(&[&finished.tally]);
-    inert::advise(models, &options.input, &runner, &finished, seed);
     let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
     runs.add(&finished.metrics, None);
     runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));
@@ -354,8 +358,18 @@ fn staleness_json(staleness: &Staleness) -> Option<serde_json::Value> {
 
 fn print_operations(scenario: &Scenario, metrics: &Metrics) {
     let measures = metrics.measures();
-    let rate = three_digits(measures.throughput().unwrap_or_default());
-    say_under("operations", [format!("{}; {rate} per second", Operations::of(metrics))]);
+    let rate = rate(measures.throughput().unwrap_or_default());
+    say_under("operations", [format!("{}; {rate}", Operations::of(metrics))]);
+    let [within, outside, others] = scenario.count_recorded_failures();
+    if within > 0 {
+        let recorded = within + outside + others;
+        say_under(
+            "failures",
+            [format!(
+                "{recorded} recorded: {within} in the run, {outside} outside of it, {others} of other machines"
+            )],
+        );
+    }
     if !scenario.requests.is_empty() {
         let sent = metrics.operations().len().min(scenario.requests.len());
         let late = match scenario.late_requests {
@@ -507,8 +521,10 @@ fn by_side(metrics: &Metrics, band: &Band, sides: &[Side; 2]) -> String {
 /// Formats a duration with four significant digits.
 pub(crate) fn rounded(span: Duration) -> String {
     let nanoseconds = netsplit::time::nanoseconds_of(span);
-    let unit = 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3));
-    format_span(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
+    let is_days = span.as_secs() >= 86_400;
+    let unit =
+        if is_days { 60_000_000_000 } else { 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3)) };
+    format_long(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
 }
 
 /// Explains a count of zero messages beside requests that succeed.

@@ -124,7 +124,7 @@ fn write(mut directory: Directory, all: &[FoundBug]) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn chosen(models: &Models, names: &[String]) -> Result<Vec<KnownBug>> {
+fn chosen(models: &Models, names: &[String]) -> Result<Vec<KnownBug>> {
     let zoo = models.zoo();
     let known: Vec<&str> = zoo.iter().map(|bug| bug.name).collect();
     let is_named = |bug: &KnownBug, name: &str| {

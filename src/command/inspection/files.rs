@@ -4,6 +4,7 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
 use netsplit::fingerprint::fingerprint;
 use netsplit_host::inspection::Machine;
+use netsplit_scenario::file::inputs;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -33,14 +34,23 @@ pub(crate) fn is_exported(file: &Path) -> bool {
 pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Result<bool> {
     let cannot = || format!("{}: cannot keep the files of the nodes", directory.display());
     let seal = fs::read_to_string(directory.join(SEAL));
-    if seal.is_ok_and(|seal| !directory.is_symlink() && seal_of(directory).is_ok_and(|now| now == seal)) {
+    let is_unchanged =
+        seal.is_ok_and(|seal| !directory.is_symlink() && seal_of(directory).is_ok_and(|now| now == seal));
+    let is_read = inputs::below(directory).is_some();
+    if is_unchanged && !is_read {
         fs::remove_dir_all(directory).with_context(cannot)?;
+        say_aside(&format!("note: removed the files of an earlier run in {}", directory.display()));
     }
     if machines.is_empty() {
         return Ok(false);
     }
     if directory.symlink_metadata().is_ok() {
-        let (path, why) = (directory.display(), "is not from netsplit, or has changed since");
+        let path = directory.display();
+        let why = if is_read {
+            "has an input of this command"
+        } else {
+            "is not from netsplit, or has changed since"
+        };
         let other = PathBuf::from(format!("{path}.new"));
         say_aside(&format!("note: {path} {why}; the files of the nodes are in {}", other.display()));
         return replace(&other, machines).map(|_| false);

@@ -11,7 +11,7 @@ use netsplit::shrink::{Case, Failure};
 use netsplit::time::format_span;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
-use netsplit_scenario::models::Models;
+use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::page::{add_task_controls, changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Observe, Runner};
 use serde::Deserialize;
@@ -78,15 +78,35 @@ pub(crate) fn page(runner: &Runner) -> Result<Page> {
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
     let run = whole(runner, &finished, seed, String::new(), &warn)?;
     let mut page = page_of(scenario, scenario.content.model.get_ref().clone(), vec![run]);
-    let parameters = runner.model.parameters(Some(scenario))?.into_iter().map(|mut parameter| {
+    page.parameters = controls(&*runner.model, scenario)?;
+    Ok(page)
+}
+
+/// Returns the keys that readers can change.
+fn controls(model: &dyn AnyModel, scenario: &Scenario) -> Result<Vec<Parameter>> {
+    let parameters = model.parameters(Some(scenario))?.into_iter().map(|mut parameter| {
         // A setting named like a section of the scenario would change that section.
         if Content::names().contains(&&*parameter.name) {
             parameter.name.insert_str(0, "parameters.");
         }
         parameter
     });
-    page.parameters = parameters.chain(common_keys(scenario)).collect();
-    Ok(page)
+    Ok(parameters.chain(common_keys(scenario)).collect())
+}
+
+/// Fails unless the page of a scenario can send each of these settings: from a control, or from the solution of a task.
+#[cfg(not(target_family = "wasm"))]
+pub(crate) fn check_offered(models: &Models, scenario: &Scenario, settings: &[String]) -> Result<()> {
+    let controls = controls(&*models.of(scenario)?, scenario)?;
+    let names = Vec::from_iter(controls.iter().map(|control| control.name.as_str()));
+    for setting in settings {
+        let key = setting.split('=').next().unwrap_or_default();
+        let is_solution = scenario.content.tasks.iter().any(|task| task.solution.contains(setting));
+        if !is_solution && !names.contains(&key) {
+            bail!(netsplit_scenario::did_you_mean::unknown("setting", key, &names));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the keys of every scenario that readers can change like parameters.

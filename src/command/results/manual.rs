@@ -17,15 +17,6 @@ pub(crate) fn topic(models: &Models, typed: &str) -> Option<&'static str> {
     page(&name.replace('_', "-")).or_else(|| Some(Lesson::find(models, name)?.text))
 }
 
-/// Returns the name of the page that uses a word most often. The lists of all flags, models and files do not count.
-pub(crate) fn page_about(word: &str) -> Option<&'static str> {
-    let stem = word.strip_suffix('s').unwrap_or(word).to_lowercase();
-    let pages = PAGES.iter().filter(|(name, _)| !["commands", "models", "architecture"].contains(name));
-    let (count, name) =
-        pages.map(|(name, text)| (text.to_lowercase().matches(&stem).count(), *name)).max()?;
-    (count > 0).then_some(name)
-}
-
 /// Returns the SVG of the picture at a path such as `figures/loss.svg`.
 #[cfg(not(target_family = "wasm"))]
 pub(crate) fn picture(path: &str) -> Option<&'static str> {

@@ -47,8 +47,24 @@ impl std::fmt::Display for Operations {
 
 /// Formats a number with at least three digits.
 pub(crate) fn three_digits(number: f64) -> String {
-    let decimals = [100.0, 10.0, 1.0].into_iter().filter(|bound| number < *bound).count();
+    let decimals = match number > 0.0 && number < 0.01 {
+        true => std::iter::successors(Some(number), |number| Some(number * 10.0))
+            .take_while(|it| *it < 100.0)
+            .count(),
+        false => [100.0, 10.0, 1.0].into_iter().filter(|bound| number < *bound).count(),
+    };
     format!("{number:.decimals$}")
+}
+
+/// Formats a rate per second. A slow one gets the shortest unit of time in which it is at least one.
+pub(crate) fn rate(per_second: f64) -> String {
+    let (unit, seconds) = match per_second {
+        0.0 | 0.1.. => ("second", 1.0),
+        _ if per_second * 60.0 >= 1.0 => ("minute", 60.0),
+        _ if per_second * 3_600.0 >= 1.0 => ("hour", 3_600.0),
+        _ => ("day", 86_400.0),
+    };
+    format!("{} per {unit}", three_digits(per_second * seconds))
 }
 
 /// Formats a fraction as a percentage. Only all is 100.00 %, and only nothing is 0.00 %.

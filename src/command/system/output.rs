@@ -3,9 +3,10 @@
 use super::terminal::{say, say_aside};
 use super::written::{self, Entry, Written, entry};
 use crate::Exit;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use netsplit::page::{Page, Run};
 use netsplit::plot::{self, Drawing};
+use netsplit_scenario::file::inputs;
 use netsplit_scenario::page::page;
 use netsplit_scenario::runner::Runner;
 use std::collections::BTreeSet;
@@ -14,29 +15,17 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-type Paths = Mutex<BTreeSet<PathBuf>>;
-
-/// The files that no output may replace.
-static INPUTS: Paths = Mutex::new(BTreeSet::new());
-
 /// Temporary files and new directories.
-static UNFINISHED: Paths = Mutex::new(BTreeSet::new());
+static UNFINISHED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
-fn lock(paths: &Paths) -> MutexGuard<'_, BTreeSet<PathBuf>> {
-    paths.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Makes it an error to replace this file.
-pub(crate) fn protect(input: &Path) {
-    if input.is_file() {
-        lock(&INPUTS).extend(input.canonicalize());
-    }
+fn unfinished() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Ends the process and removes unfinished output.
 pub(crate) fn leave(exit: Exit) -> ! {
     // Nothing is created while this is locked. Directories come before their files.
-    let unfinished = lock(&UNFINISHED);
+    let unfinished = unfinished();
     unfinished.iter().rev().for_each(|path| remove(path));
     std::process::exit(exit as i32);
 }
@@ -52,7 +41,7 @@ struct Unfinished(PathBuf);
 
 impl Unfinished {
     fn create<T>(path: PathBuf, create: impl Fn(&Path) -> io::Result<T>) -> io::Result<(Unfinished, T)> {
-        let mut unfinished = lock(&UNFINISHED);
+        let mut unfinished = unfinished();
         let created = create(&path)?;
         unfinished.insert(path.clone());
         Ok((Unfinished(path), created))
@@ -62,7 +51,7 @@ impl Unfinished {
 impl Drop for Unfinished {
     fn drop(&mut self) {
         // After that, the path may belong to another command, so `leave` must not remove it again.
-        let mut unfinished = lock(&UNFINISHED);
+        let mut unfinished = unfinished();
         remove(&self.0);
         unfinished.remove(&self.0);
     }
@@ -84,9 +73,7 @@ impl PartialFile {
         }
         // Follows symbolic links, because renaming would replace them.
         let path = path.canonicalize().unwrap_or(path.to_path_buf());
-        if lock(&INPUTS).contains(&path) {
-            bail!("{}: cannot overwrite an input of this command", path.display());
-        }
+        refuse_input(&path)?;
         if path.exists() && !path.is_file() {
             let file = File::options().write(true).open(&path).with_context(cannot)?;
             return Ok(PartialFile { path, temporary: None, writer: BufWriter::new(file) });
@@ -114,6 +101,11 @@ impl PartialFile {
     }
 }
 
+fn refuse_input(path: &Path) -> Result<()> {
+    ensure!(!inputs::contains(path), "{}: cannot overwrite an input of this command", path.display());
+    Ok(())
+}
+
 /// A [`PartialFile`] that only waits to be renamed. A site can have more files than a process may keep open.
 struct CompleteFile {
     path: PathBuf,
@@ -122,6 +114,8 @@ struct CompleteFile {
 
 impl CompleteFile {
     fn finish(&self) -> Result<()> {
+        // It may have been read since it was created.
+        refuse_input(&self.path)?;
         let renamed = self.temporary.iter().try_for_each(|temporary| fs::rename(&temporary.0, &self.path));
         renamed.with_context(|| format!("{}: cannot write the file", self.path.display()))
     }
@@ -251,7 +245,7 @@ impl Directory {
                 }
                 continue;
             }
-            if file.path().canonicalize().is_ok_and(|path| lock(&INPUTS).contains(&path)) {
+            if inputs::contains(&file.path()) {
                 let path = file.path();
                 bail!(
                     "{}: cannot overwrite an input of this command; choose another directory",
@@ -310,7 +304,7 @@ impl Directory {
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
         // A failure gets the name of an existing file only if that has the same run, as in `netsplit run FAILURE`.
         let path = self.path.join(name);
-        if path.canonicalize().is_ok_and(|path| lock(&INPUTS).contains(&path)) {
+        if inputs::contains(&path) {
             return Ok(path.display().to_string());
         }
 

@@ -5,8 +5,7 @@ use anyhow::anyhow;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
-use netsplit::time::format_span;
-use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::{Scenario, format_long};
 pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -32,15 +31,7 @@ pub(crate) fn program_name() -> String {
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {
     static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    !MUTED.load(Ordering::SeqCst)
-        && SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
-}
-
-static MUTED: AtomicBool = AtomicBool::new(false);
-
-/// Makes no further remark count as [new](is_new).
-pub(crate) fn mute_remarks() {
-    MUTED.store(true, Ordering::SeqCst);
+    SEEN.lock().unwrap_or_else(PoisonError::into_inner).insert(remark.to_string())
 }
 
 /// Prints a warning, unless it was printed before.
@@ -88,9 +79,9 @@ pub(crate) fn warn(problem: &str) {
 
 /// Prints the first lines of a summary.
 pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
-    let mut duration = format_span(scenario.content.duration);
+    let mut duration = format_long(scenario.content.duration);
     if !scenario.content.warm_up.is_zero() {
-        duration += &format!(" with a warm-up of {}", format_span(scenario.content.warm_up));
+        duration += &format!(" with a warm-up of {}", format_long(scenario.content.warm_up));
     }
     say_fitted(&format!("{}  ({models}, {seeds}, engine {}, {duration})", scenario.name, netsplit::ENGINE));
     if !scenario.content.description.is_empty() {

@@ -14,6 +14,7 @@
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
 use netsplit::fingerprint::fingerprint;
+use netsplit_scenario::file::inputs;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;
@@ -22,6 +23,9 @@ use std::path::{Path, PathBuf};
 /// The name of the list.
 pub(crate) const NAME: &str = ".netsplit";
 const HEAD: &str = "# Written by netsplit, which replaces these files if they are unchanged. Version 1";
+
+/// The max number of removed files that a note names.
+const MAX_NAMED: usize = 8;
 
 /// The fingerprint of a file, and its name.
 pub(crate) type Entry = (String, String);
@@ -119,8 +123,9 @@ impl Written {
         self.move_away(names.cloned().collect(), "a single run does not replace the results of a sweep")
     }
 
-    /// Moves files to the directory `old`, or to `old-2` and so on.
-    fn move_away(&self, names: BTreeSet<String>, why: &str) -> Result<()> {
+    /// Moves files to the directory `old`, or to `old-2` and so on. Inputs of this command stay.
+    fn move_away(&self, mut names: BTreeSet<String>, why: &str) -> Result<()> {
+        names.retain(|name| !inputs::contains(&self.directory.join(name)));
         if names.is_empty() {
             return Ok(());
         }
@@ -145,16 +150,30 @@ impl Written {
         self.entries.extend(new.iter().cloned());
     }
 
-    /// Updates the list after all `new` files are written. Removes the others on request.
+    /// Updates the list after all `new` files are written. Removes the others on request, except inputs of this command.
     pub(crate) fn finish(&mut self, new: &BTreeSet<Entry>, removes_others: bool) {
         let is_other = |entry: &&Entry| !new.iter().any(|(_, name)| *name == entry.1);
         let mut current = new.clone();
+        let mut removed = BTreeSet::new();
         for other in self.entries.iter().filter(is_other).filter(|(_, name)| self.is_unchanged(name)) {
-            if !removes_others || fs::remove_file(self.directory.join(&other.1)).is_err() {
+            let path = self.directory.join(&other.1);
+            if removes_others && !inputs::contains(&path) && fs::remove_file(path).is_ok() {
+                removed.insert(other.1.as_str());
+            } else {
                 current.insert(other.clone());
             }
         }
+        self.say_removed(&Vec::from_iter(removed));
         self.entries = current;
+    }
+
+    fn say_removed(&self, names: &[&str]) {
+        let listed = match names.split_at_checked(MAX_NAMED) {
+            _ if names.is_empty() => return,
+            Some((first, more @ [_, ..])) => format!("{} and {} more", first.join(", "), more.len()),
+            _ => names.join(", "),
+        };
+        say_aside(&format!("note: removed the earlier results in {}: {listed}", self.directory.display()));
     }
 
     /// Returns the text of the list.

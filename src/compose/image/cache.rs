@@ -79,6 +79,11 @@ fn unwritable(file: &Path, error: &io::Error) -> io::Error {
 
 /// Returns the images of an archive or a layout. The list of a compressed archive takes a whole pass, so it is cached.
 pub(super) fn list(store: &Path) -> Result<Vec<Listed>> {
+    // A directory can also have results.
+    let files =
+        if store.is_dir() { vec![store.join("index.json"), store.join("blobs")] } else { vec![store.into()] };
+    files.iter().for_each(|file| netsplit_scenario::file::inputs::record(file));
+
     let cached = is_compressed_file(store).then(|| path_of_list(store)).flatten();
     if let Some(images) = cached.as_ref().and_then(|path| serde_json::from_slice(&fs::read(path).ok()?).ok())
     {
@@ -94,11 +99,19 @@ pub(super) fn list(store: &Path) -> Result<Vec<Listed>> {
     Ok(images)
 }
 
+/// Lists of version 1 may begin with an image for another platform.
+const LIST_VERSION: u32 = 2;
+
 /// Reproducible builds give each archive the same time, so the name also depends on its end, where the checksum is.
 fn path_of_list(archive: &Path) -> Option<PathBuf> {
     let file = File::open(archive).ok()?;
     let metadata = file.metadata().ok()?;
-    let identity = format!("{:?} {} {:?}", archive.file_name()?, metadata.len(), metadata.modified().ok()?);
+    let identity = format!(
+        "{LIST_VERSION} {:?} {} {:?}",
+        archive.file_name()?,
+        metadata.len(),
+        metadata.modified().ok()?
+    );
     let end = read(&file, metadata.len().saturating_sub(1 << 16)..metadata.len())?;
     let name = digits(Sha256::new().chain_update(identity).chain_update(end));
     Some(directory().ok()?.join(name).with_extension("list"))

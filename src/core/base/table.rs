@@ -37,6 +37,26 @@ pub(crate) fn rows_and_separator(text: &str) -> (Vec<Row>, u8) {
     (split(&text, separator), separator)
 }
 
+/// Removes the column of row numbers that pandas and R write first, if more than `needed` columns exist. Returns whether there was one.
+pub(crate) fn remove_index(rows: &mut [Row], needed: usize) -> bool {
+    let Some((header, below)) = rows.split_first_mut() else { return false };
+    let is_index = ["", "index", "Unnamed: 0"].contains(&&*header.cells[0])
+        && header.cells.len() > needed
+        && below.iter().all(|row| row.cells.len() > 1 && row.cells[0].parse::<u64>().is_ok());
+    if !is_index {
+        return false;
+    }
+
+    // pandas numbers the columns that have no name, which would make the header look like data.
+    for name in header.cells.iter_mut().filter(|name| name.parse::<u64>().is_ok()) {
+        name.insert_str(0, "column ");
+    }
+    for row in rows {
+        row.cells.remove(0);
+    }
+    true
+}
+
 fn split(text: &str, separator: u8) -> Vec<Row> {
     let mut reader = ReaderBuilder::new().delimiter(separator).build();
     let (mut rest, mut line) = (text.as_bytes(), 1);

@@ -108,16 +108,16 @@ pub fn nanoseconds_of(span: Duration) -> u64 {
     sum.expect("a duration must be shorter than 584 years")
 }
 
-/// The units of durations in nanoseconds, longest first.
-const UNITS: [(&str, u64); 8] = [
-    ("h", 3_600_000_000_000),
-    ("min", 60_000_000_000),
-    ("s", 1_000_000_000),
-    ("ms", 1_000_000),
-    ("us", 1_000),
-    ("µs", 1_000), // the micro sign
-    ("μs", 1_000), // the Greek letter
-    ("ns", 1),
+/// The units of durations, longest first: the symbol, other spellings, and the length in nanoseconds.
+const UNITS: [(&str, &[&str], u64); 7] = [
+    ("d", &["day", "days"], 86_400_000_000_000),
+    ("h", &["hr", "hour", "hours"], 3_600_000_000_000),
+    ("min", &["mins", "minute", "minutes"], 60_000_000_000),
+    ("s", &["sec", "secs", "second", "seconds"], 1_000_000_000),
+    ("ms", &["msec", "millisecond", "milliseconds"], 1_000_000),
+    // The micro sign, and the Greek letter.
+    ("us", &["µs", "μs", "microsecond", "microseconds"], 1_000),
+    ("ns", &["nanosecond", "nanoseconds"], 1),
 ];
 
 /// The longest duration accepted as input, in nanoseconds: ten years, so that the sum of a few does not overflow
@@ -126,16 +126,17 @@ pub(crate) const LONGEST: u64 = 10 * 365 * 24 * 3_600_000_000_000;
 
 /// Returns the number of nanoseconds in a unit such as `ms`.
 pub(crate) fn nanoseconds_in(unit: &str) -> Option<u64> {
-    UNITS.iter().find(|(name, _)| *name == unit).map(|(_, nanoseconds)| *nanoseconds)
+    let found = UNITS.iter().find(|(symbol, spellings, _)| *symbol == unit || spellings.contains(&unit));
+    found.map(|(.., nanoseconds)| *nanoseconds)
 }
 
-/// Parses a duration such as `5ms`, `1.5s`, `10m` or `1m30s`.
+/// Parses a duration such as `5ms`, `1.5s`, `10m`, `1m30s` or `7d`.
 ///
 /// # Errors
 /// Returns an error if the number or the unit is invalid, or if the duration is not a whole number of nanoseconds
 /// or is longer than ten years.
 pub fn parse_span(text: &str) -> Result<Duration, InvalidValue> {
-    let expected = "a number and a unit (ns, us, ms, s, min, h), such as \"5ms\", and at most ten years";
+    let expected = "a number and a unit (ns, us, ms, s, min, h, d), such as \"5ms\", and at most ten years";
     let error = || InvalidValue(format!("`{text}` is not a duration: expected {expected}"));
 
     let is_numeric = |c: char| c.is_ascii_digit() || "._".contains(c);
@@ -160,7 +161,7 @@ fn scaled(number: &str, scale: u64) -> Option<u64> {
     // As in the numbers of TOML: `1_000ms`.
     let number = number.replace('_', "");
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
-    if whole.is_empty() || fraction.len() > 12 {
+    if fraction.len() > 12 {
         return None;
     }
 
@@ -175,8 +176,8 @@ pub fn format_span(span: Duration) -> String {
     if nanoseconds == 0 {
         return "0ms".to_string();
     }
-    let fits = |(_, scale): &&(&str, u64)| *scale <= nanoseconds;
-    let (unit, scale) = UNITS[2..].iter().find(fits).expect("nonzero, so at least 1ns");
+    let fits = |(.., scale): &&(&str, &[&str], u64)| *scale <= nanoseconds;
+    let (unit, _, scale) = UNITS[3..].iter().find(fits).expect("nonzero, so at least 1ns");
     decimal(nanoseconds, *scale, unit)
 }
 
@@ -234,7 +235,9 @@ pub mod span {
         }
 
         fn visit_i64<E: Error>(self, number: i64) -> Result<Duration, E> {
-            Err(E::custom(format!("{number} has no unit: expected a duration such as \"{number}ms\"")))
+            Err(E::custom(format!(
+                "{number} has no unit: expected a duration such as \"{number}ms\" or \"{number}s\""
+            )))
         }
     }
 }
@@ -264,6 +267,9 @@ mod tests {
             ("1m30s", seconds(90), "90s"),
             ("1h 1min 0.5s", milliseconds(3_660_500), "3660.5s"),
             ("1_000ms", seconds(1), "1s"),
+            (".5s", milliseconds(500), "500ms"),
+            ("2d", seconds(172_800), "172800s"),
+            ("30 seconds", seconds(30), "30s"),
             ("0s", seconds(0), "0ms"),
         ] {
             assert_eq!(parse_span(text), Ok(span));
@@ -280,8 +286,7 @@ mod tests {
 
     #[test]
     fn invalid_durations_are_refused() {
-        for text in ["5", "", "ms", "-5ms", "5 parsecs", "1.2.3s", ".5s", "0.1ns", "99999999999999h", "1e3s"]
-        {
+        for text in ["5", "", "ms", "-5ms", "5 parsecs", "1.2.3s", ".s", "0.1ns", "99999999999999h", "1e3s"] {
             assert!(parse_span(text).is_err(), "{text}");
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::base::node::NodeId;
 
-/// The links between two groups of nodes. Links within a group are not included.
+/// The links between two groups of nodes. Links within a group are not included, unless the groups overlap. Those of a partition must not.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Links {
@@ -29,7 +29,7 @@ impl Links {
         self
     }
 
-    /// Returns a node that is in both groups, which is invalid.
+    /// Returns a node that is in both groups.
     pub(crate) fn on_both_sides(&self) -> Option<NodeId> {
         self.from.iter().copied().find(|node| self.to.contains(node))
     }
@@ -43,6 +43,11 @@ impl Links {
     pub(crate) fn contains(&self, from: NodeId, to: NodeId) -> bool {
         has(&self.from, from) && has(&self.to, to)
             || !self.one_way && has(&self.to, from) && has(&self.from, to)
+    }
+
+    /// Like [`contains`](Self::contains), for groups that may overlap. Only equal groups include a node's messages to itself.
+    pub(crate) fn affects(&self, from: NodeId, to: NodeId) -> bool {
+        self.contains(from, to) && (from != to || self.from == self.to)
     }
 }
 

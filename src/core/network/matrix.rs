@@ -1,6 +1,6 @@
 //! Tables of round-trip times, as people measure and publish them.
 
-use crate::base::table::{Row, rows};
+use crate::base::table::{Row, remove_index, rows};
 use crate::base::time::nanoseconds_in;
 use std::time::Duration;
 
@@ -28,7 +28,10 @@ const LONGEST: f64 = 1e15;
 impl Matrix {
     /// Parses a matrix, or a list of pairs with the header `from,to,ms`.
     pub(super) fn parse(text: &str) -> Result<Matrix, Flaw> {
-        let rows = rows(text);
+        let mut rows = rows(text);
+        if rows.first().is_some_and(|header| header.cells.get(1..).is_some_and(is_list)) {
+            remove_index(&mut rows, 3);
+        }
         let Some(first) = rows.first() else {
             return Err((1, "the table is empty: expected a row with the names of the regions".to_string()));
         };
@@ -36,9 +39,16 @@ impl Matrix {
         let Some(header) = rows.iter().position(|row| row.cells.len() > 1) else {
             return Err((first.line, "no regions: expected `region,Oregon,Virginia,...`".to_string()));
         };
+        let title = Vec::from_iter(rows[..header].iter().flat_map(|row| row.cells[0].split_whitespace()));
         let (header, rows) = (&rows[header], &rows[header + 1..]);
-        let unit = unit_of(if is_list(header) { &header.cells[2] } else { &header.cells[0] });
-        let (regions, cells) = match is_list(header) {
+        let own_unit = unit_of(if is_list(&header.cells) { &header.cells[2] } else { &header.cells[0] });
+        // Elsewhere in a title, `us` can be a country.
+        let unit_of_title = title
+            .windows(2)
+            .filter(|pair| pair[0] == "in")
+            .find_map(|pair| unit_of(pair[1]).filter(|_| !pair[1].contains('-')));
+        let unit = own_unit.or(unit_of_title).unwrap_or("ms");
+        let (regions, cells) = match is_list(&header.cells) {
             true => pairs(rows)?,
             false => square(header, rows)?,
         };
@@ -57,9 +67,10 @@ impl Matrix {
     }
 }
 
-/// Returns the unit in the header of times, such as `RTT (s)` or `rtt_us`, or milliseconds if there is none.
-fn unit_of(header: &str) -> &'static str {
-    const UNITS: [(&str, &str); 8] = [
+/// Returns the unit in the header of times, such as `RTT (s)` or `rtt_us`.
+fn unit_of(header: &str) -> Option<&'static str> {
+    const UNITS: [(&str, &str); 9] = [
+        ("ms", "ms"),
         ("s", "s"),
         ("sec", "s"),
         ("seconds", "s"),
@@ -70,14 +81,14 @@ fn unit_of(header: &str) -> &'static str {
         ("nanoseconds", "ns"),
     ];
     let mut words = header.split(|c: char| !c.is_alphanumeric());
-    words.find_map(|word| UNITS.iter().find(|(name, _)| *name == word)).map_or("ms", |(_, unit)| unit)
+    words.find_map(|word| UNITS.iter().find(|(name, _)| *name == word)).map(|(_, unit)| *unit)
 }
 
 /// Returns whether the table has a row for each pair of regions.
-fn is_list(header: &Row) -> bool {
-    const NAMES: [[&str; 2]; 2] = [["from", "to"], ["source", "destination"]];
-    let is_pair = |names: &[&str; 2]| names.iter().zip(&header.cells).all(|(a, b)| b.eq_ignore_ascii_case(a));
-    header.cells.len() == 3 && NAMES.iter().any(is_pair)
+fn is_list(header: &[String]) -> bool {
+    const NAMES: [[&str; 2]; 3] = [["from", "to"], ["source", "destination"], ["src", "dst"]];
+    let is_pair = |names: &[&str; 2]| names.iter().zip(header).all(|(a, b)| b.eq_ignore_ascii_case(a));
+    header.len() == 3 && NAMES.iter().any(is_pair)
 }
 
 fn pairs(rows: &[Row]) -> Result<(Vec<String>, Vec<Cell<'_>>), Flaw> {
@@ -99,7 +110,7 @@ fn pairs(rows: &[Row]) -> Result<(Vec<String>, Vec<Cell<'_>>), Flaw> {
     Ok((regions, cells))
 }
 
-/// Reads a matrix. Its rows can be in any order, and there can be more of them than columns.
+/// Reads a matrix. Its rows can be in any order, and a region can have only a row or only a column.
 fn square<'t>(header: &Row, rows: &'t [Row]) -> Result<(Vec<String>, Vec<Cell<'t>>), Flaw> {
     let mut regions: Vec<String> = header.cells[1..].to_vec();
     let columns = regions.len();
@@ -131,15 +142,10 @@ fn square<'t>(header: &Row, rows: &'t [Row]) -> Result<(Vec<String>, Vec<Cell<'t
         let cell = |(to, text): (usize, &'t String)| Cell { line: *line, pair: (region, to), text };
         cells.extend(times.iter().enumerate().map(cell));
     }
-    match lines.iter().position(Option::is_none) {
-        None => Ok((regions, cells)),
-        Some(missing) => {
-            let line = rows.last().map_or(header.line, |row| row.line);
-            let others = regions[columns..].join(", ");
-            let others = if others.is_empty() { others } else { format!(" (there is one for {others})") };
-            Err((line, format!("no row for {}, which has a column{others}", regions[missing])))
-        }
+    if cells.is_empty() {
+        return Err((header.line, "no times: expected a row for each region below the header".to_string()));
     }
+    Ok((regions, cells))
 }
 
 /// Returns whether commas are decimal marks. Refuses a table in which they can have another meaning.
@@ -198,6 +204,8 @@ fn parse_time(cell: &str, has_decimal_comma: bool, unit: &str) -> Result<Option<
     let time = number.zip(scale).map(|(number, scale)| number * scale as f64);
     match time.filter(|time| (0.0..=LONGEST).contains(time)) {
         Some(time) => Ok(Some(Duration::from_nanos(time.round() as u64))),
-        None => Err(format!("`{cell}` is not a round-trip time: expected milliseconds, such as 81 or 0.25")),
+        None => Err(format!(
+            "`{cell}` is not a round-trip time: expected milliseconds, such as 81 or 0.25, in a matrix or in a list with the header from,to,ms"
+        )),
     }
 }

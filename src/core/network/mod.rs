@@ -97,7 +97,9 @@ impl TryFrom<f64> for Probability {
     type Error = InvalidValue;
     fn try_from(number: f64) -> Result<Self, InvalidValue> {
         if !(0.0..=1.0).contains(&number) {
-            let problem = format!("{number} is not a probability: expected a number from 0 to 1");
+            let is_percentage = (1.0..=100.0).contains(&number);
+            let hint = if is_percentage { format!("; did you mean \"{number}%\"?") } else { String::new() };
+            let problem = format!("{number} is not a probability: expected a number from 0 to 1{hint}");
             return Err(InvalidValue(problem));
         }
         // Scaling by 2^64 is exact, and the cast saturates for a probability of one.

@@ -196,6 +196,15 @@ mod tests {
     }
 
     #[test]
+    fn a_column_without_a_row_has_the_times_of_the_other_direction() {
+        let with_row = Topology::from_csv("r,A,B\nA,0,8\nB,8,0\n").expect("a whole table");
+        assert_eq!(
+            Topology::from_csv("r,A,B\nA,0,8\n").expect("a column without a row").one_way,
+            with_row.one_way
+        );
+    }
+
+    #[test]
     fn a_bad_table_is_refused_with_its_line() {
         for (text, line, expected) in [
             ("", 1, "empty"),
@@ -204,8 +213,7 @@ mod tests {
             ("r,A,,B\nA,0,,1\n", 1, "not empty"),
             ("r,A,B\nA,0,1,2\nB,1,0\n", 2, "3 times: expected 2"),
             ("r,A,B\nA,0,1\nA,1,0\n", 3, "row `A`: expected a name that is not empty and not repeated"),
-            ("r,A,B\nA,0,1\n", 2, "no row for B"),
-            ("r,A,B\nA,0,1\nC,1,0\n", 3, "no row for B, which has a column (there is one for C)"),
+            ("r,A,B\n", 1, "no times"),
             ("r,A,B\nA,0,-1\nB,1,0\n", 2, "`-1` is not a round-trip time"),
             ("r,A,B\nA,0,fast\nB,1,0\n", 2, "`fast` is not a round-trip time"),
             ("r,A,B\nA,0,inf\nB,1,0\n", 2, "`inf` is not a round-trip time"),

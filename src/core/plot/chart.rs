@@ -161,6 +161,12 @@ impl Quantity {
         }
     }
 
+    /// Returns the unit of a time axis that is too long for seconds.
+    pub fn long_unit(&self) -> Option<Unit> {
+        let end = self.includes.last().filter(|_| self.form == Form::Time)?;
+        [Unit::Days, Unit::Hours].into_iter().find(|unit| Some(end / 3.0) >= unit.seconds())
+    }
+
     pub fn share(label: &str) -> Quantity {
         Quantity { includes: vec![0.0, 1.0], ..Quantity::new(label, Unit::Percent, Form::Linear) }
     }

@@ -79,7 +79,7 @@ keys! {
     x_label: String,
     /// The whole label of the vertical axis; empty for none.
     y_label: String,
-    /// `h`, `min`, `s`, `ms`, `us`, `%`, `fraction`, or a number that divides the values.
+    /// `d`, `h`, `min`, `s`, `ms`, `us`, `%`, `fraction`, or a number that divides the values.
     x_unit: Unit,
     /// Like `x_unit`. Default: `ms` for latencies, `%` for fractions.
     y_unit: Unit,

@@ -11,6 +11,7 @@ use super::empty::Missing;
 use super::formula::evaluate;
 use super::marks::{Area, sample};
 use super::reference::Source;
+use super::reference_table::axes_of;
 use super::spot::Spot;
 use super::text::{EM, missing, shorten, text_width, wrap};
 use super::values::{Names, Size};
@@ -75,7 +76,10 @@ fn paint(
     warnings: &mut Vec<String>,
 ) -> Result<(Canvas, Vec<Spot>), String> {
     let mut canvas = blank(plot)?;
-    let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
+    // A range, a reference and a label are written for the usual unit.
+    let is_free = plot.x_range.is_none() && plot.reference.is_none() && plot.x_label.is_none();
+    let x_unit = plot.x_unit.or(chart.x.long_unit().filter(|_| is_free));
+    let x_keys = Keys('x', plot.x_label.as_deref(), x_unit, plot.x_scale, plot.x_range);
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
     let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
     let formulas = apply(chart, plot, units, warnings)?;
@@ -206,6 +210,10 @@ fn apply<'p>(
             }
             Source::Points(points) => {
                 series.points = points.iter().map(|(x, y)| Point::new(x * units.0, y * units.1)).collect()
+            }
+            Source::Table(table) => {
+                series.points =
+                    table.points(&axes_of(chart, [&plot.x_label, &plot.y_label], units), warnings)?
             }
             Source::File(file) => {
                 warnings.push(format!("the curve of {file} is left out: the file is not read here"));

@@ -26,6 +26,7 @@ mod pdf;
 mod presets;
 mod raster;
 mod reference;
+mod reference_table;
 mod released;
 mod run;
 mod spacetime;

@@ -62,9 +62,12 @@ pub enum Unit {
     Fraction,
     /// A multiple of the default unit. With the capacity of a server, an axis of load shows its utilization.
     Multiple(f64),
+    /// Days, for durations.
+    Days,
 }
 
-const UNITS: [(&str, Unit); 7] = [
+const UNITS: [(&str, Unit); 8] = [
+    ("d", Unit::Days),
     ("h", Unit::Hours),
     ("min", Unit::Minutes),
     ("s", Unit::Seconds),
@@ -76,7 +79,7 @@ const UNITS: [(&str, Unit); 7] = [
 
 impl Unit {
     pub(super) fn symbol(self) -> &'static str {
-        UNITS[..6].iter().find(|(_, unit)| *unit == self).map_or("", |(symbol, _)| symbol)
+        UNITS[..7].iter().find(|(_, unit)| *unit == self).map_or("", |(symbol, _)| symbol)
     }
 
     /// Returns the length of a unit of time.

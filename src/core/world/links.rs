@@ -25,7 +25,7 @@ impl World {
     }
 
     pub(crate) fn link_faults(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = LinkFault> {
-        self.link_faults.iter().filter(move |(links, _)| links.contains(from, to)).map(|(_, fault)| *fault)
+        self.link_faults.iter().filter(move |(links, _)| links.affects(from, to)).map(|(_, fault)| *fault)
     }
 
     pub(crate) fn has_throttles(&self) -> bool {
@@ -34,12 +34,12 @@ impl World {
 
     /// Returns the bytes per second of the link from `from` to `to`, if they are limited.
     pub(crate) fn bandwidth(&self, from: NodeId, to: NodeId) -> Option<u32> {
-        self.throttles.iter().filter(|(links, _)| links.contains(from, to)).map(|(_, rate)| *rate).min()
+        self.throttles.iter().filter(|(links, _)| links.affects(from, to)).map(|(_, rate)| *rate).min()
     }
 
     /// Returns the extra delay of the link from `from` to `to`.
     pub(crate) fn slowdown(&self, from: NodeId, to: NodeId) -> Duration {
-        let slow = self.slow.iter().filter(|(links, _)| links.contains(from, to));
+        let slow = self.slow.iter().filter(|(links, _)| links.affects(from, to));
         slow.fold(Duration::ZERO, |sum, (_, by)| sum.saturating_add(*by))
     }
 }

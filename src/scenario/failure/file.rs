@@ -4,6 +4,7 @@
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes, and of secrets only their sources.
 
+use super::grouped_nodes::{EACH_NODE_FROM_ENGINE, with_sides};
 use super::redaction::{Redaction, Restoration};
 use crate::executables::Executables;
 use crate::file::overrides::Setting;
@@ -249,7 +250,14 @@ impl FailureFile {
             Some(other) => bail!("{}: unsupported version {other}; expected version {VERSION}", place(1)),
             None => bail!("{}: missing key \"version\"; {EXPECTED}", place(1)),
         }
-        serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)))
+
+        let parsed =
+            serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)));
+        let mut file: FailureFile = parsed?;
+        if file.engine < EACH_NODE_FROM_ENGINE {
+            file.text = with_sides(&file.text);
+        }
+        Ok(file)
     }
 }
 

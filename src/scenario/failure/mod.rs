@@ -1,6 +1,7 @@
 //! The one way from a violated run to its finding, its failure file and its page.
 
 pub mod file;
+mod grouped_nodes;
 mod redaction;
 
 use crate::page::of_case;

@@ -77,7 +77,7 @@ section! {
         /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run, all suitable ones for a sweep.
         #[serde(default)]
         pub plots: Vec<Spanned<toml::Value>>,
-        /// The width of a window in figures over time. Default: `"1s"`.
+        /// The width of a window in figures over time. Default: `"1s"`, and whole hours in runs of more than a million seconds.
         #[serde(default = "one_second", with = "span")]
         pub availability_window: Duration,
         /// Slower operations count as unavailable. Default: `"10s"`.

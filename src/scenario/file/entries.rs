@@ -50,7 +50,7 @@ section! {
         pause: Option<Names>,
         /// Paused nodes that go on.
         resume: Option<Names>,
-        /// Nodes that are cut off from all others.
+        /// Nodes that are each cut off from all others.
         isolate: Option<Names>,
         /// Two sides that cannot reach each other: `[["replica-0"], "rest"]`.
         #[serde(default, deserialize_with = "two_sides")]
@@ -133,7 +133,7 @@ section! {
 section! {
     /// Slow links between a node and all others, or between two sides.
     pub struct SlowEntry {
-        /// The nodes whose links to all others are slow.
+        /// The nodes whose links to all others are slow, also those to each other.
         pub node: Option<Names>,
         /// Or two sides, as in a partition.
         #[serde(default, deserialize_with = "two_sides")]
@@ -146,7 +146,7 @@ section! {
 section! {
     /// Loss or duplication between a node and all others, between two sides, or on all links.
     pub struct UnreliableEntry {
-        /// The nodes whose links to all others have the fault. Default: all links have it.
+        /// The nodes whose links to all others have the fault, also those to each other. Default: all links have it.
         pub node: Option<Names>,
         /// Or two sides, which may be the same: `["replica", "replica"]`.
         #[serde(default, deserialize_with = "two_sides")]
@@ -203,7 +203,7 @@ fn number_or_table<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<
 section! {
     /// Limited bandwidth between a node and all others, or between two sides.
     pub struct ThrottleEntry {
-        /// The nodes whose links to all others are limited.
+        /// The nodes whose links to all others are limited, also those to each other.
         pub node: Option<Names>,
         /// Or two sides, as in a partition.
         #[serde(default, deserialize_with = "two_sides")]

@@ -1,11 +1,12 @@
-//! The section `failures` of a scenario: nodes and links that fail independently.
+//! The section `failures` of a scenario: nodes and links that fail independently, at random or as recorded.
 
 use super::Scenario;
 use super::entries::{Inert, Names, two_sides};
 use super::faults::is_rest;
 use super::keys::section;
+use super::requests::Unit;
 use anyhow::Result;
-use netsplit::fault::{Failures, Fault};
+use netsplit::fault::{Failures, Fault, FaultPlan};
 use netsplit::network::Probability;
 use netsplit::node::NodeId;
 use netsplit::time::Duration;
@@ -32,8 +33,16 @@ section! {
         mttf: Option<Spanned<String>>,
         /// Or the probability that it is down at any time, which is `mttr / (mttf + mttr)`.
         down_probability: Option<Spanned<Probability>>,
-        /// The mean time to repair. Required.
-        mttr: Spanned<String>,
+        /// The mean time to repair. Required, unless the failures are recorded.
+        mttr: Option<Spanned<String>>,
+        /// In place of the mean times, recorded failures: a CSV file relative to the scenario, or the lines of such a file.
+        pub(super) times: Option<Spanned<String>>,
+        /// The names of its columns. Default: `["node", "start", "end"]`.
+        pub(super) columns: Option<Spanned<Vec<String>>>,
+        /// The unit of its times that are numbers, as in `[requests]`.
+        pub(super) unit: Option<Unit>,
+        /// The machines in it that the nodes stand for, in order. Default: it has the names of the nodes.
+        pub(super) recorded_nodes: Option<Spanned<Vec<String>>>,
         /// `"allowed"` accepts that the failures have no effect under any seed, which otherwise fails a sweep.
         inert: Option<Inert>,
     }
@@ -45,14 +54,19 @@ fn name(index: usize) -> String {
 }
 
 impl Scenario {
-    /// Returns the entries of `[[failures]]` with their names.
-    pub(crate) fn failures(&self, world: &World) -> Result<Vec<(String, Failures)>> {
+    /// Returns the random entries of `[[failures]]` with their names, and adds the recorded ones to `plan`.
+    pub(crate) fn failures(&self, world: &World, plan: &mut FaultPlan) -> Result<Vec<(String, Failures)>> {
         let (mut all, mut taken) = (Vec::new(), BTreeSet::new());
-        for entry in &self.content.failures {
+        for (index, entry) in self.content.failures.iter().enumerate() {
             if self.content.nodes.values().any(|node| node.test_commands.is_some()) {
                 let problem = "failures go on to the end, but test_commands need a last phase without faults; use [nemesis]";
                 return Err(self.error(entry.span(), problem));
             }
+            if entry.get_ref().times.is_some() {
+                plan.extend(&self.recorded_plan(index, &self.recorded_faults(entry, world)?, world)?);
+                continue;
+            }
+
             let failures = self.failures_of(entry, world)?;
             if let Some(flaw) = failures.flaw(self.content.duration) {
                 return Err(self.error(entry.span(), flaw));
@@ -68,7 +82,7 @@ impl Scenario {
                 );
                 return Err(self.error(entry.span(), problem));
             }
-            all.push((name(all.len()), failures));
+            all.push((name(index), failures));
         }
         Ok(all)
     }
@@ -77,12 +91,18 @@ impl Scenario {
     pub(super) fn required_failures(&self) -> impl Iterator<Item = String> {
         self.content.failures.iter().map(Spanned::get_ref).enumerate().filter_map(|(index, entry)| {
             let is_off = entry.down_probability.as_ref().is_some_and(|it| *it.get_ref() == Probability::ZERO);
-            (!is_off && entry.inert.is_none()).then(|| name(index))
+            (!is_off && entry.inert.is_none() && entry.times.is_none()).then(|| name(index))
         })
     }
 
     fn failures_of(&self, entry: &Spanned<FailuresEntry>, world: &World) -> Result<Failures> {
         let FailuresEntry { crash, kill, pause, links, mttf, down_probability, mttr, .. } = entry.get_ref();
+        let FailuresEntry { columns, unit, recorded_nodes, .. } = entry.get_ref();
+        if columns.is_some() || unit.is_some() || recorded_nodes.is_some() {
+            return Err(self.error(entry.span(), "`columns`, `unit` and `recorded_nodes` need `times`"));
+        }
+        let mttr =
+            mttr.as_ref().ok_or_else(|| self.error(entry.span(), "missing key \"mttr\" or \"times\""))?;
         let mttr = self.mean_time("mttr", mttr)?;
         let failures = match (mttf, down_probability) {
             (Some(mttf), None) => Failures::new(self.mean_time("mttf", mttf)?, mttr),
@@ -118,6 +138,22 @@ impl Scenario {
             }
             _ => Err(self.error(entry.span(), "expected exactly one of crash, kill, pause and links")),
         }
+    }
+
+    /// Returns the nodes of an entry with `times`, each with its fault.
+    fn recorded_faults(&self, entry: &Spanned<FailuresEntry>, world: &World) -> Result<Vec<(NodeId, Fault)>> {
+        let FailuresEntry { crash, kill, pause, links, mttf, down_probability, mttr, .. } = entry.get_ref();
+        if mttf.is_some() || down_probability.is_some() || mttr.is_some() {
+            return Err(self.error(entry.span(), "expected `times` or the mean times, not both"));
+        }
+
+        let (names, fault): (_, fn(NodeId) -> Fault) = match (crash, kill, pause, links) {
+            (Some(names), None, None, None) => (names, Fault::Crash),
+            (None, Some(names), None, None) => (names, Fault::Kill),
+            (None, None, Some(names), None) => (names, Fault::Pause),
+            _ => return Err(self.error(entry.span(), "`times` needs exactly one of crash, kill and pause")),
+        };
+        Ok(self.failing_nodes(names, world)?.into_iter().map(|node| (node, fault(node))).collect())
     }
 
     fn mean_time(&self, key: &str, text: &Spanned<String>) -> Result<Duration> {

@@ -39,9 +39,8 @@ const FORMS: [(&str, &str); 26] = [
 ];
 
 /// A fault with the names of its nodes, which are not resolved yet.
-pub struct FaultLine {
-    /// The words that say what happens, and their keys.
-    what: String,
+pub(crate) struct FaultLine {
+    /// The keys that say what happens.
     action: Table,
     start: Start,
     /// `None` if it lasts to the end.
@@ -54,19 +53,20 @@ enum Start {
 }
 
 impl FaultLine {
-    /// Returns the words with which a line can begin.
-    pub fn kinds() -> Vec<&'static str> {
-        FORMS.map(|(kind, _)| kind).to_vec()
+    /// Returns whether a fault that a report describes has no repair.
+    pub(crate) fn takes_no_time(description: &str) -> bool {
+        let kind = description.split(' ').next().unwrap_or_default();
+        !FORMS.iter().any(|(known, form)| *known == kind && form.contains(" for "))
     }
 
     /// Reads a line. A fault without a time begins with the run.
-    pub fn parse(line: &str) -> Result<FaultLine> {
+    pub(super) fn parse(line: &str) -> Result<FaultLine> {
         let spaced = line.replace(['{', '}'], " ").replace("<->", "|").replace("->", ">");
         let spaced = spaced.replace('|', " | ").replace('>', " > ").replace(',', " , ");
         let words: Vec<&str> = spaced.split_whitespace().collect();
         let kind = words.first().copied().unwrap_or_default();
         let Some((_, form)) = FORMS.iter().find(|(known, _)| *known == kind) else {
-            bail!(unknown("fault", kind, &FaultLine::kinds()));
+            bail!(unknown("fault", kind, &FORMS.map(|(kind, _)| kind)));
         };
         let expected = || format!("expected a fault such as '{kind} {form}'");
 
@@ -76,29 +76,13 @@ impl FaultLine {
             _ => false,
         };
         let (what, time) = words.split_at((0..words.len()).find(begins_time).unwrap_or(words.len()));
-        let what: Vec<&str> = what.iter().copied().filter(|word| *word != ",").collect();
+        // Kept failures have the names of nodes in backticks.
+        let what = Vec::from_iter(what.iter().map(|word| word.trim_matches('`')).filter(|word| *word != ","));
         let action = action(&what).with_context(expected)?;
         let (start, duration) = times(time)?.with_context(expected)?;
 
-        // Reports print `, at 1s` for a fault that is repaired at once.
-        let has_repair =
-            !["reset", "silence", "readdress", "threads", "restart", "resume", "set", "heal", "repair"]
-                .contains(&kind);
-        let is_instant = kind == "wipe" || has_repair && matches!(time, [",", "at", _]);
-        let duration = duration.or(is_instant.then_some(Duration::ZERO));
-        Ok(FaultLine { what: what.join(" "), action, start, duration })
-    }
-
-    /// Returns the time of its repair, or else of its start. An event counts as the start of the run.
-    pub fn last_time(&self) -> Duration {
-        let start = if let Start::At(at) = self.start { at } else { Duration::ZERO };
-        start + self.duration.unwrap_or_default()
-    }
-
-    /// Returns the line of the same fault at the start of the run, unless it follows an event.
-    pub fn moved_to_start(&self) -> Option<String> {
-        let duration = self.duration.map(|it| format!(" for {}", format_span(it))).unwrap_or_default();
-        matches!(self.start, Start::At(_)).then(|| format!("{} at 0s{duration}", self.what))
+        let duration = duration.or((kind == "wipe").then_some(Duration::ZERO));
+        Ok(FaultLine { action, start, duration })
     }
 
     /// Returns the keys of its entry.
@@ -152,7 +136,10 @@ fn action(words: &[&str]) -> Option<Table> {
     let (&kind, rest) = words.split_first()?;
     let of_nodes =
         |names, key, value| Some(table([(kind, table([("node", nodes(names)?), (key, value)]).into())]));
-    let of_links = |links, key, value| {
+    let of_links = |links: &[&str], key, value| {
+        if !links.iter().any(|word| ["|", ">", "from", "to", "between"].contains(word)) {
+            return Some(table([(kind, table([("node", nodes(links)?), (key, value)]).into())]));
+        }
         let (sides, one_way) = sides(links)?;
         Some(table([(kind, table([("between", sides), (key, value)]).into()), ("one_way", one_way.into())]))
     };
@@ -162,7 +149,7 @@ fn action(words: &[&str]) -> Option<Table> {
         |fault: &[&str]| Some(action(fault)?.into_iter().chain(table([("repair", true.into())])).collect());
 
     match (kind, rest) {
-        ("isolate", [names @ .., "from", "the", "rest"]) => Some(table([(kind, nodes(names)?)])),
+        ("isolate", [.., "from", "the", "rest"]) => action(&[&["partition"], rest].concat()),
         ("wipe", names) => Some(table([("crash", nodes(names)?), (kind, true.into())])),
         ("terminate", [names @ .., "within", grace]) => {
             Some(table([(kind, nodes(names)?), ("grace", (*grace).into())]))

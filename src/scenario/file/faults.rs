@@ -88,9 +88,7 @@ impl Scenario {
         let kind = fault.kind();
         for (word, is_there) in [("for", until.is_some()), ("inert", fault.inert.is_some())] {
             if is_there && kind.is_none() {
-                let problem =
-                    format!("`{word}` needs a crash, kill, pause, isolate, partition, clock, slow or disk");
-                return Err(self.error(entry.span(), problem));
+                return Err(self.error(entry.span(), format!("`{word}` needs a fault, and this is a repair")));
             }
         }
         if let (Some(_), Some(kind @ (FaultKind::Reset | FaultKind::Silence | FaultKind::Readdress))) =
@@ -205,7 +203,7 @@ impl Scenario {
                 each(find(names)?, move |node| vec![make(node), Fault::Wipe(node)])
             }
             Action::Nodes(names, make) => each(find(names)?, move |node| vec![make(node)]),
-            Action::Isolate(names) => links_between(Some(find(names)?), None, false, Fault::Partition),
+            Action::Isolate(names) => isolations(find(names)?),
             Action::Partition([from, to]) => {
                 let sides = [from, to].map(|side| (!is_rest(side)).then(|| find(side)).transpose());
                 let [from, to] = sides;
@@ -384,7 +382,14 @@ impl Scenario {
                     let known: BTreeSet<&str> = roles_of(world).into_iter().chain(nodes).collect();
                     let targets = targets.iter().map(|(name, _)| format!("@{name}"));
                     let known: Vec<String> = known.into_iter().map(str::to_string).chain(targets).collect();
-                    return Err(self.error(names.span(), unknown("node", name, &known)));
+                    // In a flag, any word that is out of place is taken for a node.
+                    let is_typed = self.text.is_set(names.span().start);
+                    let forms = if is_typed {
+                        "\nnote: `netsplit guide faults` has the forms of --fault"
+                    } else {
+                        ""
+                    };
+                    return Err(self.error(names.span(), unknown("node", name, &known) + forms));
                 }
             }
         }
@@ -438,6 +443,25 @@ fn each(nodes: FindNodes, make: impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 's
     Arc::new(move |world| nodes(world).into_iter().flatten().flat_map(&make).collect())
 }
 
+/// Cuts each node off from all others.
+fn isolations(nodes: FindNodes) -> MakeFaults {
+    Arc::new(move |world| {
+        let isolate = |node| {
+            let others = world.ids().filter(|other| *other != node).collect();
+            Fault::Partition(Links { from: vec![node], to: others, one_way: false })
+        };
+        nodes(world).into_iter().flatten().map(isolate).collect()
+    })
+}
+
+/// Returns the other ends of all links of some nodes. Several nodes have links to each other, too.
+fn peers(nodes: FindNodes) -> FindNodes {
+    Box::new(move |world| {
+        let nodes = nodes(world)?;
+        Some(world.ids().filter(|other| nodes.iter().any(|node| node != other)).collect())
+    })
+}
+
 /// Returns whether a side is `"rest"`: all nodes that are not on the other side.
 pub(super) fn is_rest(names: &Names) -> bool {
     names.get_ref().as_slice() == ["rest"]
@@ -450,7 +474,7 @@ fn sides(
     mut find: impl FnMut(&Names) -> Result<FindNodes>,
 ) -> Result<Option<[Option<FindNodes>; 2]>> {
     Ok(match (node, between) {
-        (Some(names), None) => Some([Some(find(names)?), None]),
+        (Some(names), None) => Some([Some(find(names)?), Some(peers(find(names)?))]),
         (None, Some(sides)) => {
             let [from, to] = sides.each_ref().map(|side| (!is_rest(side)).then(|| find(side)).transpose());
             Some([from?, to?])

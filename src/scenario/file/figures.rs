@@ -1,13 +1,16 @@
 //! The `plots` of a scenario, and its section `figures`: the operations that figures show, and the limits that they draw.
 
-use super::Scenario;
 use super::keys::{section, some_span};
+use super::{Content, Scenario, format_long};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::metrics::{Limit, Metrics};
 use netsplit::plot::sweep::Key;
 use netsplit::plot::{Drawing, Plot, PlotError};
 use std::time::Duration;
+
+/// The max number of windows in a figure over time. Each takes about 200 bytes.
+const MAX_WINDOWS: u128 = 1_000_000;
 
 section! {
     #[derive(Default)]
@@ -149,6 +152,25 @@ impl Scenario {
         Ok(())
     }
 
+    /// Returns the width of a window in figures over time. Fails if they would have too many.
+    pub fn window(&self) -> Result<Duration> {
+        let Content { availability_window: window, duration, .. } = self.content;
+        let windows = duration.as_nanos() / window.as_nanos();
+        if windows <= MAX_WINDOWS {
+            return Ok(window);
+        }
+        if self.text.find(&["availability_window"]).is_none() {
+            // Runs of weeks get about a thousand windows of whole hours.
+            return Ok(Duration::from_secs(duration.as_secs().div_ceil(3_600_000) * 3_600));
+        }
+
+        let [window, duration] = [window, duration].map(format_long);
+        let problem = format!(
+            "availability_window is {window}, which gives {windows} windows in {duration}: expected at most {MAX_WINDOWS}"
+        );
+        Err(self.setting_error(&["availability_window"], &problem))
+    }
+
     /// Returns the types of operation that figures show, or none for all.
     pub fn shown_types(&self) -> &[String] {
         &self.content.figures.operations
@@ -171,7 +193,7 @@ impl Scenario {
                 &shown,
                 self.title(),
                 content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
-                content.availability_window,
+                self.window()?,
             )
             .context(place.clone())
         };

@@ -11,13 +11,15 @@ pub mod faults;
 mod figures;
 pub mod file_fault;
 pub mod grade;
-mod input;
+pub mod inputs;
 mod keys;
 mod load;
+mod long_times;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;
 pub mod readiness;
+mod recorded_failures;
 mod requests;
 mod roles;
 pub mod secrets;
@@ -25,13 +27,15 @@ pub mod settable;
 pub mod shipped;
 pub mod steps;
 pub mod tasks;
+mod text_files;
 pub(crate) mod unused;
 pub mod volumes;
 
 pub use content::{Content, SECTIONS};
-pub use fault_line::FaultLine;
+pub(crate) use fault_line::FaultLine;
 pub use figures::Plots;
-pub use input::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
+pub use long_times::{format_long, format_time};
+pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
 
 use crate::did_you_mean::{unknown, unknown_for};
 use crate::model::Setup;
@@ -76,6 +80,10 @@ pub struct Scenario {
     pub requests: Vec<Duration>,
     /// The number of recorded requests after that.
     pub late_requests: usize,
+    /// The tables of the entries of `[[failures]]`, by the index of the entry.
+    recorded_failures: std::collections::BTreeMap<usize, Vec<recorded_failures::Outage>>,
+    /// The number of their rows that `recorded_nodes` leaves out.
+    failures_of_others: usize,
     /// The files that it was read from. Empty if it was given as text, as in a failure file.
     pub inputs: Vec<PathBuf>,
     /// The ids that its images had when a failure was saved, by their names.
@@ -96,6 +104,9 @@ pub struct Matrix {
     pub file: String,
     pub text: String,
 }
+
+/// Reads a file that a scenario names. The second argument describes its content in errors.
+type ReadTable<'r> = &'r dyn Fn(&str, &str) -> Result<Matrix>;
 
 impl Scenario {
     /// Reads a scenario file and applies `settings`.
@@ -138,9 +149,7 @@ impl Scenario {
             Ok(Matrix { file: path.display().to_string(), text })
         };
         let matrix = |named: &str| read(named, "the round-trip times");
-        let requests = |named: &str| read(named, "the times of the requests");
-        let mut scenario =
-            Scenario::parse_with_requests(file, name, text, matrix, requests, Some(directory))?;
+        let mut scenario = Scenario::parse_with_tables(file, name, text, matrix, &read, Some(directory))?;
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
         scenario.read_secrets(&[]);
         Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
@@ -168,21 +177,21 @@ impl Scenario {
         settings: &[Setting],
         matrix: impl FnOnce(&str) -> Result<Matrix>,
     ) -> Result<Scenario> {
-        let requests = |named: &str| {
-            bail!("cannot read {named} here; requests.times can also contain the lines of the file")
+        let tables = |named: &str, _: &str| {
+            bail!("cannot read {named} here; `times` can also contain the lines of the file")
         };
         let text = Scenario::text_with(&file, text, settings)?;
-        Scenario::parse_with_requests(file, name, text, matrix, requests, None)
+        Scenario::parse_with_tables(file, name, text, matrix, &tables, None)
     }
 
-    /// Like [`Scenario::parse`], where `requests` reads the file of `requests.times`. Only with a `directory`, the files
+    /// Like [`Scenario::parse`], where `tables` reads the files of recorded times. Only with a `directory`, the files
     /// that nodes name are read.
-    fn parse_with_requests(
+    fn parse_with_tables(
         file: String,
         name: String,
         mut text: Text,
         matrix: impl FnOnce(&str) -> Result<Matrix>,
-        requests: impl FnOnce(&str) -> Result<Matrix>,
+        tables: ReadTable<'_>,
         directory: Option<&Path>,
     ) -> Result<Scenario> {
         let mut content: Content = parse(&text, &file)?;
@@ -202,29 +211,21 @@ impl Scenario {
             text.text.push_str(&attached);
             content = parse(&text, &file)?;
         }
-        let (mut times, mut late_requests) = (Vec::new(), 0);
-        if let Some(entry) = &content.requests {
-            let (place, named) = (text.place(&file, entry.times.span().start), entry.times.get_ref());
-            let Matrix { file, text: table } = match entry.has_lines() {
-                true => Matrix { file: format!("{place}: requests.times"), text: named.clone() },
-                false => requests(named).with_context(|| place)?,
-            };
-            (times, late_requests) = entry.read(&file, &table, content.duration)?;
-        }
         if content.no_faults {
             (content.faults, content.failures, content.nemesis) = (Vec::new(), Vec::new(), None);
         }
-        let (setup, requests) = (Setup::default(), times);
         let mut scenario = Scenario {
             file,
             directory: directory.map(Path::to_path_buf).unwrap_or_default(),
             name,
             content,
-            setup,
+            setup: Setup::default(),
             plots: Plots::default(),
             matrix: None,
-            requests,
-            late_requests,
+            requests: Vec::new(),
+            late_requests: 0,
+            recorded_failures: Default::default(),
+            failures_of_others: 0,
             inputs: Vec::new(),
             saved_images: Default::default(),
             boundary: None,
@@ -232,6 +233,8 @@ impl Scenario {
             secrets: Default::default(),
             text,
         };
+        let first_date = scenario.read_requests(tables)?;
+        scenario.read_failures(tables, first_date)?;
         scenario.place_loads()?;
         scenario.check_nodes()?;
         scenario.check_readiness()?;

@@ -28,6 +28,17 @@ impl Setting {
         Setting { flag, text: text.to_string() }
     }
 
+    /// Returns the key before the `=`.
+    pub fn key(&self) -> &str {
+        self.text.split('=').next().unwrap_or_default().trim()
+    }
+
+    /// Returns the setting of the same value under another key.
+    pub fn with_key(&self, key: &str) -> Setting {
+        let value = self.text.find('=').map_or("", |at| &self.text[at..]);
+        Setting { flag: self.flag, text: format!("{key}{value}") }
+    }
+
     /// Returns the settings of `--set`.
     pub fn all(settings: &[String]) -> Vec<Setting> {
         settings.iter().map(|text| Setting::new("--set", text)).collect()

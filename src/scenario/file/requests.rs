@@ -1,14 +1,14 @@
 //! The section `requests` of a scenario: recorded times at which clients send requests.
 
-use super::Scenario;
 use super::keys::section;
+use super::{Matrix, ReadTable, Scenario};
 use crate::did_you_mean::unknown;
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use netsplit::fingerprint::fingerprint;
 use netsplit::node::NodeId;
-use netsplit::recorded_times::{self, Flaw};
-use netsplit::table::{Row, rows};
-use netsplit::time::format_span;
+use netsplit::recorded_times::{self, Cells, Flaw, Times};
+use netsplit::table::Row;
+use netsplit::time::{format_span, seconds};
 use netsplit::world::World;
 use std::time::Duration;
 use toml::Spanned;
@@ -20,7 +20,7 @@ section! {
         pub times: Spanned<String>,
         /// The name of the column with the times, if there are several.
         column: Option<String>,
-        /// The unit of times that are numbers: `"s"`, `"ms"`, `"us"` or `"ns"`.
+        /// The unit of times that are numbers: `"d"`, `"h"`, `"min"`, `"s"`, `"ms"`, `"us"` or `"ns"`.
         unit: Option<Unit>,
         /// The role that sends the requests. Default: the clients of the model.
         pub clients: Option<Spanned<String>>,
@@ -29,7 +29,10 @@ section! {
 
 #[derive(Clone, Copy, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Unit {
+pub(super) enum Unit {
+    D,
+    H,
+    Min,
     S,
     Ms,
     Us,
@@ -37,12 +40,15 @@ enum Unit {
 }
 
 impl Unit {
-    fn nanoseconds(self) -> i128 {
+    pub(super) fn length(self) -> Duration {
         match self {
-            Unit::S => 1_000_000_000,
-            Unit::Ms => 1_000_000,
-            Unit::Us => 1_000,
-            Unit::Ns => 1,
+            Unit::D => seconds(86_400),
+            Unit::H => seconds(3_600),
+            Unit::Min => seconds(60),
+            Unit::S => seconds(1),
+            Unit::Ms => Duration::from_millis(1),
+            Unit::Us => Duration::from_micros(1),
+            Unit::Ns => Duration::from_nanos(1),
         }
     }
 }
@@ -63,21 +69,9 @@ impl RequestsEntry {
         }
     }
 
-    /// Reads the times before the end of a run from the table in `file`, in order. Also returns the number of later ones.
-    pub fn read(&self, file: &str, table: &str, duration: Duration) -> Result<(Vec<Duration>, usize)> {
-        let mut times = self.parse(table).map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
-        let first = times.first().copied().unwrap_or_default();
-        let late = times.split_off(times.partition_point(|time| *time < duration));
-        if times.is_empty() {
-            let (first, end) = (format_span(first), format_span(duration));
-            bail!("{file}: no request before the end of the run, at {end}; the first one is at {first}");
-        }
-        Ok((times, late.len()))
-    }
-
-    /// Parses the times of a table, in order. The first of those with a date is the start.
-    fn parse(&self, table: &str) -> Result<Vec<Duration>, Flaw> {
-        let rows = rows(table);
+    /// Parses the times of a table.
+    fn parse(&self, table: &str) -> Result<Times, Flaw> {
+        let mut rows = recorded_times::rows(table);
         let Some(first) = rows.first().map(|row| row.line) else {
             return Err((1, "the table is empty".to_string()));
         };
@@ -85,7 +79,10 @@ impl RequestsEntry {
         if headers == rows.len() {
             return Err((first, "no times below the header".to_string()));
         }
-        recorded_times::parse(table, rows, headers, column, self.unit.map(Unit::nanoseconds))
+
+        let (headers, rows) = rows.split_at_mut(headers);
+        recorded_times::fit(rows, headers.last().map_or(1, |header| header.cells.len()))?;
+        Times::parse(Cells { table, rows, columns: &[column] }, self.unit.map(Unit::length), "requests.unit")
     }
 
     /// Returns the column with the times, and the number of rows up to the header.
@@ -93,9 +90,12 @@ impl RequestsEntry {
         let first = &rows[0];
         let Some(name) = &self.column else {
             // There may be a title above the names of the columns.
-            let is_header = |row: &&Row| !row.cells[0].starts_with(|c: char| c.is_ascii_digit() || c == '[');
+            let is_header = |row: &&Row| !is_like_time(row);
             return match rows.iter().take_while(is_header).last() {
-                Some(Row { line, cells }) if cells.len() > 1 => {
+                Some(last) if last.cells.len() > 1 => {
+                    // If the first column has text, all rows look like headers.
+                    let Row { line, cells } =
+                        rows.iter().find(|row| row.cells.len() == last.cells.len()).unwrap_or(last);
                     let names = cells.join(", ");
                     Err((*line, format!("several columns: set requests.column to one of {names}")))
                 }
@@ -115,21 +115,60 @@ impl RequestsEntry {
     }
 }
 
+/// Tells a time from the name of a column, so that a misspelt time is an error and not a header.
+fn is_like_time(Row { cells, .. }: &Row) -> bool {
+    cells[0].starts_with(|c: char| c.is_ascii_digit() || "[.".contains(c))
+        || recorded_times::is_date(&cells.join(","))
+}
+
 impl Scenario {
-    /// Returns the text with the recorded requests in place of the name of their file, as `rewrite` formats this TOML.
+    /// Returns the table of a key `times`, which has its lines or the name of its file. `key` names it in errors.
+    pub(super) fn table(&self, times: &Spanned<String>, key: &str, read: ReadTable<'_>) -> Result<Matrix> {
+        let place = self.text.place(&self.file, times.span().start);
+        match times.get_ref() {
+            lines if lines.contains('\n') => {
+                Ok(Matrix { file: format!("{place}: {key}.times"), text: lines.clone() })
+            }
+            named => read(named, &format!("the times of the {key}")).context(place),
+        }
+    }
+
+    /// Reads the recorded requests. Returns the first of their dates, which is the start of the run.
+    pub(super) fn read_requests(&mut self, read: ReadTable<'_>) -> Result<Option<i128>> {
+        let Some(entry) = &self.content.requests else { return Ok(None) };
+        let Matrix { file, text } = self.table(&entry.times, "requests", read)?;
+        let times = entry.parse(&text).map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
+
+        let mut requests = times.sorted();
+        let end = self.content.duration;
+        let late = requests.split_off(requests.partition_point(|time| *time < end));
+        if requests.is_empty() {
+            let [first, end] = [late[0], end].map(format_span);
+            bail!("{file}: no request before the end of the run, at {end}; the first one is at {first}");
+        }
+        self.requests = requests;
+        self.late_requests = late.len();
+        Ok(times.first_date())
+    }
+
+    /// Returns the text with the recorded requests and failures in place of the names of their files, as `rewrite` formats this TOML.
     ///
     /// Parsing a long trace as TOML is slow, so `rewrite` gets two placeholder lines, which the times then replace.
     pub fn text_with_requests(&self, rewrite: fn(&str) -> String) -> String {
-        let mut text = self.text.text.clone();
-        let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) else {
-            return rewrite(&text);
-        };
         // A text does not contain its own hash.
-        let placeholder = format!("{:032x}", fingerprint(&text));
-        let name = entry.column.as_deref().unwrap_or("time").replace('"', "\"\"");
-        // The escapes of JSON are valid in TOML.
-        let table = serde_json::Value::from(format!("\"{name}\"\n{placeholder}\n{placeholder}\n"));
-        text.replace_range(entry.times.span(), &table.to_string());
+        let placeholder = format!("{:032x}", fingerprint(&self.text.text));
+        let mut tables = Vec::from_iter(self.tables_of_failures());
+        if let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) {
+            let name = in_quotes(entry.column.as_deref().unwrap_or("time"));
+            tables.push((entry.times.span(), format!("{name}\n{placeholder}\n{placeholder}\n")));
+        }
+
+        let mut text = self.text.text.clone();
+        tables.sort_by_key(|(range, _)| range.start);
+        for (range, table) in tables.into_iter().rev() {
+            // The escapes of JSON are valid in TOML.
+            text.replace_range(range, &serde_json::Value::from(table).to_string());
+        }
 
         let text = rewrite(&text);
         let [before, line_break, after] = text.split(&placeholder).collect::<Vec<_>>()[..] else {
@@ -137,6 +176,11 @@ impl Scenario {
         };
         [before, &recorded_times::join(&self.requests, line_break), after].concat()
     }
+}
+
+/// Returns a cell of a CSV file.
+pub(super) fn in_quotes(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "\"\""))
 }
 
 #[cfg(test)]
@@ -150,7 +194,7 @@ mod tests {
 
     fn parse(keys: &str, table: &str) -> Result<Vec<u64>, String> {
         let times = entry(keys).parse(table).map_err(|(line, problem)| format!("{line}: {problem}"))?;
-        Ok(times.iter().map(|time| time.as_millis() as u64).collect())
+        Ok(times.sorted().iter().map(|time| time.as_millis() as u64).collect())
     }
 
     #[test]
@@ -178,6 +222,22 @@ mod tests {
             ("unit = 's'\ncolumn = 'time'", "time,price\n0,\"12,50\"\n0.250,1\n2.500,1\n"),
             ("unit = 's'\ncolumn = 'Zeit'", "Zeit;Dauer\n0;1.234\n0,25;0,5\n2,5;1\n"),
             ("", "[24/Dec/2026:10:00:00 +0000]\n2026-12-24 10:00:00.25\n2026-12-24 10:00:02.5\n"),
+            ("unit = 's'", "0.0\n0.24999999999999997\n2.5000000000000004\n"),
+            ("unit = 's'", "0E+00\n2.5e-01\n2.5\n"),
+            ("", ".25s\n0s\n2.5s\n"),
+            ("unit = 's'", ",0\n0,0.0\n1,0.25\n2,2.5\n"),
+            ("unit = 's'", "\"\",\"x\"\n\"1\",0\n\"2\",0.25\n\"3\",2.5\n"),
+            ("", "0:00:00\n0:00:00.250000\n0:00:02.500000\n"),
+            ("", "0 days 00:00:00\n0 days 00:00:00.250000\n0 days 00:00:02.500000\n"),
+            ("", "10:00:01\n10:00:01.25\n10:00:03.5\n"),
+            ("", "2026-12-24\n2026/12/24 00:00:00.25\n24.12.2026 00:00:02.5\n"),
+            ("", "time\n\"12/31/2026, 11:59:59 PM\"\n12/31/2026 23:59:59.25\n1/1/2027 12:00:01.5 AM\n"),
+            ("", "31/12/2026 23:59:59\n31/12/2026 23:59:59.25\n01/01/2027 00:00:01.5\n"),
+            ("", "3/4/2026 10:00:00\n3/4/2026 10:00:00.25\n3/4/2026 10:00:02.5\n"),
+            (
+                "",
+                "time\nThu, 24 Dec 2026 10:00:00 GMT\nDec 24, 2026 @ 10:00:00.250\n24-Dec-2026 10:00:02.5\n",
+            ),
         ] {
             assert_eq!(parse(keys, table), Ok(vec![0, 250, 2500]), "{table}");
         }
@@ -192,8 +252,16 @@ mod tests {
             ("column = 'tim'", "time,path\n1s,/a\n", "1: unknown column \"tim\"; did you mean \"time\"?"),
             ("column = 'time'", "time,path\n1s,/a\n,/b\n", "3: `` is not a time"),
             ("", "time\n12.5\n", "2: `12.5` has no unit: set requests.unit"),
-            ("", "time\n24/12/2026 10:00\n", "2: `24/12/2026 10:00` is not a time"),
-            ("", "time\n1s\n2026-12-24T10:00:00Z\n", "1: some times have a date"),
+            ("", "time\n24/12/26 10:00\n", "2: `24/12/26 10:00` is not a time"),
+            ("", "time\n3/4/2026 10:00\n3/5/2026 10:00\n", "2: the dates can be month/day or day/month"),
+            (
+                "",
+                "level,time\nINFO,1s\nWARN,2s\n",
+                "1: several columns: set requests.column to one of level, time",
+            ),
+            ("", "time\n1.79811E+12\n", "2: `1.79811E+12` has lost most of its digits"),
+            ("", "23:59:59\n00:00:01\n", "2: the time goes back by more than 12 hours"),
+            ("", "time\n1s\n2026-12-24T10:00:00Z\n", "3: some times have a date"),
             ("column = 'time'", "time,path\n1s,/a,/b\n", "2: more cells than the header"),
             (
                 "",

@@ -113,6 +113,7 @@ fn read_file(path: PathBuf) -> io::Result<Vec<u8>> {
         return Ok(content.clone());
     }
 
+    super::inputs::record(&path);
     let content = std::fs::read(&path)?;
     if !path.is_file() {
         pipes().insert(path, content.clone());

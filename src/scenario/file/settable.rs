@@ -5,20 +5,21 @@ use super::overrides::path_of;
 use crate::did_you_mean::closest;
 use netsplit::page::Parameter;
 
-/// Words for the same thing. Each stands for the first of its list that is a key.
-const SYNONYMS: [&str; 12] = [
-    "nodes replicas acceptors participants brokers servers members peers processes consumers n size cluster_size node_count",
-    "clients producers publishers proposers workers",
-    "network.delay delay latency",
-    "network.loss_probability loss drop loss_rate drop_rate",
-    "network.duplication_probability duplicate duplicates duplication dup",
-    "network.ordered fifo",
-    "read_quorum r",
-    "write_quorum w",
-    "timeout client.timeout",
-    "operations client.operations messages transactions ops requests",
-    "mistake bug buggy broken",
-    "checks check invariant property",
+/// Words, and the keys that they can mean.
+const SYNONYMS: [(&str, &str); 10] = [
+    (
+        "nodes servers replicas n cluster_size node_count",
+        "nodes servers replicas acceptors participants members peers processes",
+    ),
+    ("delay latency", "network.delay"),
+    ("loss loss_rate drop_rate packet_loss", "network.loss_probability"),
+    ("duplication duplication_rate", "network.duplication_probability"),
+    ("r", "read_quorum"),
+    ("w", "write_quorum"),
+    ("operations ops", "operations client.operations"),
+    ("producers publishers", "producers publishers"),
+    ("bug", "mistake"),
+    ("invariants properties", "checks"),
 ];
 
 /// Returns the parameters of a model and the keys of all scenarios, with those inside tables.
@@ -43,11 +44,16 @@ pub fn keys(parameters: &[Parameter]) -> Vec<String> {
     keys
 }
 
-/// Returns the one of `keys` that an unknown key stands for.
+/// Returns the one of `keys` that an unknown key stands for, if there is exactly one.
 pub fn meant<'k>(typed: &str, keys: &'k [String]) -> Option<&'k str> {
-    let typed = typed.strip_prefix("num_").unwrap_or(typed);
-    match SYNONYMS.iter().find(|words| words.split(' ').any(|word| word == typed)) {
-        Some(words) => words.split(' ').find(|word| keys.iter().any(|key| key == word)),
-        None => closest(typed, keys),
+    let typed = typed.replace('-', "_");
+    let word = typed.strip_prefix("num_").unwrap_or(&typed);
+    let has = |list: &str, word: &str| list.split(' ').any(|other| other == word);
+    let meanings = SYNONYMS.iter().find(|(words, _)| has(words, word)).map_or("", |(_, meanings)| meanings);
+
+    match Vec::from_iter(keys.iter().filter(|key| *key == word || has(meanings, key)))[..] {
+        [] => closest(word, keys),
+        [only] => Some(only),
+        ref several => several.iter().find(|key| **key == word).map(|key| key.as_str()),
     }
 }

@@ -127,7 +127,7 @@ fn all_mistakes_are_reported_with_their_lines() {
         ("![](gone.png)", "cannot read course/gone.png"),
         ("[x](../times.csv)", "../times.csv is outside"),
         ("<img src='link.png'>", "course/link.png is outside"),
-        ("`netsplit lab far.toml`", "course/../times.csv is outside"),
+        ("`netsplit lab far.toml`", "course/far.toml:4: course/../times.csv is outside"),
         ("`netsplit lab outer.toml`", "there is no file course/outer.toml"),
         ("`netsplit lab paxos_balot`", "unknown scenario \"paxos_balot\"; did you mean"),
         ("`netsplit lab bad.toml`", "course/bad.toml:4: "),
@@ -167,7 +167,7 @@ fn all_mistakes_are_reported_with_their_lines() {
 #[test]
 fn the_front_page_has_the_name_that_servers_expect_and_keeps_prose_between_rules() {
     let desk = Desk::new("front", "");
-    desk.write("course/Index.md", "---\nRead this first: all of it\n---\n");
+    desk.write("course/Index.md", "---\nRead this first, all of it\n---\n");
     desk.export(0, &["course/Index.md"]);
     assert_has(&desk.read("site/index.html"), &["Read this first"]);
 
@@ -252,4 +252,85 @@ fn webassembly_that_is_missing_damaged_or_of_another_version_is_refused() {
         assert_has(&desk.export(2, &["paxos_ballot"]), &["expected the WebAssembly of", version]);
     }
     assert!(!desk.has("site"));
+}
+
+#[test]
+fn a_file_outside_the_lesson_is_refused_before_it_is_read() {
+    let desk =
+        Desk::new("outside-table", "`netsplit lab ballot --set topology.round_trip_times=../times.csv`\n");
+    desk.write("times.csv", "from,to,ms\nA,B,PRIVATE\n");
+    let error = desk.export(2, &["course/my.md"]);
+    assert!(error.contains("outside the directory") && !error.contains("PRIVATE"), "{error}");
+}
+
+#[test]
+fn formulas_are_typeset_and_keep_their_source() {
+    let formulas =
+        [r"3*p^2*(1-p)", r"\{a, b\}", "R + W > N", r"\frac{\rho}{1-\rho}", "x_1 * x_2", r"\sum_i a_i"];
+    let [one, two, three, four, five, six] = formulas;
+    let lesson = format!(
+        "${one}$ and ${two}$ cost $5-$10 in $HOME/$USER \\[1\\], if \\( {three} \\) and not `\\(x\\)`.\n\n$${four}$$\n\n\\[{five}\\]\n\n\
+         ```math\n{six}\n```\n\n$\\nosuch{{x}}$\n\n`netsplit lab ballot`\n"
+    );
+    let desk = Desk::new("formulas", &lesson);
+    let warnings = desk.export(0, &["course/my.md"]);
+    assert!(
+        warnings.lines().count() == 1 && warnings.contains("my.md:11: this formula is shown as code"),
+        "{warnings}"
+    );
+
+    let page = desk.read("site/my.html").replace("&gt;", ">");
+    assert_has(&page, &formulas);
+    assert_has(
+        &page,
+        &["cost $5-$10 in $HOME/$USER [1]", r"<code>\(x\)</code>", "<mfrac>", r"<code>\nosuch{x}</code>"],
+    );
+    assert_eq!((page.matches("<math").count(), page.matches("<math display=\"block\"").count()), (6, 3));
+}
+
+#[test]
+fn text_that_markdown_swallows_gets_a_warning() {
+    let swallowed = [
+        "Send <Prepare> to all.",
+        "If a<b and c>d.",
+        "It is 3*p*q.",
+        "[1]: Lamport",
+        "| a |\n|---|\n| |x| |",
+        "$9%$",
+        "$$\na\n- b\n$$",
+    ];
+    let shown = "A <b>bold</b><br>line, *stress*, `<T>` and [a link][2].\n\n[2]: https://example.org";
+    let desk =
+        Desk::new("swallowed", &format!("{}\n\n{shown}\n\n`netsplit lab ballot`\n", swallowed.join("\n\n")));
+
+    let warnings = desk.export(0, &["course/my.md"]);
+    assert_has(
+        &warnings,
+        &[
+            "my.md:1: <Prepare>",
+            "my.md:3: <b and c>",
+            "my.md:5: *p*",
+            "my.md:7: [1]",
+            "my.md:11: ",
+            "my.md:13: ",
+            "my.md:15: ",
+        ],
+    );
+    assert_eq!(warnings.lines().count(), swallowed.len(), "{warnings}");
+}
+
+#[test]
+fn front_matter_is_never_published() {
+    for front in [
+        "---\ncourse name: DS\ntitle: \"Paxos\" # week 3\nsolution: SECRET\n---",
+        "---\n\ntitle: Paxos # week 3\nsolution: SECRET\n---",
+        "\n+++\ntitle = 'Paxos'\nsolution = 'SECRET'\n+++",
+        "---\ntitle: Paxos\nsolution: SECRET",
+    ] {
+        let desk = Desk::new("front-matter", &format!("{front}\n\nText\n\n`netsplit lab ballot`\n"));
+        desk.export(0, &["course/my.md"]);
+        let page = desk.read("site/my.html");
+        assert!(!page.contains("SECRET"), "{front}");
+        assert_has(&page, &["<title>Paxos</title>", "<p>Text</p>"]);
+    }
 }

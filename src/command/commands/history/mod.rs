@@ -10,7 +10,7 @@ mod directory;
 
 use crate::Exit;
 use crate::system::interrupt;
-use crate::system::output::{PartialFile, leave, protect};
+use crate::system::output::{PartialFile, leave};
 use crate::system::terminal::{self, quoted, say, say_aside};
 use anyhow::{Result, anyhow, bail};
 use directory::find;
@@ -63,7 +63,7 @@ pub(crate) struct Options {
 
 impl Options {
     /// Checks the names of the data type, the consistency model and the figure.
-    pub(crate) fn check_names(&self) -> Result<()> {
+    fn check_names(&self) -> Result<()> {
         if let Some(spec) = self.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
             bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
         }
@@ -91,7 +91,6 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     let asked = options.consistency.as_deref().map(Model::parse).transpose()?;
     let path = find(&options.file)?;
     let text = read_text(&path, "the history")?;
-    protect(&path);
     let initial = options.initial.as_deref().map(|initial| {
         let expected = "expected one EDN value, such as 0, nil or \"x\"";
         Datum::parse_like(initial, &text)

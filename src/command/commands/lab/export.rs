@@ -1,15 +1,15 @@
 //! Writes a site into a directory. Its pages run the simulator as WebAssembly.
 
-use super::site::{INDEX, Item, Lab, Site, own_inputs};
+use super::site::{INDEX, Item, Lab, Site};
 use super::wasm;
 use crate::results::url;
 use crate::system::output::Directory;
 use crate::system::terminal::{progress_bar, say, warn};
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail};
 use netsplit::page::{Engine, base64};
-use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::{Scenario, inputs};
 use netsplit_scenario::runner::Runner;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>) -> Result<()> {
     let (mut files, mut runs) = (Vec::new(), Vec::new());
@@ -21,8 +21,13 @@ pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>
     }
 
     // All checks come before the runs, which can take minutes.
-    let scenarios = runs.iter().flat_map(|(.., runner)| own_inputs(&runner.scenario));
-    check_apart(out, site.inputs.iter().chain(scenarios))?;
+    if let Some(input) = inputs::below(out) {
+        bail!(
+            "--out {} contains the input {}; give the site a directory of its own",
+            out.display(),
+            input.display()
+        );
+    }
     let mut directory = Directory::for_site(out, site.items.keys())?;
     if runs.iter().any(|(.., runner)| why_not_in_browser(runner).is_none()) {
         let module = wasm::read(wasm)?;
@@ -51,20 +56,6 @@ pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>
         "{}\n\nOpen this file in a browser, or copy its directory to any web server.",
         front.display()
     ));
-    Ok(())
-}
-
-/// Refuses a directory with an input, which may be an earlier result that the site would remove.
-fn check_apart<'p>(out: &Path, inputs: impl Iterator<Item = &'p PathBuf>) -> Result<()> {
-    let Ok(real) = out.canonicalize() else { return Ok(()) };
-    for input in inputs {
-        ensure!(
-            !input.canonicalize().is_ok_and(|input| input.starts_with(&real)),
-            "--out {} contains the input {}; give the site a directory of its own",
-            out.display(),
-            input.display()
-        );
-    }
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! The site of a user's lesson: its page, and all that it refers to inside its directory.
 
-use super::site::{File, INDEX, Item, Lab, Run, Site, check_inside};
+use super::site::{File, INDEX, Item, Lab, Run, Site};
 use super::wasm;
 use crate::resolve::{Named, resolve};
 use crate::results::markdown::{Addresses, Call, Reference, render};
@@ -8,6 +8,7 @@ use crate::results::url;
 use crate::system::terminal::warn_once;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::fingerprint::fingerprint;
+use netsplit_scenario::file::inputs::{self, check_inside};
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to, shipped};
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -108,6 +109,7 @@ impl Reader<'_> {
         let (path, input) = (path_of(file), self.directory.join(file));
         if self.add(&path, Item::File(File::Copy(input.clone())))? {
             self.unread.extend(is_markdown(&input).then(|| file.to_string()));
+            inputs::record(&input);
             self.site.inputs.push(input);
         }
         Ok(path)

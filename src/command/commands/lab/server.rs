@@ -6,8 +6,8 @@
 //! | `POST /NAME/run` with `{"settings": ["replicas=5"], "seed": "8"}` | the run of a seed, as [JSON](netsplit::page) |
 //! | the same with `"case": "seed 7\ndrop n3>n1#4"` instead | the run of a [`Case`](netsplit::shrink::Case) |
 //!
-//! Errors are answered as text. The server listens on loopback only, and refuses requests that name another host, so that
-//! no web site can reach it through the browser.
+//! Errors are answered as text. The server listens on loopback only, and refuses requests that name another host or come
+//! from another origin, so that no web site can reach it through the browser.
 
 use super::site::{INDEX, Item, Lab, Run, Site};
 use crate::results::change::Change;
@@ -74,12 +74,7 @@ fn respond(request: Request, status: &str, (kind, body): Answer) -> io::Result<(
 
 impl Server<'_> {
     fn answer(&mut self, request: &mut Request) -> Result<Answer> {
-        let port = self.port;
-        let host = request.headers().iter().find(|header| header.field.equiv("Host"));
-        let host = host.map(|host| host.value.as_str().to_string()).unwrap_or_default();
-        if ![format!("127.0.0.1:{port}"), format!("localhost:{port}")].contains(&host) {
-            bail!("this server answers only to http://127.0.0.1:{port}/, not to {host:?}");
-        }
+        self.check_sender(request)?;
 
         let path = url::decoded(url::split(request.url()).0.trim_start_matches('/'));
         match (request.method(), path.strip_suffix("run").and_then(|page| self.site.items.get(page))) {
@@ -88,11 +83,26 @@ impl Server<'_> {
                 let mut body = String::new();
                 request.as_reader().take(LONGEST).read_to_string(&mut body)?;
                 let change = Change::parse(&body)?;
-                Ok((JSON, change.run(&self.lab.runner(run, &change.settings)?)?.into()))
+                Ok((JSON, change.run(&self.lab.changed_runner(run, &change.settings)?)?.into()))
             }
             (method, _) => {
                 bail!("{method} /{path}: expected GET, or POST /NAME/run for a scenario of this lab")
             }
+        }
+    }
+
+    /// A browser names the page that sends a request, unless the reader has opened the address.
+    fn check_sender(&self, request: &Request) -> Result<()> {
+        let port = self.port;
+        let host = header(request, "Host").unwrap_or_default();
+        if host != format!("127.0.0.1:{port}") && host != format!("localhost:{port}") {
+            bail!("this server answers only to http://127.0.0.1:{port}/, not to {host:?}");
+        }
+        match header(request, "Origin") {
+            Some(origin) if origin != format!("http://{host}") => {
+                bail!("this server answers only its own pages, not those of {origin:?}")
+            }
+            _ => Ok(()),
         }
     }
 
@@ -122,6 +132,10 @@ impl Server<'_> {
             None => bail!("this lab has no page /{path}"),
         }
     }
+}
+
+fn header<'r>(request: &'r Request, name: &'static str) -> Option<&'r str> {
+    request.headers().iter().find(|header| header.field.equiv(name)).map(|header| header.value.as_str())
 }
 
 fn media_type(path: &str) -> &'static str {

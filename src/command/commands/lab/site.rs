@@ -5,11 +5,11 @@ use crate::consent::Consent;
 use crate::resolve;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use netsplit::page::Page;
 use netsplit_scenario::Models;
 use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, shipped};
+use netsplit_scenario::file::{Scenario, inputs};
 use netsplit_scenario::runner::Runner;
 use std::collections::BTreeMap;
 use std::fs;
@@ -102,17 +102,21 @@ impl Lab<'_> {
         };
         match run {
             Run::Named(name) => read(name, &[]),
-            Run::OfLesson { name, settings, root } => {
-                let scenario = read(name, settings)?;
-                own_inputs(&scenario).try_for_each(|input| check_inside(root, input))?;
-                Ok(scenario)
-            }
+            Run::OfLesson { name, settings, root } => inputs::within_lesson(root, || read(name, settings)),
             Run::Exercise(number) => exercise(self.models, *number)?.scenario(changed),
         }
     }
 
     pub(super) fn runner(&self, run: &Run, changed: &[String]) -> Result<Runner> {
         Runner::new(self.models, self.scenario(run, changed)?)
+    }
+
+    /// Like [`Lab::runner`], for the settings of a request. Anybody on this machine can send one, and other keys can name files.
+    pub(super) fn changed_runner(&self, run: &Run, changed: &[String]) -> Result<Runner> {
+        if !changed.is_empty() {
+            change::check_offered(self.models, &self.scenario(run, &[])?, changed)?;
+        }
+        self.runner(run, changed)
     }
 
     /// Returns the page of a run, given its runner.
@@ -122,18 +126,4 @@ impl Lab<'_> {
             _ => change::page(runner),
         }
     }
-}
-
-/// Returns the files that a scenario was read from, without the built-in ones.
-pub(super) fn own_inputs(scenario: &Scenario) -> impl Iterator<Item = &PathBuf> {
-    scenario.inputs.iter().filter(|input| input.exists() && shipped::text(input).is_none())
-}
-
-/// Fails unless `path` is a file in the canonical directory `root`, also after following symbolic links.
-pub(super) fn check_inside(root: &Path, path: &Path) -> Result<()> {
-    let shown = path.display();
-    let real = path.canonicalize().with_context(|| format!("cannot read {shown}"))?;
-    ensure!(real.starts_with(root), "{shown} is outside the directory of the lesson; copy it there");
-    ensure!(real.is_file(), "{shown} is not a file");
-    Ok(())
 }

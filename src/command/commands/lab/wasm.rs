@@ -25,6 +25,7 @@ Then add `--wasm target/wasm32-unknown-unknown/site/netsplit_site.wasm`";
 pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
     let path = file.map_or_else(installed, |file| Ok(file.to_path_buf()))?;
     let shown = path.display();
+    netsplit_scenario::file::inputs::record(&path);
     let module = fs::read(&path).with_context(|| format!("{shown}: cannot read the WebAssembly"))?;
 
     let Some((version, engine)) = version_of(&module) else {

@@ -16,6 +16,9 @@ use std::path::PathBuf;
 /// The seeds of a sweep that only `--time` ends.
 const ENDLESS: &str = "0..1000000000000";
 
+/// The max number of combinations. Each is prepared before the first run, and stays in memory.
+const MAX_ROWS: u128 = 100_000;
+
 /// What a sweep runs. All of its parts have the same plan.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
 pub(crate) struct Plan {
@@ -81,6 +84,12 @@ impl Plan {
     pub(crate) fn combinations(&self) -> Result<Vec<Vec<(String, String)>>> {
         self.check_together()?;
         let (keys, free) = (self.keys(), self.free_keys());
+        let rows = free.iter().map(|key| key.values.len() as u128).fold(1, u128::saturating_mul);
+        ensure!(
+            rows <= MAX_ROWS,
+            "--vary gives {rows} combinations: expected at most {MAX_ROWS}; list fewer values, or vary keys --together"
+        );
+
         let mut places: Vec<BTreeMap<&str, usize>> = vec![BTreeMap::new()];
         for Key { name, values } in &free {
             if let Some((_, twice)) =

@@ -73,7 +73,7 @@ impl Plan {
                 bail!("--vary {name}: --set gives the key a single value; leave one of them out");
             }
         }
-        let row = |values: Vec<(String, String)>| {
+        let row = |values: Vec<(String, String)>| -> Result<Row> {
             let (input, changes) = self.input_of(&values);
             let mut scenario = plots.apply(input.read(models, changes)?)?;
             if input.scenario != self.input.scenario {
@@ -90,7 +90,7 @@ impl Plan {
             let content = &scenario.content;
             let free = values.iter().filter(|(key, _)| self.leader_of(key).is_none());
             let varied: Vec<String> = free.map(|(_, value)| value.clone()).collect();
-            let window = has_figures.then_some(content.availability_window);
+            let window = has_figures.then(|| scenario.window()).transpose()?;
             let runs = Runs::new(&varied, content.duration, window);
             Ok(Row {
                 values,
@@ -106,7 +106,15 @@ impl Plan {
                 has_other_engine: false,
             })
         };
-        self.combinations()?.into_iter().map(row).collect()
+
+        // Rows that differ from the first in one key come first, so that a bad value is refused before the combinations.
+        let all = self.combinations()?;
+        let differences =
+            |index: &usize| all[*index].iter().zip(&all[0]).filter(|(one, other)| one != other).count();
+        let mut order = Vec::from_iter(0..all.len());
+        order.sort_by_cached_key(differences);
+        let rows = order.into_iter().map(|index| Ok((index, row(all[index].clone())?)));
+        Ok(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values().collect())
     }
 }
 

@@ -8,6 +8,7 @@ use super::verdicts;
 use crate::commands::run::{NO_MESSAGES, RANKS, rounded};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
+use crate::results::operations::{rate, three_digits};
 use crate::results::received::Per;
 use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_heading, say_under};
@@ -220,7 +221,7 @@ pub(crate) fn csv(rows: &[Row]) -> String {
             operations.open,
         ];
         cells.extend(counts.map(|count| count.to_string()));
-        cells.push(ok_per_second(row));
+        cells.push(three_digits(ok_per_second(row)));
         let latency =
             |rank| runs.latency(rank).map(|span| milliseconds(span).to_string()).unwrap_or_default();
         cells.extend(RANKS.map(|(_, rank)| latency(rank)));
@@ -340,7 +341,7 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     let runs = &measured.runs;
     say_under("seeds", [format!("{} finished, {} failing", tally.seeds, tally.failing)]);
     if measured.operations != Default::default() {
-        say_under("operations", [format!("{}; {} per second", measured.operations, ok_per_second(row))]);
+        say_under("operations", [format!("{}; {}", measured.operations, rate(ok_per_second(row)))]);
     }
     let at_rank = |(name, rank)| Some(format!("{name} {}", rounded(runs.latency(rank)?)));
     let latencies: Vec<String> = RANKS.into_iter().filter_map(at_rank).collect();

@@ -125,8 +125,8 @@ pub(super) fn with_band(value: Option<OverSeeds>, text: fn(u64) -> String) -> Op
     Some(text(median) + &band.unwrap_or_default())
 }
 
-pub(super) fn ok_per_second(row: &Row) -> String {
-    number(row.measured.runs.value(&Measure::Throughput).map_or(0, |value| value.median))
+pub(super) fn ok_per_second(row: &Row) -> f64 {
+    row.measured.runs.value(&Measure::Throughput).map_or(0, |value| value.median) as f64 / 1e9
 }
 
 pub(super) fn latency(nanoseconds: u64) -> String {

@@ -1,6 +1,7 @@
 //! Renders Markdown as HTML. A command such as `netsplit lab paxos_ballot` becomes a link to its run, or shows the run.
 
 mod call;
+mod formulas;
 mod front_matter;
 mod raw_html;
 mod slips;
@@ -10,6 +11,7 @@ pub(crate) use call::Call;
 use super::document::{attribute, document_in, escaped};
 use super::url;
 use front_matter::FrontMatter;
+use pulldown_cmark::CodeBlockKind::Fenced;
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -47,7 +49,11 @@ impl Rendered {
 /// Renders a text. `name` is its title if it has no other.
 pub(crate) fn render(name: &str, markdown: &str, addresses: &mut dyn Addresses) -> Rendered {
     let (front, text) = FrontMatter::split(&markdown.replace("\r\n", "\n").replace('\r', "\n"));
+    let text = formulas::with_dollars(&text);
     let mut events = parse(&text);
+    for (line, problem) in front.warning.into_iter().chain(slips::swallowed(&text, &events)) {
+        addresses.warn(line, &problem);
+    }
     let heading = add_anchors(&mut events);
 
     let mut body = String::new();
@@ -66,14 +72,34 @@ pub(crate) fn render(name: &str, markdown: &str, addresses: &mut dyn Addresses) 
 
 type Events<'t> = Vec<(Event<'t>, Range<usize>)>;
 
-/// Parses a text. A block of HTML is one event, because tags and comments can span lines.
+const OPTIONS: Options = Options::ENABLE_TABLES
+    .union(Options::ENABLE_FOOTNOTES)
+    .union(Options::ENABLE_STRIKETHROUGH)
+    .union(Options::ENABLE_MATH);
+
+/// Parses a text. A block of HTML is one event, because tags and comments can span lines. So is a block of `math`.
 fn parse(text: &str) -> Events<'_> {
-    let options = Options::ENABLE_TABLES | Options::ENABLE_FOOTNOTES | Options::ENABLE_STRIKETHROUGH;
     let mut events = Events::new();
-    for (event, source) in Parser::new_ext(text, options).into_offset_iter() {
+    for (event, source) in Parser::new_ext(text, OPTIONS).into_offset_iter() {
         match (events.last_mut(), event) {
             (Some((Event::Html(block), _)), Event::Html(line)) => *block = format!("{block}{line}").into(),
+            (_, Event::InlineMath(formula) | Event::DisplayMath(formula))
+                if formulas::is_text(&formula, &text[source.end..]) =>
+            {
+                events.push((Event::Text(text[source.clone()].into()), source));
+            }
             (_, event) => events.push((event, source)),
+        }
+        if let [
+            ..,
+            (Event::Start(Tag::CodeBlock(Fenced(language))), block),
+            (Event::Text(formula), _),
+            (Event::End(_), _),
+        ] = &events[..]
+            && &**language == "math"
+        {
+            let formula = (Event::DisplayMath(formula.clone()), block.clone());
+            events.splice(events.len() - 3.., [formula]);
         }
     }
     events
@@ -87,7 +113,7 @@ fn add_anchors(events: &mut Events<'_>) -> Option<String> {
         if let Event::Start(Tag::Heading { id, level, .. }) = event {
             let inside = later.iter().map_while(|(event, _)| match event {
                 Event::End(TagEnd::Heading(_)) => None,
-                Event::Text(text) | Event::Code(text) => Some(&**text),
+                Event::Text(text) | Event::Code(text) | Event::InlineMath(text) => Some(&**text),
                 _ => Some(""),
             });
             let heading: String = inside.collect();
@@ -126,7 +152,7 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
         match &mut event {
             Event::Start(Tag::CodeBlock(_)) | Event::End(TagEnd::CodeBlock) => is_in_code = !is_in_code,
             Event::Start(Tag::Paragraph) => paragraph = source,
-            Event::Start(Tag::Strong) => is_watched |= source.trim_matches(['*', '_', ':']) == "Watch",
+            Event::Start(Tag::Strong) => is_watched |= source.trim_matches(['*', '_', ':', '：']) == "Watch",
             Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => links.push(true),
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
                 let address =
@@ -143,6 +169,14 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
                     of_file(addresses, url, Reference { line: line + lines, is_embedded: false })
                 };
                 *html = raw_html::with_addresses(html, &mut address).into();
+            }
+            Event::InlineMath(formula) | Event::DisplayMath(formula) => {
+                let is_display = !source.starts_with('$') || source.starts_with("$$");
+                let html = formulas::typeset(formula, is_display).unwrap_or_else(|(code, problem)| {
+                    addresses.warn(line, &format!("this formula is shown as code: {problem}"));
+                    code
+                });
+                event = Event::InlineHtml(html.into());
             }
             Event::Code(code) if links.is_empty() => {
                 let code = code.trim_start_matches("$ ");

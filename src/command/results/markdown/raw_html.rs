@@ -12,6 +12,17 @@ pub(super) fn with_addresses(html: &str, address: &mut dyn FnMut(&str, usize) ->
             continue;
         }
 
+        // The text of a script has no tags.
+        if let Some((code, _)) = rest[found..]
+            .split_once("</script")
+            .filter(|_| is_in_tag && rest[found..].starts_with('>') && is_in_script_tag(&done))
+        {
+            done += code;
+            rest = &rest[found + code.len()..];
+            is_in_tag = false;
+            continue;
+        }
+
         let name = rest[..found].split_whitespace().last().unwrap_or_default().to_ascii_lowercase();
         let (mark, after) = rest[found..].split_at(1);
         done += mark;
@@ -22,12 +33,16 @@ pub(super) fn with_addresses(html: &str, address: &mut dyn FnMut(&str, usize) ->
             let [before, value, after] = split_value(rest);
             let lines = html[..html.len() - rest.len()].matches('\n').count();
             let is_address = ["src", "href", "data", "poster"].contains(&&*name);
-            let replaced = if is_address { address(value, lines) } else { None };
+            let replaced = if is_address { address(&value.replace("&amp;", "&"), lines) } else { None };
             done.extend([before, replaced.as_deref().unwrap_or(value)]);
             rest = after;
         }
     }
     done + rest
+}
+
+fn is_in_script_tag(before: &str) -> bool {
+    before.rsplit_once('<').is_some_and(|(_, tag)| tag.starts_with("script"))
 }
 
 /// Splits the text after `=` around the value, which has no quotes then.

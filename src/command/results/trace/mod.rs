@@ -52,7 +52,7 @@ impl TraceOptions {
     }
 
     /// Checks the flags without creating a file.
-    pub(crate) fn check(&self) -> Result<()> {
+    fn check(&self) -> Result<()> {
         ensure!(
             self.is_figure() || self.between.is_none(),
             "--between needs --trace with a .svg, .pdf or .png file; the other formats have the whole run"
@@ -107,7 +107,11 @@ impl Trace<'_> {
             Output::Lines(lines) => return lines.finish(),
             Output::Tool(file, format) => {
                 warn_if_cut(&path, recording, &warn);
-                (file, recording.export(format))
+                let bytes = recording.export(format);
+                if format == Format::Mermaid {
+                    warn_if_too_long(&path, &bytes);
+                }
+                (file, bytes)
             }
             Output::Figure { file, extension, interval } => {
                 let drawing = figure::draw(recording, violated, interval);
@@ -122,5 +126,15 @@ impl Trace<'_> {
         let written = file.writer.write_all(&bytes);
         file.check(written)?;
         file.finish()
+    }
+}
+
+fn warn_if_too_long(path: &str, diagram: &[u8]) {
+    const MAX_CHARACTERS: usize = 50_000;
+    let characters = String::from_utf8_lossy(diagram).chars().count();
+    if characters > MAX_CHARACTERS {
+        warn(&format!(
+            "{path} has {characters} characters, and Mermaid draws at most {MAX_CHARACTERS}; use a shorter --duration"
+        ));
     }
 }

@@ -338,10 +338,10 @@ impl Fault {
             Fault::Link { fault, .. } | Fault::HealLink { fault, .. } => {
                 (!fault.is_valid()).then(|| "a probability must be from 0 to 1".to_string())
             }
-            _ => {
-                let both = self.links()?.on_both_sides()?;
-                Some(format!("{both} is on both sides"))
+            Fault::Partition(links) | Fault::HealPartition(links) => {
+                links.on_both_sides().map(|both| format!("{both} is on both sides"))
             }
+            _ => None,
         }
     }
 

@@ -395,12 +395,13 @@ impl Metrics {
         side.first().filter(|_| everybody && !one_way && side.len() == 1)
     }
 
-    /// Returns the names of both sides, the smaller side first.
+    /// Returns the names of both sides, the smaller side first. A side with all nodes is left out.
     fn groups(&self, Links { from, to, one_way }: &Links) -> String {
         let everybody = from.len() + to.len() == self.names.len() && from != to;
         let (side, other) = if from.len() <= to.len() { (from, to) } else { (to, from) };
         match one_way {
             true => format!("{} > {}", self.names(from), self.names(to)),
+            false if other.len() == self.names.len() => self.names(side),
             false if everybody => format!("{} | the rest", self.names(side)),
             false => format!("{} | {}", self.names(side), self.names(other)),
         }

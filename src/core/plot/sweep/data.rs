@@ -68,7 +68,8 @@ impl Key {
             forms.insert((form.to_string(), span.is_some()));
         }
         let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;
-        let is_share = self.name.ends_with("probability") || self.name.ends_with("share");
+        let is_share =
+            self.name.ends_with("probability") || self.name.ends_with("share") || self.name == "loss";
         let (least, most) =
             numbers.iter().fold((f64::MAX, 0.0), |(least, most), it| (it.min(least), it.max(most)));
         let unit = match is_duration {

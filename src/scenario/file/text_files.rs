@@ -1,6 +1,6 @@
 //! Reads the text files that commands are given.
 
-use super::shipped;
+use super::{inputs, shipped};
 use anyhow::{Context, Result, anyhow, bail};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -37,6 +37,8 @@ pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String
     if path.is_dir() {
         bail!("{}: this is a directory", cannot());
     }
+    inputs::admit(path)?;
+
     let is_file = path.is_file();
     let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(text) = pipes.get(path).filter(|_| !is_file) {

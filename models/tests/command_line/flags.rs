@@ -1,6 +1,6 @@
-//! Names, flags and values as people guess them.
+//! Names, flags and values as people type them.
 
-use crate::support::{Capture, command, empty_directory, shell};
+use crate::support::{Capture, command, empty_directory};
 use netsplit::clock::Offset;
 use netsplit::fault::{DiskFault, Fault, LinkFault};
 use netsplit::links::Links;
@@ -85,6 +85,8 @@ fn a_fault_is_typed_as_it_is_printed() {
         "loss 30%, 1s to 2s",
         "duplication 30% on replica-0 | replica-1, 1s to 2s",
         "slow replica-0 | replica-1 +50ms, 1s to 2s",
+        "slow replica-0 replica-1 +50ms, 1s to 2s",
+        "crash replica-0, 1s to 1s",
         "clock replica-0 -2s, 1s to 2s",
         "clock replica-0 +500ppm, 1s to 2s",
         "disk replica-0 slow +50ms, 1s to 2s",
@@ -161,9 +163,11 @@ fn sides_can_be_words() {
 fn flags_without_an_effect_are_reported() {
     let directory = empty_directory("idle-flags");
     for (line, expected) in [
-        ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "isolate acceptor-0 at 0s for 2s"),
+        ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "has no effect"),
         ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
         ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
+        ("run raft --duration 1s --trace a.mmd", "Mermaid draws at most"),
+        ("run abd --duration 1s --loss 1 --set 'checks=[]'", "write 1% for one in a hundred"),
         ("run paxos_aws --delay 1ms", "does not apply between nodes in regions"),
     ] {
         let printed = expect(&directory, line, 0);
@@ -253,112 +257,142 @@ fn a_failure_file_keeps_the_plots_that_read_no_file() {
 }
 
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn a_refused_line_prints_one_that_works() {
-    let directory = empty_directory("corrections");
+fn a_name_with_one_meaning_is_suggested() {
+    let directory = empty_directory("suggestions");
     for (typed, meant) in [
-        ("paxos --nodes=5", "run paxos --set acceptors=5"),
-        ("run paxso", "run paxos"),
-        ("help dynamo", "list dynamo"),
-        ("run paxos --partition", "run paxos --nemesis partitions"),
-        ("run paxos --crash 2", "run paxos --fault 'crash acceptor-0 acceptor-1'"),
-        (
-            "run paxos --fault 'pause node0 node1 for 1s'",
-            "run paxos --fault 'pause acceptor-0 acceptor-1 for 1s'",
-        ),
-        ("run paxos --fault 'partition at 0s'", "run paxos --fault 'partition acceptor-0 at 0s'"),
-        ("run paxos --loss 10 --latency 5 --time 30", "run paxos --loss 10% --delay 5ms --duration 30s"),
-        (
-            "run paxos --set loss=0.1 --set nodes=5",
-            "run paxos --set network.loss_probability=0.1 --set acceptors=5",
-        ),
-        ("run paxos --runs 1-2 --search-states 0", "sweep paxos --seeds 1..=2 --search-states 0"),
-        ("run paxos --duplicate 5", "run paxos --set network.duplication_probability=5%"),
-        ("run paxos --delay 10ms --jitter 5ms", "run paxos --delay 5ms..15ms"),
-        ("run paxos --delay 10..50ms", "run paxos --delay 10ms..50ms"),
-        ("run paxos --set acceptors=5,proposers=3", "run paxos --set acceptors=5 --set proposers=3"),
-        ("run paxos --diagram run.mmd", "run paxos --trace run.mmd"),
-        (
-            "run paxos --crash acceptor-4 --at 1 --nodes 5",
-            "run paxos --set acceptors=5 --fault 'crash acceptor-4 at 1s'",
-        ),
-        (
-            "run paxos --fault 'crash node 1 at 1s and restart at 30s'",
-            "run paxos --fault 'crash acceptor-1 at 1s until 30s' --duration 40s",
-        ),
-        ("run --model paxos --nemesis crash,split", "run paxos --nemesis crashes,partitions"),
-        (
-            "sweep paxos --seed 7 --search-states 0 --loss 0:0.2:0.1",
-            "sweep paxos --seeds 7..=7 --search-states 0 --vary network.loss_probability=0,0.1,0.2",
-        ),
-        ("course --lang py", "course new --language python course-python"),
-        ("run dynamo --r 2 --w 3", "run dynamo --set read_quorum=2 --set write_quorum=3"),
-        ("run cap --duration 1m --mode CP", "run cap --duration 1m --set model=abd"),
-        ("run raft --requests 10", "run raft --set client.operations=10"),
-        ("run mm1", "run queue"),
-        ("run xyzzy --byzantine 1", " list"),
-        (
-            "run 2pc --fault 'crash coordinator after prepare for 1s'",
-            "run 2pc --fault 'crash coordinator when coordinator sends Prepare for 1s'",
-        ),
-        (
-            "run paxos --fault 'drop prepare to acceptor-1'",
-            "run paxos --fault 'drop when proposer-0 sends Prepare to acceptor-1'",
-        ),
-        ("zoo --list", "list zoo"),
-        ("guide run", "run --help"),
-        ("help partitions", "guide faults"),
+        ("rnu paxos", "run"),
+        ("simulate paxos", "run"),
+        ("run paxso", "paxos"),
+        ("run paxos --duraton 5s", "--duration"),
+        ("run paxos --latency 5ms", "--delay"),
+        ("sweep paxos --runs 10", "--seeds"),
+        ("run paxos --acceptors 5", "--set acceptors=5"),
+        ("run paxos --nodes=5", "--set acceptors=5"),
+        ("sweep paxos_duel --acceptors 3,5", "--vary acceptors=3,5"),
+        ("run dynamo --set r=2", "read_quorum"),
+        ("run paxos --set sync_latency=1ms", "storage.sync_latency"),
+        ("run paxos --loss 10", "10%"),
+        ("run paxos --fault 'crash Acceptor0'", "acceptor-0"),
+        ("run raft --fault 'kill leader at 2s'", "@leader"),
     ] {
-        let printed = expect(&directory, typed, 2).replace('"', "'");
-        assert!(printed.trim_end().ends_with(meant), "{typed}: {printed}");
-        expect(&directory, meant, 0);
+        let printed = expect(&directory, typed, 2).replace('\'', "");
+        assert!(printed.contains(&format!("did you mean \"{meant}\"?")), "{typed}: {printed}");
     }
-
-    let printed = expect(&directory, "run paxos --xyzzy 1 --shrink --nodes 5", 2);
-    assert!(printed.contains("`--xyzzy 1` is left out") && !printed.contains("-- --"), "{printed}");
-    assert!(printed.trim_end().ends_with("run paxos --set acceptors=5"), "{printed}");
-    assert!(expect(&directory, "template paxos -o my.toml", 2).contains("template paxos > my.toml"));
-    assert!(expect(&directory, "list zoo", 0).contains("zoo/paxos_small_quorum"));
-    assert!(expect(&directory, "lab publish paxos", 2).contains("lab paxos --out out"));
-    assert!(expect(&directory, "fuzz 2pc", 2).contains("sweep 2pc --nemesis all"));
-    assert!(expect(&directory, "run queue --arrival-rate 80", 2).contains("12500us"));
-    fs::write(directory.join("node"), "").expect("a file");
-    assert!(expect(&directory, "maelstrom echo node", 2).contains("test --bin node --workload echo"));
-    assert!(expect(&directory, "guide paxos", 0).starts_with("# "));
-
-    for line in ["xyzzy", "run missing.toml --latency 5", "run paxos --set xyzzy=1", "run paxos --loss 200"] {
-        assert!(!expect(&directory, line, 2).contains("Try:"), "{line}");
-    }
-}
-
-/// Returns the line that is suggested for a refused one.
-#[track_caller]
-fn suggestion(directory: &Path, typed: &str) -> String {
-    let printed = expect(directory, typed, 2);
-    printed.rsplit_once("netsplit ").expect(&printed).1.trim().to_string()
 }
 
 #[test]
-fn a_guessed_failure_file_leads_to_one_that_exists() {
-    let directory = empty_directory("guessed-failure");
-    let run = suggestion(&directory, "replay failure.json");
-    expect(&directory, &format!("{run} --no-shrink"), 1);
-
-    let replay = suggestion(&directory, "replay out/failure.json --trace");
-    assert!(replay.contains("netsplit-failures") && replay.ends_with("--trace run.svg"), "{replay}");
-    expect(&directory, &replay, 0);
+fn any_other_error_lists_what_exists() {
+    let directory = empty_directory("no-suggestions");
+    for (typed, listed) in [
+        ("plot queue latency", "\"sweep\""),
+        ("run paxos --seeds 10", "--seeds is a flag of sweep"),
+        ("run paxos --jitter 5ms", "\"--delay\""),
+        ("run paxos --trusts", "\"--trust\""),
+        ("replay paxos 42", "--seed"),
+        ("run queue --set lambda=80", "\"arrivals\""),
+        ("run paxos --fault 'crash 3 acceptors at 0s'", "\"acceptor-2\""),
+        ("run paxos --fault 'crash acceptor-3'", "\"acceptor-2\""),
+        ("guide plots", "\"figures\""),
+    ] {
+        let printed = expect(&directory, typed, 2);
+        assert!(printed.contains(listed) && !printed.contains("did you mean"), "{typed}: {printed}");
+    }
 }
 
 #[test]
-fn a_program_runs_without_a_scenario_file() {
-    let directory = empty_directory("guessed-program");
-    fs::write(directory.join("hello.sh"), "echo hello").expect("a file");
-    assert!(suggestion(&directory, "grade hello.sh --workload echo").starts_with("maelstrom test "));
-    if crate::skip::lacks_namespaces() {
-        return;
+fn a_line_with_one_reading_is_accepted() {
+    let directory = empty_directory("one-reading");
+    for (typed, meant) in [
+        ("--set loss=30% --set delay=7ms", "--loss 30% --delay 7ms"),
+        ("--fault 'crash `acceptor-0` at 2ms until 2s'", "--fault 'crash acceptor-0 at 2ms until 2s'"),
+        ("--fault 'crash acceptor-0, at 2ms'", "--fault 'crash acceptor-0 at 2ms'"),
+        ("--duration '1 day'", "--duration 24h"),
+        ("--loss 10% --set network.loss_probability=10%", "--loss 10%"),
+    ] {
+        let [typed, meant] = [typed, meant].map(|flags| digest(&directory, &format!("run paxos {flags}")));
+        assert_eq!(typed, meant);
     }
 
-    let line = format!("\"$0\" {}", suggestion(&directory, "run hello.sh --nodes 2 --logs"));
-    let printed = shell(&directory, &line).capture().stdout;
-    assert_eq!(printed.matches("| hello").count(), 2, "{line}: {printed}");
+    let acks = |value: &str| digest(&directory, &format!("run kafka --duration 1s --set acks={value}"));
+    assert_eq!(acks("1"), acks("leader"));
+
+    let table = |key: &str| {
+        expect(
+            &directory,
+            &format!("sweep paxos --seeds 2 --search-states 0 --vary {key}=0,30% --out out"),
+            0,
+        );
+        fs::read_to_string(directory.join("out/sweep.csv")).expect("a table").replacen(key, "", 1)
+    };
+    assert_eq!(table("loss"), table("network.loss_probability"));
+}
+
+#[test]
+fn the_table_of_a_figure_is_its_own_reference() {
+    let directory = empty_directory("own-reference");
+    expect(
+        &directory,
+        "sweep abd --duration 1s --seeds 1 --search-states 0 --vary loss=0,0.5 --plot name=a,y=availability --out a",
+        0,
+    );
+    let table = fs::read_to_string(directory.join("a/a.csv")).expect("a table");
+    let in_percent =
+        |line: &str| line.split(',').take(2).map(|cell| format!("{cell}e2,")).collect::<String>() + "\n";
+    fs::write(directory.join("plain.csv"), String::from_iter(table.lines().skip(1).map(in_percent)))
+        .expect("a file");
+
+    let figure = |file: &str| {
+        let printed = expect(
+            &directory,
+            &format!("merge a --plot 'name=b,y=availability,reference=old: {file}' --out b"),
+            0,
+        );
+        assert!(!printed.contains(".csv:"), "{printed}");
+        fs::read_to_string(directory.join("b/b.svg")).expect("a figure")
+    };
+    assert_eq!(figure("a/a.csv"), figure("plain.csv"));
+}
+
+#[test]
+fn flags_that_contradict_each_other_are_refused() {
+    let directory = empty_directory("contradictions");
+    for line in [
+        "run paxos --loss 10% --set network.loss_probability=0",
+        "run paxos --loss 10% --set loss=0",
+        "run paxos --duration 3s --set duration=5s",
+        "run paxos --set acceptors=3 --set parameters.acceptors=5",
+        "run paxos --seed 3 --set seed=4",
+        "run abd --set workload.read_share=1 --set workload={}",
+        "sweep paxos --delay 5ms --vary delay=1ms,2ms",
+    ] {
+        assert!(expect(&directory, line, 2).contains("the flags set both"), "{line}");
+    }
+}
+
+#[test]
+fn too_many_rows_or_windows_are_refused_with_the_limit() {
+    let directory = empty_directory("sizes");
+    for (line, limit) in [
+        (
+            "sweep abd --vary replicas=1..1000 --vary clients=1..1000",
+            "1000000 combinations: expected at most 100000",
+        ),
+        ("run abd --set availability_window=1ns --plot availability --out out", "expected at most 1000000"),
+        ("sweep abd --set availability_window=1us --out out", "expected at most 1000000"),
+    ] {
+        assert!(expect(&directory, line, 2).contains(limit), "{line}");
+    }
+}
+
+#[test]
+fn a_run_of_weeks_is_printed_in_days() {
+    let directory = empty_directory("weeks");
+    let flags = "--duration 20d --set clients=1 --set client.arrivals.open=30min --fault 'crash replica at 2d for 36h'";
+    let printed = expect(&directory, &format!("run abd {flags} --plot availability --out out"), 0);
+    for expected in [", 20d)", "crash replica-0, 2d to 3d12h", " per hour"] {
+        assert!(printed.contains(expected), "{expected}: {printed}");
+    }
+    assert!(
+        fs::read_to_string(directory.join("out/availability.svg")).expect("a figure").contains("Time (d)")
+    );
 }

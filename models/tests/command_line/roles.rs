@@ -1,0 +1,62 @@
+//! A fault of a role applies to each of its nodes.
+
+use crate::support::{empty_directory, netsplit};
+use serde_json::Value;
+use std::fs;
+
+/// Returns a scenario of Raft in which each message takes 1 ms, with one fault from the start.
+fn scenario(fault: &str) -> String {
+    format!("model = 'raft'\nduration = '2s'\nnetwork.delay = '1ms'\n[[faults]]\nat = '0s'\n{fault}\n")
+}
+
+#[test]
+fn replicas_that_reach_nobody_elect_no_leader() {
+    let directory = empty_directory("no-leader");
+    for (fault, has_leader) in [
+        ("loss = { node = 'replica', probability = 1 }", false),
+        ("isolate = 'replica'", false),
+        ("slow = { node = 'replica', by = '5s' }", false),
+        ("loss = { between = ['replica', 'rest'], probability = 1 }", true),
+        ("partition = ['replica', 'rest']", true),
+    ] {
+        fs::write(directory.join("s.toml"), scenario(fault)).expect("a file");
+        let printed = netsplit(&directory, &["run", "s.toml", "--no-shrink"]).text();
+        assert!(printed.contains("digest"), "{printed}");
+        assert_eq!(printed.contains("leads in term"), has_leader, "{fault}: {printed}");
+    }
+}
+
+#[test]
+fn a_link_within_the_role_has_the_fault_once() {
+    let directory = empty_directory("once");
+    let run = ["run", "abd", "--duration", "2s", "--set", "clients=1", "--json"];
+    let latency =
+        |flags: &[&str]| netsplit(&directory, &[&run, flags].concat()).json()["metrics"]["latency"].clone();
+
+    let slowed = latency(&["--delay", "1ms", "--fault", "slow replica +20ms"]);
+    assert!(slowed.is_object());
+    assert_eq!(slowed, latency(&["--delay", "21ms"]));
+}
+
+#[test]
+fn the_role_in_a_failure_of_engine_7_stays_one_side() {
+    let directory = empty_directory("stored");
+    let with =
+        |fault: &str| scenario(&format!("{fault}\n[[faults]]\nat = '2s'\nisolate = 'client-0'\nfor = '0s'"));
+    fs::write(directory.join("s.toml"), with("loss = { between = ['replica', 'rest'], probability = 0.5 }"))
+        .expect("a file");
+    // The second fault has no effect, which fails the run.
+    let saved = netsplit(&directory, &["run", "s.toml", "--no-shrink", "--json"]).assert_code(1).json();
+
+    let path = directory.join(saved["failure_file"].as_str().expect("a failure file"));
+    let mut file: Value = serde_json::from_slice(&fs::read(&path).expect("the failure")).expect("JSON");
+    file["engine"] = 7.into();
+    file["text"] = with("loss = { node = 'replica', probability = 0.5 }").into();
+    fs::write(directory.join("old.json"), file.to_string()).expect("a file");
+
+    netsplit(&directory, &["replay", "old.json"]).assert_code(0).assert_contains("same     digest");
+    assert_eq!(
+        netsplit(&directory, &["run", "old.json", "--no-shrink", "--json"]).json()["digest"],
+        saved["digest"]
+    );
+}
