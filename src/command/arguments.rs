@@ -3,10 +3,10 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{SHORT_KEYS, Settings, flags, warn_of_overridden};
+use crate::settings::{SHORT_KEYS, Settings, contradiction, flags, warn_of_overridden};
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use netsplit::shrink::Options as Search;
 use netsplit_scenario::Models;
 use netsplit_scenario::failure::file::Saved;
@@ -36,13 +36,18 @@ impl ScenarioArguments {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
         let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
-        let is_set = |key: &str| settings.iter().any(|setting| setting.key() == key);
-        for (short, long) in SHORT_KEYS {
-            let is_twice = is_set(short) && is_set(long) && !scenario.content.parameters.contains_key(short);
-            ensure!(
-                !is_twice,
-                "the flags set both {short} and {long}, which are the same key; leave one of them out"
-            );
+
+        // Only the model tells whether a short key is another name of a long one.
+        for (short, long) in
+            SHORT_KEYS.into_iter().filter(|(short, _)| !scenario.content.parameters.contains_key(*short))
+        {
+            let both = settings.iter().filter(|setting| [short, long].contains(&setting.key()));
+            let texts = Vec::from_iter(both.map(|setting| setting.with_key(long).to_string()));
+            if let Some(problem) =
+                contradiction(&texts).filter(|_| settings.iter().any(|setting| setting.key() == short))
+            {
+                bail!(problem);
+            }
         }
         warn_of_overridden(&scenario);
         Ok(scenario)

@@ -3,6 +3,7 @@
 use crate::system::terminal::{quoted, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
+use netsplit::time::parse_span;
 use netsplit_scenario::file::overrides::{ADD_FAULT, path_of};
 use netsplit_scenario::file::{Content, Scenario};
 use serde::{Deserialize, Serialize};
@@ -55,15 +56,16 @@ pub(crate) const SHORT_KEYS: [(&str, &str); 2] =
     [("loss", "network.loss_probability"), ("delay", "network.delay")];
 
 /// Returns the problem if a setting would undo an earlier one. A table can be refined by later keys.
-fn contradiction(settings: &[String]) -> Option<String> {
+pub(crate) fn contradiction(settings: &[String]) -> Option<String> {
     let names = Content::names();
     let values =
         settings.iter().filter(|setting| !setting.starts_with(ADD_FAULT)).filter_map(|it| it.split_once('='));
     let values = Vec::from_iter(values.map(|(key, value)| (path_of(key, &names), key.trim(), value.trim())));
 
     for (index, (path, key, value)) in values.iter().enumerate() {
-        let is_undone =
-            |(earlier, _, other): &&(Vec<&str>, &str, &str)| earlier.starts_with(path) && other != value;
+        let is_undone = |(earlier, _, other): &&(Vec<&str>, &str, &str)| {
+            earlier.starts_with(path) && !is_same(other, value)
+        };
         if let Some((_, earlier, other)) = values[..index].iter().find(is_undone) {
             return Some(format!(
                 "the flags set both {earlier}={other} and {key}={value}; leave one of them out"
@@ -71,6 +73,17 @@ fn contradiction(settings: &[String]) -> Option<String> {
         }
     }
     None
+}
+
+/// Returns whether two values are equal, also as `10%` and `0.1`, or as `1m` and `60s`.
+fn is_same(one: &str, other: &str) -> bool {
+    let number = |text: &str| match text.strip_suffix('%') {
+        Some(percent) => format!("{percent}e-2").parse::<f64>().ok(),
+        None => text.parse().ok(),
+    };
+    let is_same_number = number(one).is_some() && number(one) == number(other);
+    let is_same_duration = parse_span(one).is_ok() && parse_span(one) == parse_span(other);
+    one == other || is_same_number || is_same_duration
 }
 
 /// Returns the flags for these settings, each after a space.

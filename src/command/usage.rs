@@ -105,12 +105,12 @@ impl<'a> Line<'a> {
 
         let meant =
             if let Some(key) = keys.iter().find(|key| **key == name.replace('-', "_") && owners.is_empty()) {
-                Some(self.setting(key, typed))
+                self.setting(key, typed)
             } else if let Some(flag) = synonym {
                 Some(flag.to_string())
             } else if owners.is_empty() {
                 let key = settable::meant(name, &keys).filter(|_| typed.starts_with("--"));
-                similar_flag(name, &known).or_else(|| Some(self.setting(key?, typed)))
+                similar_flag(name, &known).or_else(|| self.setting(key?, typed))
             } else {
                 // `--seeds` is no typing error of `--seed`.
                 None
@@ -120,7 +120,8 @@ impl<'a> Line<'a> {
         if meant.is_none() && !owners.is_empty() {
             problem += &format!("\nnote: {typed} is a flag of {}", owners.join(", "));
         } else if meant.is_none() && !keys.is_empty() {
-            problem += "\nnote: --set KEY=VALUE sets the parameters that `netsplit list MODEL` shows";
+            problem +=
+                "\nnote: --set, and --vary in a sweep, take the parameters that `netsplit list MODEL` shows";
         }
         problem
     }
@@ -147,14 +148,14 @@ impl<'a> Line<'a> {
     }
 
     /// Returns the flag that gives a key the value which follows `typed`.
-    fn setting(&self, key: &str, typed: &str) -> String {
+    fn setting(&self, key: &str, typed: &str) -> Option<String> {
         let attached = self.words.iter().find_map(|word| word.strip_prefix(typed)?.strip_prefix('='));
         let next =
             self.words.iter().skip_while(|word| *word != typed).nth(1).filter(|word| !word.starts_with("--"));
         let value = attached.or(next.map(String::as_str)).unwrap_or("VALUE");
 
-        let is_list = value.contains(',') && flags_of(self.command).iter().any(|flag| flag == "--vary");
-        format!("{} {}", if is_list { "--vary" } else { "--set" }, quoted(&format!("{key}={value}")))
+        // Commas can separate the values of a sweep, or the items of a list.
+        (!value.contains(',')).then(|| format!("--set {}", quoted(&format!("{key}={value}"))))
     }
 }
 

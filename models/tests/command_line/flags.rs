@@ -166,7 +166,7 @@ fn flags_without_an_effect_are_reported() {
         ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "has no effect"),
         ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
         ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
-        ("run raft --duration 1s --trace a.mmd", "Mermaid draws at most"),
+        ("run raft --duration 3s --trace a.mmd", "Mermaid draws at most"),
         ("run abd --duration 1s --loss 1 --set 'checks=[]'", "write 1% for one in a hundred"),
         ("run paxos_aws --delay 1ms", "does not apply between nodes in regions"),
     ] {
@@ -268,7 +268,7 @@ fn a_name_with_one_meaning_is_suggested() {
         ("sweep paxos --runs 10", "--seeds"),
         ("run paxos --acceptors 5", "--set acceptors=5"),
         ("run paxos --nodes=5", "--set acceptors=5"),
-        ("sweep paxos_duel --acceptors 3,5", "--vary acceptors=3,5"),
+        ("sweep paxos_duel --acceptors 3", "--set acceptors=3"),
         ("run dynamo --set r=2", "read_quorum"),
         ("run paxos --set sync_latency=1ms", "storage.sync_latency"),
         ("run paxos --loss 10", "10%"),
@@ -307,7 +307,7 @@ fn a_line_with_one_reading_is_accepted() {
         ("--fault 'crash `acceptor-0` at 2ms until 2s'", "--fault 'crash acceptor-0 at 2ms until 2s'"),
         ("--fault 'crash acceptor-0, at 2ms'", "--fault 'crash acceptor-0 at 2ms'"),
         ("--duration '1 day'", "--duration 24h"),
-        ("--loss 10% --set network.loss_probability=10%", "--loss 10%"),
+        ("--loss 10% --set loss=0.1 --duration 1m --set duration=60s", "--loss 10% --duration 1m"),
     ] {
         let [typed, meant] = [typed, meant].map(|flags| digest(&directory, &format!("run paxos {flags}")));
         assert_eq!(typed, meant);

@@ -19,7 +19,8 @@ const OF_SCENARIO: [&str; 5] = ["s.toml", "curve.csv", "failures.csv", "requests
 fn lines(command: &str) -> Vec<(&'static str, Vec<&'static str>)> {
     let scenario = OF_SCENARIO.to_vec();
     match command {
-        "run" | "replay" | "explain" | "shrink" => vec![("s.toml", scenario), ("f.json", vec!["f.json"])],
+        "run" | "replay" | "explain" => vec![("s.toml", scenario), ("f.json", vec!["f.json"])],
+        "shrink" => vec![("f.json", vec!["f.json"])],
         "sweep" => vec![("s.toml --seeds 1 --search-states 0", scenario)],
         "explore" => vec![("s.toml --max-depth 1", scenario)],
         "lab" => vec![("l.md --wasm s.toml", [vec!["l.md"], scenario].concat())],
@@ -90,7 +91,8 @@ fn no_output_flag_replaces_an_input_by_any_path() {
                 let before = fs::read(&path).expect(input);
 
                 // In a directory, the input has the name of a result.
-                let link = directory.join(if *is_directory { "out/index.html" } else { "out/link.svg" });
+                let result = if command == "explain" { "out/decided.svg" } else { "out/index.html" };
+                let link = directory.join(if *is_directory { result } else { "out/link.svg" });
                 let _ = fs::remove_dir_all(directory.join("out"));
                 fs::create_dir(directory.join("out")).expect("a directory");
                 let make_link = if number % 2 == 0 { std::os::unix::fs::symlink } else { fs::hard_link };
@@ -99,7 +101,13 @@ fn no_output_flag_replaces_an_input_by_any_path() {
                 let direct = format!("out/../{input}");
                 for target in if *is_directory { vec!["out"] } else { vec!["out/link.svg", &direct] } {
                     let line = format!("{command} {arguments} {flag} {target}");
-                    netsplit_line(&directory, &line).assert_code(2);
+                    // These refuse any foreign file, before they read.
+                    let cause = match (&**command, &**flag) {
+                        (_, "--junit") => "is not XML",
+                        ("explain", _) => "is not from netsplit",
+                        _ => " input",
+                    };
+                    netsplit_line(&directory, &line).assert_code(2).assert_contains(cause);
                     assert!(
                         [&path, &link].iter().all(|file| fs::read(file).expect(&line) == before),
                         "{line}"
@@ -147,6 +155,6 @@ fn the_files_of_programs_are_inputs() {
             .assert_contains("an input");
     }
     for _ in 0..2 {
-        netsplit_line(&directory, "run s.toml --trace t.json --out out").assert_code(0);
+        netsplit_line(&directory, "run s.toml --trace t.json --out data/out").assert_code(0);
     }
 }

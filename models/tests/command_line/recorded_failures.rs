@@ -52,6 +52,11 @@ fn dates_share_the_clock_of_the_requests() {
     let requests = "[requests]\ntimes = \"2026-12-24 10:00:00\\n2026-12-24 10:00:03\\n\"";
     let table = "node,start,end\nreplica-0,2026-12-24 10:00:01,2026-12-24 10:00:02\n";
     run(&directory, requests, table).assert_contains("crash replica-0, 1s to 2s");
+
+    let [of_day, table_of_day] = [requests, table].map(|text| text.replace("2026-12-24 ", ""));
+    run(&directory, &of_day, &table_of_day).assert_contains("crash replica-0, 1s to 2s");
+    run(&directory, requests, &table.replace("2026-12-24", "03/04/2026"))
+        .assert_contains("month/day or day/month");
 }
 
 #[test]
@@ -60,8 +65,8 @@ fn a_failure_file_contains_the_table() {
     let inert = "[[faults]]\nat = '1.5s'\nfor = '1ms'\npause = 'replica-0'";
     let printed = run(
         &directory,
-        &format!("recorded_nodes = ['a, \"b\"']\n{inert}"),
-        "node,start,end\n\"a, \"\"b\"\"\",1s,\n",
+        &format!("unit = 's'\nrecorded_nodes = ['a, \"b\"']\n{inert}"),
+        "node,start,end\n\"a, \"\"b\"\"\",1s,\n\"a, \"\"b\"\"\",9s,999999999\n",
     );
     let text = printed.assert_code(1).text();
     let file = text.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");

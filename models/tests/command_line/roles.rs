@@ -60,3 +60,13 @@ fn the_role_in_a_failure_of_engine_7_stays_one_side() {
         saved["digest"]
     );
 }
+
+#[test]
+fn isolations_are_healed_as_they_were_made() {
+    let directory = empty_directory("heal");
+    let run = |repair: &str| {
+        netsplit(&directory, &["run", "paxos", "--fault", "isolate acceptor", "--fault", repair])
+    };
+    run("heal isolate acceptor at 1s").assert_contains("isolate acceptor-2, 0s to 1s");
+    run("heal acceptor at 1s").assert_contains("nothing to repair");
+}

@@ -11,6 +11,7 @@ use anyhow::{Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit_scenario::Models;
 use netsplit_scenario::failure::Counterexample;
+use netsplit_scenario::file::inputs;
 use netsplit_scenario::page::rust_test;
 use std::path::PathBuf;
 
@@ -66,6 +67,8 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
         bail!("{}: cannot shrink it: {}", saved.name, found.finding.not_shrunk.unwrap_or_default());
     };
 
+    // The file of the same run gets the smaller case, and keeps all else.
+    inputs::allow_update(&input.scenario);
     let file = save(runner, &found, directory.as_mut());
     file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);

@@ -231,6 +231,7 @@ impl Directory {
     /// Creates the directory if it does not exist, and checks that a command may write these files and figures into it.
     pub(crate) fn prepare(path: &Path, files: &[&str], figures: &[&str]) -> Result<Directory> {
         let directory = Directory::for_failures(path)?;
+        inputs::set_apart(path);
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
         let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
@@ -303,6 +304,7 @@ impl Directory {
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
         // A failure gets the name of an existing file only if that has the same run, as in `netsplit run FAILURE`.
+        inputs::set_apart(&self.path);
         let path = self.path.join(name);
         if inputs::contains(&path) {
             return Ok(path.display().to_string());

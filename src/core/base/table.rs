@@ -40,7 +40,7 @@ pub(crate) fn rows_and_separator(text: &str) -> (Vec<Row>, u8) {
 /// Removes the column of row numbers that pandas and R write first, if more than `needed` columns exist. Returns whether there was one.
 pub(crate) fn remove_index(rows: &mut [Row], needed: usize) -> bool {
     let Some((header, below)) = rows.split_first_mut() else { return false };
-    let is_index = ["", "index", "Unnamed: 0"].contains(&&*header.cells[0])
+    let is_index = ["", "Unnamed: 0"].contains(&&*header.cells[0])
         && header.cells.len() > needed
         && below.iter().all(|row| row.cells.len() > 1 && row.cells[0].parse::<u64>().is_ok());
     if !is_index {

@@ -4,7 +4,7 @@
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes, and of secrets only their sources.
 
-use super::grouped_nodes::{EACH_NODE_FROM_ENGINE, with_sides};
+use super::engine_7;
 use super::redaction::{Redaction, Restoration};
 use crate::executables::Executables;
 use crate::file::overrides::Setting;
@@ -254,8 +254,8 @@ impl FailureFile {
         let parsed =
             serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)));
         let mut file: FailureFile = parsed?;
-        if file.engine < EACH_NODE_FROM_ENGINE {
-            file.text = with_sides(&file.text);
+        if file.engine <= 7 {
+            file.text = engine_7::convert(&file.text);
         }
         Ok(file)
     }

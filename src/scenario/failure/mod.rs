@@ -1,7 +1,7 @@
 //! The one way from a violated run to its finding, its failure file and its page.
 
+mod engine_7;
 pub mod file;
-mod grouped_nodes;
 mod redaction;
 
 use crate::page::of_case;

@@ -163,7 +163,7 @@ fn action(words: &[&str]) -> Option<Table> {
         ("heal" | "drop", []) => Some(table([(kind, true.into())])),
         (
             "heal" | "repair",
-            ["partition" | "slow" | "loss" | "duplication" | "throttle" | "disk" | "dns", ..],
+            ["partition" | "isolate" | "slow" | "loss" | "duplication" | "throttle" | "disk" | "dns", ..],
         ) => repair(rest),
         ("heal", links) => repair(&[&["partition"], links].concat()),
         ("delay" | "duplicate", [duration]) => Some(table([(kind, (*duration).into())])),

@@ -6,35 +6,59 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Canonical paths. A directory stands for all files below it.
-static READ: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+/// Canonical paths.
+struct Record {
+    /// A directory stands for all files below it.
+    read: BTreeSet<PathBuf>,
+    /// See [`set_apart`].
+    results: BTreeSet<PathBuf>,
+}
+
+static RECORD: Mutex<Record> = Mutex::new(Record { read: BTreeSet::new(), results: BTreeSet::new() });
 
 thread_local! {
     /// See [`within_lesson`].
     static LESSON: RefCell<Option<PathBuf>> = const { RefCell::new(None) };
 }
 
-fn all() -> MutexGuard<'static, BTreeSet<PathBuf>> {
-    READ.lock().unwrap_or_else(PoisonError::into_inner)
+fn all() -> MutexGuard<'static, Record> {
+    RECORD.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Records a file, or a directory with all files below it. Devices and pipes lose nothing by a write.
 pub fn record(path: &Path) {
     if path.is_file() || path.is_dir() {
-        all().extend(path.canonicalize());
+        all().read.extend(path.canonicalize());
     }
+}
+
+/// Lets a command write an input whose update is its purpose.
+pub fn allow_update(path: &Path) {
+    if let Ok(real) = path.canonicalize() {
+        all().read.remove(&real);
+    }
+}
+
+/// Declares a directory of results. Its files are no inputs merely because a node gets a directory around them.
+pub fn set_apart(directory: &Path) {
+    all().results.extend(directory.canonicalize());
 }
 
 /// Returns whether a path leads to a file that was read, through any links.
 pub fn contains(path: &Path) -> bool {
     let Some(real) = path.canonicalize().ok().filter(|real| real.is_file()) else { return false };
-    all().iter().any(|input| real.starts_with(input) || is_same_file(&real, input))
+    let record = all();
+    let is_result = record.results.iter().any(|directory| real.starts_with(directory));
+    let covers = |input: &PathBuf| {
+        real == *input || !is_result && real.starts_with(input) || is_same_file(&real, input)
+    };
+    record.read.iter().any(covers)
 }
 
 /// Returns an input in a directory, or below it.
 pub fn below(directory: &Path) -> Option<PathBuf> {
     let real = directory.canonicalize().ok()?;
-    all().iter().find(|input| input.starts_with(&real)).cloned()
+    all().read.iter().find(|input| input.starts_with(&real)).cloned()
 }
 
 /// Hard links and bind mounts give a file several canonical paths.

@@ -233,8 +233,8 @@ impl Scenario {
             secrets: Default::default(),
             text,
         };
-        let first_date = scenario.read_requests(tables)?;
-        scenario.read_failures(tables, first_date)?;
+        let start = scenario.read_requests(tables)?;
+        scenario.read_failures(tables, start)?;
         scenario.place_loads()?;
         scenario.check_nodes()?;
         scenario.check_readiness()?;

@@ -45,6 +45,12 @@ impl Setting {
     }
 }
 
+impl std::fmt::Display for Setting {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
 /// The text of a scenario after settings, with the origin of each line.
 pub struct Text {
     pub text: String,

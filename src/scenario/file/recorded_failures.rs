@@ -7,7 +7,7 @@ use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::node::NodeId;
-use netsplit::recorded_times::{self, Cells, Flaw, Times};
+use netsplit::recorded_times::{self, Cells, Flaw, Start, Times};
 use netsplit::table::Row;
 use netsplit::time::{Duration, Time, format_span};
 use netsplit::world::World;
@@ -39,8 +39,13 @@ impl FailuresEntry {
             .map_or(COLUMNS.to_vec(), |names| names.get_ref().iter().map(String::as_str).collect())
     }
 
-    /// Parses the table. Its dates count from `first_date`, or else from the first of them.
-    fn parse(&self, table: &str, first_date: Option<i128>) -> Result<Vec<Outage>, Flaw> {
+    /// Parses the table for a run of this `duration`.
+    fn parse(
+        &self,
+        table: &str,
+        duration: Duration,
+        of_requests: Option<Start>,
+    ) -> Result<Vec<Outage>, Flaw> {
         let mut rows = recorded_times::rows(table);
         let Some((header, rows)) = rows.split_first_mut().filter(|(_, rows)| !rows.is_empty()) else {
             return Err((
@@ -71,7 +76,9 @@ impl FailuresEntry {
             has_end.push(!is_missing);
         }
         let cells = Cells { table, rows, columns: &[start, end] };
-        let times = Times::parse(cells, self.unit.map(Unit::length), "`unit`")?.since(first_date);
+        let times = Times::parse(cells, self.unit.map(Unit::length), "`unit`")?;
+        let times = times
+            .since(times.start(duration, of_requests).map_err(|problem| (header.line, problem.to_string()))?);
 
         let outage = |((row, times), has_end): ((&Row, &[Duration]), bool)| match times[0] <= times[1] {
             true => Ok(Outage {
@@ -93,12 +100,12 @@ fn column(header: &Row, name: &str) -> Result<usize, Flaw> {
 }
 
 impl Scenario {
-    /// Reads the tables of all entries. `first_date` is that of the recorded requests, so that both have one clock.
-    pub(super) fn read_failures(&mut self, read: ReadTable<'_>, first_date: Option<i128>) -> Result<()> {
+    /// Reads the tables of all entries. They share their start with the recorded requests.
+    pub(super) fn read_failures(&mut self, read: ReadTable<'_>, of_requests: Option<Start>) -> Result<()> {
         for (index, entry) in self.content.failures.iter().map(toml::Spanned::get_ref).enumerate() {
             let Some(times) = &entry.times else { continue };
             let Matrix { file, text } = self.table(times, "failures", read)?;
-            let parsed = entry.parse(&text, first_date);
+            let parsed = entry.parse(&text, self.content.duration, of_requests);
             let mut outages = parsed.map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
 
             if let Some(chosen) = &entry.recorded_nodes {

@@ -6,7 +6,7 @@ use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::fingerprint::fingerprint;
 use netsplit::node::NodeId;
-use netsplit::recorded_times::{self, Cells, Flaw, Times};
+use netsplit::recorded_times::{self, Cells, Flaw, Start, Times};
 use netsplit::table::Row;
 use netsplit::time::{format_span, seconds};
 use netsplit::world::World;
@@ -133,14 +133,15 @@ impl Scenario {
         }
     }
 
-    /// Reads the recorded requests. Returns the first of their dates, which is the start of the run.
-    pub(super) fn read_requests(&mut self, read: ReadTable<'_>) -> Result<Option<i128>> {
+    /// Reads the recorded requests. Returns the start of the run on their clock.
+    pub(super) fn read_requests(&mut self, read: ReadTable<'_>) -> Result<Option<Start>> {
         let Some(entry) = &self.content.requests else { return Ok(None) };
         let Matrix { file, text } = self.table(&entry.times, "requests", read)?;
         let times = entry.parse(&text).map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
 
-        let mut requests = times.sorted();
         let end = self.content.duration;
+        let start = times.start(end, None).map_err(|problem| anyhow!("{file}: {problem}"))?;
+        let mut requests = times.sorted(start);
         let late = requests.split_off(requests.partition_point(|time| *time < end));
         if requests.is_empty() {
             let [first, end] = [late[0], end].map(format_span);
@@ -148,7 +149,7 @@ impl Scenario {
         }
         self.requests = requests;
         self.late_requests = late.len();
-        Ok(times.first_date())
+        Ok(Some(start))
     }
 
     /// Returns the text with the recorded requests and failures in place of the names of their files, as `rewrite` formats this TOML.
@@ -194,7 +195,7 @@ mod tests {
 
     fn parse(keys: &str, table: &str) -> Result<Vec<u64>, String> {
         let times = entry(keys).parse(table).map_err(|(line, problem)| format!("{line}: {problem}"))?;
-        Ok(times.sorted().iter().map(|time| time.as_millis() as u64).collect())
+        Ok(times.sorted(times.start(seconds(60), None)?).iter().map(|time| time.as_millis() as u64).collect())
     }
 
     #[test]

@@ -96,13 +96,17 @@ impl UnusedKeys {
     }
 
     fn follow(&mut self, fault: &Fault, now: Time) {
-        // The engine ignores other repairs without a fault, but records each `Heal`.
-        let is_idle = *fault == Fault::Heal && self.link_repairs.is_empty();
+        // The engine ignores the repair of a node without a fault, but records each repair of links.
+        let normalized = fault.normalized();
+        let is_idle = match fault {
+            Fault::Heal => self.link_repairs.is_empty(),
+            _ => fault.links().is_some() && !self.link_repairs.contains(&normalized),
+        };
         if fault.kind().is_none() && !is_idle {
             self.repairs.push((now, fault.clone()));
         }
 
-        let fault = fault.normalized();
+        let fault = normalized;
         if fault == Fault::Heal {
             self.link_repairs.clear();
         } else if let Some(index) = self.link_repairs.iter().position(|repair| *repair == fault) {

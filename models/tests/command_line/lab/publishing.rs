@@ -265,8 +265,7 @@ fn a_file_outside_the_lesson_is_refused_before_it_is_read() {
 
 #[test]
 fn formulas_are_typeset_and_keep_their_source() {
-    let formulas =
-        [r"3*p^2*(1-p)", r"\{a, b\}", "R + W > N", r"\frac{\rho}{1-\rho}", "x_1 * x_2", r"\sum_i a_i"];
+    let formulas = [r"3*p^2*(1-p)", r"\{a, b\}", "R<N", r"\frac{\rho}{1-\rho}", "x_1 * x_2", r"\sum_i a_i"];
     let [one, two, three, four, five, six] = formulas;
     let lesson = format!(
         "${one}$ and ${two}$ cost $5-$10 in $HOME/$USER \\[1\\], if \\( {three} \\) and not `\\(x\\)`.\n\n$${four}$$\n\n\\[{five}\\]\n\n\
@@ -279,7 +278,9 @@ fn formulas_are_typeset_and_keep_their_source() {
         "{warnings}"
     );
 
-    let page = desk.read("site/my.html").replace("&gt;", ">");
+    let page = desk.read("site/my.html");
+    assert!(!page.contains("<N"), "{page}");
+    let page = page.replace("&lt;", "<");
     assert_has(&page, &formulas);
     assert_has(
         &page,

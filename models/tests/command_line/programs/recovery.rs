@@ -54,7 +54,7 @@ fn a_node_that_never_becomes_ready_is_named() {
     expect(place.run(&scenario(&[&waiting, &deaf])), 1, "deaf does not listen on port 80");
     let cycle = shell("deaf", "true", "after = [\"waiting\"]");
     expect(place.run(&scenario(&[&waiting, &cycle])), 2, "a cycle keeps waiting, deaf from starting");
-    expect(place.run(&scenario(&[&waiting, &shell("dead", "true", "")])), 2, "did you mean");
+    expect(place.run(&scenario(&[&waiting, &shell("daef", "true", "")])), 2, "did you mean");
     expect(place.run(&scenario(&[&shell("a", "true", "ready = {}")])), 2, "expected exactly one of");
 }
 

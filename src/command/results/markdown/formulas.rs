@@ -21,7 +21,9 @@ pub(super) fn typeset(source: &str, is_display: bool) -> Result<String, (String,
     }
 
     let display_mode = if is_display { DisplayMode::Block } else { DisplayMode::Inline };
-    let config = RenderConfig { display_mode, annotation: Some(formula), ..RenderConfig::default() };
+    // The library writes the annotation as it is.
+    let annotation = escaped(formula);
+    let config = RenderConfig { display_mode, annotation: Some(&annotation), ..RenderConfig::default() };
     let mut mathml = String::new();
     pulldown_latex::push_mathml(&mut mathml, events.into_iter(), config)
         .map_err(|error| as_code(error.to_string()))?;

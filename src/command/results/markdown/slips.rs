@@ -73,7 +73,7 @@ pub(super) fn swallowed(text: &str, events: &Events<'_>) -> Vec<(usize, String)>
 fn unclosed_tag<'h>(html: &'h str, rest: &str) -> Option<&'h str> {
     let tag = html.trim_start().split_inclusive('>').next()?;
     let name = tag.strip_prefix('<')?.split(|c: char| !c.is_ascii_alphanumeric() && c != '-').next()?;
-    let is_open = OPEN_ELEMENTS.split(' ').any(|element| element.eq_ignore_ascii_case(name));
+    let is_open = tag == "<p>" || OPEN_ELEMENTS.split(' ').any(|element| element.eq_ignore_ascii_case(name));
     (!name.is_empty() && !is_open && !tag.ends_with("/>") && !is_closed(name, rest)).then_some(tag)
 }
 

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 pub(super) const SECOND: i128 = 1_000_000_000;
-pub(super) const HOUR: i128 = 3_600 * SECOND;
+const HOUR: i128 = 3_600 * SECOND;
 pub(super) const DAY: i128 = 24 * HOUR;
 
 const MONTHS: [&str; 12] =

@@ -5,8 +5,8 @@
 mod calendar;
 
 use super::table::{Row, remove_index};
-use super::time::{Duration, format_span, parse_span};
-use calendar::{DAY, HOUR, Order, SECOND};
+use super::time::{Duration, LONGEST, format_span, parse_span};
+use calendar::{DAY, Order, SECOND};
 use std::borrow::Cow;
 
 /// The line of a problem, and the problem.
@@ -37,7 +37,19 @@ enum Origin {
 pub struct Times {
     origin: Origin,
     nanoseconds: Vec<i128>,
+    /// Whether the dates can be month/day or day/month. Both give the same differences.
+    is_ambiguous: bool,
 }
+
+/// The start of a run on the clock of a table.
+#[derive(Clone, Copy, Debug)]
+pub struct Start {
+    origin: Origin,
+    nanoseconds: i128,
+    is_ambiguous: bool,
+}
+
+const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them like 2026-12-24";
 
 /// The place of the times in a table.
 #[derive(Clone, Copy, Debug)]
@@ -72,36 +84,44 @@ impl Times {
 
         // Only the whole column tells whether `03/04/2026` is in March.
         match (month_first, Format { order: Order::DayFirst, ..format }.parse_all(cells)) {
-            (Ok(one), Ok(other)) if one.since(one.first_date()) != other.since(other.first_date()) => {
-                let problem = "the dates can be month/day or day/month: write them like 2026-12-24";
-                Err((rows[0].line, problem.to_string()))
+            (Ok(one), Ok(other)) if !one.differences().eq(other.differences()) => {
+                Err((rows[0].line, AMBIGUOUS.to_string()))
             }
+            (Ok(one), Ok(other)) => Ok(Times { is_ambiguous: one.nanoseconds != other.nanoseconds, ..one }),
             (Ok(times), _) | (_, Ok(times)) => Ok(times),
             (Err(one), Err(other)) => Err(one.max(other)),
         }
     }
 
-    /// Returns the earliest time, if the times have dates.
-    pub fn first_date(&self) -> Option<i128> {
-        self.nanoseconds.iter().copied().min().filter(|_| self.origin == Origin::Epoch)
+    fn differences(&self) -> impl Iterator<Item = i128> {
+        self.nanoseconds.windows(2).map(|pair| pair[1] - pair[0])
     }
 
-    /// Returns the times since the start, or zero for earlier ones. Dates count from `start`, or else from the first one.
-    pub fn since(&self, start: Option<i128>) -> Vec<Duration> {
+    /// Returns the start of a run of this `duration`. It is that of an `earlier` table with the same kind of times, or else the first date.
+    pub fn start(&self, duration: Duration, earlier: Option<Start>) -> Result<Start, &'static str> {
+        if let Some(start) = earlier.filter(|start| start.origin == self.origin) {
+            return if start.is_ambiguous || self.is_ambiguous { Err(AMBIGUOUS) } else { Ok(start) };
+        }
+
         let earliest = self.nanoseconds.iter().copied().min().unwrap_or_default();
-        let start = match self.origin {
-            Origin::Epoch => start.unwrap_or(earliest),
-            // `0:00:05` is a duration, and `10:00:05` a time of day.
-            Origin::Midnight if earliest >= HOUR => earliest,
+        let nanoseconds = match self.origin {
+            Origin::Epoch => earliest,
+            // `10:00:05` is a time of day, unless the run is long enough to reach it.
+            Origin::Midnight if earliest >= duration.as_nanos() as i128 => earliest,
             Origin::Midnight | Origin::Start => 0,
         };
-        let since_start = |time: &i128| u64::try_from((time - start).max(0)).unwrap_or(u64::MAX);
+        Ok(Start { origin: self.origin, nanoseconds, is_ambiguous: self.is_ambiguous })
+    }
+
+    /// Returns the times since the start, from zero to the longest duration that a scenario can have.
+    pub fn since(&self, start: Start) -> Vec<Duration> {
+        let since_start = |time: &i128| (time - start.nanoseconds).clamp(0, LONGEST.into()) as u64;
         self.nanoseconds.iter().map(since_start).map(Duration::from_nanos).collect()
     }
 
-    /// Like [`since`](Self::since) the first time, in ascending order.
-    pub fn sorted(&self) -> Vec<Duration> {
-        let mut times = self.since(None);
+    /// Like [`since`](Self::since), in ascending order.
+    pub fn sorted(&self, start: Start) -> Vec<Duration> {
+        let mut times = self.since(start);
         times.sort_unstable();
         times
     }
@@ -109,11 +129,6 @@ impl Times {
     fn push(&mut self, origin: Origin, time: i128) -> Result<(), &'static str> {
         match (self.nanoseconds.last(), self.origin, origin) {
             (None, ..) => self.origin = origin,
-            (Some(last), Origin::Midnight, Origin::Midnight) if last - time > DAY / 2 => {
-                return Err(
-                    "the time goes back by more than 12 hours: times across midnight need their dates",
-                );
-            }
             // Python writes the days of a duration only from the first one on.
             (_, Origin::Midnight, Origin::Start) => self.origin = origin,
             (_, known, _) if (known == Origin::Epoch) != (origin == Origin::Epoch) => {
@@ -166,9 +181,16 @@ struct Format<'k> {
 
 impl Format<'_> {
     fn parse_all(self, Cells { rows, columns, .. }: Cells<'_>) -> Result<Times, Flaw> {
-        let mut times = Times { origin: Origin::Start, nanoseconds: Vec::new() };
+        let mut times = Times { origin: Origin::Start, nanoseconds: Vec::new(), is_ambiguous: false };
         for (row, column) in rows.iter().flat_map(|row| columns.iter().map(move |column| (row, *column))) {
             let (origin, time) = self.parse(cell(row, column)).map_err(|problem| (row.line, problem))?;
+            // Rows with several times can overlap, and need no order.
+            let goes_back = times.nanoseconds.last().is_some_and(|last| last - time > DAY / 2);
+            if goes_back && origin == Origin::Midnight && columns.len() == 1 {
+                let problem =
+                    "the time goes back by more than 12 hours: times across midnight need their dates";
+                return Err((row.line, problem.to_string()));
+            }
             times.push(origin, time).map_err(|problem| (row.line, problem.to_string()))?;
         }
         Ok(times)

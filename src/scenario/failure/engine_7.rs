@@ -1,13 +1,32 @@
-//! Converts the scenario of a failure file from an engine in which the nodes of a fault were one side, and kept their links to each other.
+//! Converts the scenario of a failure file from engine 7 or earlier, so that it has the same runs.
 
-use crate::file::overrides::Text;
+use crate::file::overrides::{Setting, Text};
+use netsplit::time::parse_span;
 use std::ops::Range;
 
-/// The first engine in which each node has the fault.
-pub(super) const EACH_NODE_FROM_ENGINE: u32 = 8;
+/// Returns the text with the meaning that it had.
+pub(super) fn convert(text: &str) -> String {
+    let mut text = Text::new(with_sides(text));
+    let value = |path: &[&str]| text.find(path).map(|range| text.text[range].trim_matches(['"', '\'']));
+    let parameter = |name| value(&["parameters", name]);
+    let setting = match value(&["model"]) {
+        Some("kafka-transactions") if parameter("transaction_timeout").is_none() => "transaction_timeout=60s",
+        Some("rabbitmq") if parameter("message_ttl").is_some_and(is_zero) => "message_ttl=3650d",
+        _ => return text.text,
+    };
 
-/// Returns the text with two sides in place of `isolate = NODES` and of the `node = NODES` of a fault of links.
-pub(super) fn with_sides(text: &str) -> String {
+    // An invalid scenario is reported when it is parsed.
+    _ = text.set(&Setting::new("--set", setting), &[]);
+    text.text
+}
+
+fn is_zero(duration: &str) -> bool {
+    parse_span(duration).is_ok_and(|duration| duration.is_zero())
+}
+
+/// Returns the text with two sides in place of `isolate = NODES` and of the `node = NODES` of a fault of links. These nodes
+/// kept their links to each other.
+fn with_sides(text: &str) -> String {
     let original = Text::new(text.to_string());
     let count =
         (0..).take_while(|index: &usize| original.find(&["faults", &index.to_string()]).is_some()).count();
@@ -37,6 +56,15 @@ pub(super) fn with_sides(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn parameters_keep_their_meaning() {
+        assert!(convert("model = 'kafka-transactions'\n").contains("transaction_timeout = \"60s\""));
+        assert!(convert("model = 'rabbitmq'\nparameters.message_ttl = '0ms'\n").contains("\"3650d\""));
+
+        let unchanged = "model = 'rabbitmq'\nparameters.message_ttl = '1s'\n";
+        assert_eq!(convert(unchanged), unchanged);
+    }
 
     #[test]
     fn nodes_become_a_side_in_any_style() {
