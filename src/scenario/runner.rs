@@ -3,6 +3,7 @@
 use crate::did_you_mean::unknown;
 use crate::executables::Ending;
 use crate::file::file_fault::{FileFault, ends, place};
+use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
 use crate::file::{FaultLine, format_time};
 use crate::file::{Scenario, roles_of};
@@ -119,7 +120,11 @@ impl Runner {
         let (asked, others) = chosen(&**model, scenario)?;
         let has_others = !others.0.is_empty() || !others.1.is_empty();
         let others = has_others.then(|| Runner::with_checks(model, scenario, others)).transpose()?;
-        Ok(Runner { others: others.map(Box::new), ..Runner::with_checks(model, scenario, asked)? })
+        let runner = Runner { others: others.map(Box::new), ..Runner::with_checks(model, scenario, asked)? };
+
+        // A program that cannot be found reads nothing, and its run says so.
+        inputs::record_of_nodes(&model.reads(scenario).unwrap_or_default(), &scenario.directory);
+        Ok(runner)
     }
 
     fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {

@@ -2,6 +2,7 @@
 
 use crate::support::{empty_directory, netsplit_line};
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 /// The flags with a path that no command writes to.
@@ -27,7 +28,7 @@ fn lines(command: &str) -> Vec<(&'static str, Vec<&'static str>)> {
         "merge" => {
             vec![("part-1-of-1.jsonl --search-states 0", [vec!["part-1-of-1.jsonl"], scenario].concat())]
         }
-        "history" => vec![("h.edn", vec!["h.edn"])],
+        "history" => vec![("history.svg", vec!["history.svg"])],
         "grade" => vec![(". --tests tests", vec!["tests/t.toml", "node.py"])],
         "maelstrom test" => vec![("--workload echo --bin node.py --time-limit 1", vec!["node.py"])],
         _ => panic!("`{command}` has an output flag, so this test needs its inputs"),
@@ -60,13 +61,14 @@ fn write_inputs(directory: &Path) {
     write("requests.csv", "0s\n1ms\n");
     write("regions.csv", "from,to,ms\nA,B,2\n");
     write("node.py", "#!/usr/bin/env python3\n");
+    fs::set_permissions(directory.join("node.py"), fs::Permissions::from_mode(0o755)).expect("a program");
     fs::create_dir(directory.join("tests")).expect("a directory");
     write(
         "tests/t.toml",
         "model = 'maelstrom'\nduration = '1s'\nparameters.workload = 'echo'\ngrade.points = 1\n",
     );
     write("l.md", "`netsplit lab s.toml`\n");
-    write("h.edn", "{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}");
+    write("history.svg", "{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}");
 
     let printed = netsplit_line(directory, "run zoo/paxos_ignores_accepted --no-shrink").text();
     let failure = printed.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
@@ -74,9 +76,11 @@ fn write_inputs(directory: &Path) {
     netsplit_line(directory, "sweep s.toml --seeds 1 --part 1/1 --out .").assert_code(0);
 }
 
-#[cfg(unix)]
 #[test]
 fn no_output_flag_replaces_an_input_by_any_path() {
+    if crate::skip::lacks_namespaces() {
+        return;
+    }
     let directory = empty_directory("flags");
     write_inputs(&directory);
     let flags = output_flags(&directory, "");
@@ -101,10 +105,10 @@ fn no_output_flag_replaces_an_input_by_any_path() {
                 let direct = format!("out/../{input}");
                 for target in if *is_directory { vec!["out"] } else { vec!["out/link.svg", &direct] } {
                     let line = format!("{command} {arguments} {flag} {target}");
-                    // These refuse any foreign file, before they read.
+                    // These refuse any foreign file first.
                     let cause = match (&**command, &**flag) {
                         (_, "--junit") => "is not XML",
-                        ("explain", _) => "is not from netsplit",
+                        ("explain" | "maelstrom test", _) => "is not from netsplit",
                         _ => " input",
                     };
                     netsplit_line(&directory, &line).assert_code(2).assert_contains(cause);
@@ -136,7 +140,6 @@ fn an_earlier_result_stays_if_it_is_read_and_the_others_are_named() {
     assert_eq!(fs::read(directory.join("out/before.csv")).expect("the first curve"), before);
 }
 
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 #[test]
 fn the_files_of_programs_are_inputs() {
     if crate::skip::lacks_namespaces() {
@@ -154,6 +157,10 @@ fn the_files_of_programs_are_inputs() {
             .assert_code(2)
             .assert_contains("an input");
     }
+    let node = "model = 'maelstrom'\nduration = '1s'\nparameters = { workload = 'echo', command = ['sh', 'app.sh'] }\n";
+    fs::write(directory.join("m.toml"), node).expect("a file");
+    netsplit_line(&directory, "run m.toml --trace app.sh").assert_code(2).assert_contains("an input");
+
     for _ in 0..2 {
         netsplit_line(&directory, "run s.toml --trace t.json --out data/out").assert_code(0);
     }

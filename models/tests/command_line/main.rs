@@ -17,6 +17,7 @@ mod history_command;
 mod inputs;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod junit;
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod kept_inputs;
 mod lab;
 mod lazy_nodes;

@@ -22,13 +22,11 @@ use netsplit_scenario::did_you_mean::{closest, unknown};
 use netsplit_scenario::executables::Executables;
 use netsplit_scenario::file::Content;
 use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::inputs;
 use netsplit_scenario::file::nodes::{NodeEntry, PROGRAMS};
 use netsplit_scenario::models::{AnyModel, MakeSimulation, Models};
 use netsplit_scenario::trust::Resource;
 use printed::{never_prints, prints};
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::Arc;
 
 /// Returns these models with the two that every command line has, `programs` and `maelstrom`. Browsers cannot run those.
@@ -208,18 +206,6 @@ fn check_files(scenario: &Scenario) -> Result<images::Sharing> {
     Ok(sharing)
 }
 
-/// Records the user's files that a node reads. A directory around the scenario or this command also has the results of earlier ones.
-fn record_inputs(host: &Host, directory: &Path) {
-    let places = Vec::from_iter([directory, Path::new(".")].into_iter().flat_map(Path::canonicalize));
-    for read in reads(host).into_iter().flatten() {
-        if let Resource::File(path) = read
-            && !places.iter().any(|place| place.starts_with(&path))
-        {
-            inputs::record(&path);
-        }
-    }
-}
-
 fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
     let sharing = check_files(scenario)?;
     let (mut groups, book) = (Vec::new(), Arc::new(names::address_book(scenario)?));
@@ -240,7 +226,6 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
         let node =
             NodeEntry { client: node.client || scenario.is_implied_client(role, node), ..node.clone() };
         let hosts: Vec<Host> = hosts(scenario, &node, role)?.into_iter().map(placed).collect();
-        hosts.iter().for_each(|host| record_inputs(host, &scenario.directory));
         groups.push((role.to_string(), node, hosts));
     }
     scenario.refuse(&["topology", "nearest"], "nearest has no effect: programs choose their own servers")?;

@@ -4,11 +4,12 @@ use crate::system::terminal::{report, say, say_under};
 use crate::system::{interrupt, progress};
 use netsplit::check::experiment::Trial;
 use netsplit::time::format_span;
+use netsplit_scenario::file::format_long;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 
 fn print(finished: &Finished) {
     say_under(
-        &format!("after {}", format_span(finished.end - finished.ready)),
+        &format!("after {}", format_long(finished.end - finished.ready)),
         finished.outcome.iter().cloned(),
     );
 }

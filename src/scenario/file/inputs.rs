@@ -1,5 +1,6 @@
 //! The record of all files that this process has read. No output may replace or remove one of them.
 
+use crate::trust::Resource;
 use anyhow::{Context, Result, ensure};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -29,6 +30,19 @@ fn all() -> MutexGuard<'static, Record> {
 pub fn record(path: &Path) {
     if path.is_file() || path.is_dir() {
         all().read.extend(path.canonicalize());
+    }
+}
+
+/// Records the user's files that the nodes of a scenario in `directory` read. A directory around the scenario or this command is left
+/// out, because it also has the traces of earlier commands.
+pub(crate) fn record_of_nodes(reads: &BTreeSet<Resource>, directory: &Path) {
+    let places = Vec::from_iter([directory, Path::new(".")].into_iter().flat_map(Path::canonicalize));
+    for read in reads {
+        if let Resource::File(path) = read
+            && !places.iter().any(|place| place.starts_with(path))
+        {
+            record(path);
+        }
     }
 }
 

@@ -299,8 +299,9 @@ impl<S: Service> Process for Server<S> {
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         let vote = ctx.read(VOTE).expect("the vote was written with its term");
         (self.current_term, self.voted_for) = vote.unwrap_or_default();
-        let stored: Vec<Stored<S>> = ctx.log().flatten().collect();
-        for stored in stored {
+        let snapshot = ctx.read::<Snapshot<S>>(SNAPSHOT).expect("a snapshot was written");
+        let replaced = snapshot.as_ref().map_or(0, |snapshot| snapshot.last_included.1);
+        for stored in stored_since(replaced, ctx) {
             match stored {
                 Stored::Entry(index, entry) => self.log.append(index, entry),
                 Stored::Begins(term, index) => {
@@ -309,7 +310,7 @@ impl<S: Service> Process for Server<S> {
                 }
             }
         }
-        if let Some(snapshot) = ctx.read::<Snapshot<S>>(SNAPSHOT).expect("a snapshot was written") {
+        if let Some(snapshot) = snapshot {
             self.restore(&snapshot);
             self.install(Arc::new(snapshot), ctx);
         }
@@ -334,4 +335,23 @@ impl<S: Service> Process for Server<S> {
             _ => None,
         }
     }
+}
+
+/// Returns the end of what a server has stored, from its last record at or before the index of its snapshot. Reading all of it would make
+/// a run with many restarts quadratic.
+fn stored_since<S: Service>(index: Index, ctx: &Context<Server<S>>) -> Vec<Stored<S>> {
+    let mut newest_first = Vec::new();
+    for stored in ctx.log::<Stored<S>>().rev().flatten() {
+        let begins = match stored {
+            Stored::Entry(at, _) if at <= index => Some(Stored::Begins(0, at - 1)),
+            _ => None,
+        };
+        let is_first = begins.is_some() || matches!(stored, Stored::Begins(..));
+        newest_first.push(stored);
+        newest_first.extend(begins);
+        if is_first {
+            break;
+        }
+    }
+    newest_first.into_iter().rev().collect()
 }
