@@ -154,7 +154,7 @@ impl Process for ResourceManager {
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        self.ledger = Ledger::read(ctx.log());
+        self.ledger = ctx.fold_log(Ledger::replay);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
             self.inquire(transaction, ctx);

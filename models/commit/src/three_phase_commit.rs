@@ -294,7 +294,7 @@ impl Process for Site {
 
     /// Asks for the outcomes that it does not know.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        self.ledger = Ledger::read(ctx.log());
+        self.ledger = ctx.fold_log(Ledger::replay);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
             self.lead(transaction, Question::Recover, ctx);

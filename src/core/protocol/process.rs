@@ -529,9 +529,12 @@ impl<P: Process> Context<'_, P> {
         self.core.storage.log()
     }
 
-    /// Returns the number of entries in the log, with the torn ones. A process with a checkpoint reads only the later entries, from the end.
-    pub fn log_len(&self) -> usize {
-        self.core.storage.log_len()
+    /// Rebuilds a value from the log, without reading old entries again at each restart. See [`Storage::fold_log`](crate::storage::Storage::fold_log).
+    pub fn fold_log<T: DeserializeOwned, S: Clone + Default + Send + 'static>(
+        &self,
+        apply: fn(&mut S, Result<T, StorageError>),
+    ) -> S {
+        self.core.storage.fold_log(apply)
     }
 
     /// Records that this node, as a client, invokes operation number `operation`.

@@ -14,7 +14,7 @@ pub fn ledger(world: &World, node: NodeId) -> Cow<'_, Ledger> {
     }
     match world.get::<Participant>(node) {
         Some(participant) => Cow::Borrowed(participant.ledger()),
-        None => Cow::Owned(Ledger::read(world.storage(node).log())),
+        None => Cow::Owned(world.storage(node).fold_log(Ledger::replay)),
     }
 }
 

@@ -143,7 +143,7 @@ impl Process for Coordinator {
 
     /// Only decisions survive a crash. They are not announced again: participants in doubt ask.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        self.ledger = Ledger::read(ctx.log());
+        self.ledger = ctx.fold_log(Ledger::replay);
     }
 
     fn status(&self) -> Option<Status> {

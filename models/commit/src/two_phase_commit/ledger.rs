@@ -19,14 +19,17 @@ impl Ledger {
     /// Panics if an entry does not decode.
     pub fn read(log: impl Iterator<Item = Result<LogEntry, StorageError>>) -> Self {
         let mut ledger = Ledger::default();
-        for entry in log {
-            match entry {
-                Ok(entry) => ledger.enter(entry),
-                Err(StorageError::Torn) => {}
-                Err(error) => panic!("the log of a node of a commit protocol: {error}"),
-            }
-        }
+        log.for_each(|entry| ledger.replay(entry));
         ledger
+    }
+
+    /// One step of [`read`](Self::read), for [`Context::fold_log`].
+    pub(crate) fn replay(&mut self, entry: Result<LogEntry, StorageError>) {
+        match entry {
+            Ok(entry) => self.enter(entry),
+            Err(StorageError::Torn) => {}
+            Err(error) => panic!("the log of a node of a commit protocol: {error}"),
+        }
     }
 
     /// Appends `entry` to the log. It is stable after the next sync.

@@ -159,7 +159,7 @@ impl Process for Participant {
 
     /// Asks at once for the outcomes of all transactions that it is in doubt about.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        self.ledger = Ledger::read(ctx.log());
+        self.ledger = ctx.fold_log(Ledger::replay);
         self.report_in_doubt(ctx);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {

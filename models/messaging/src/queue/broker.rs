@@ -290,7 +290,7 @@ impl Process for Broker {
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;
-        self.recover(ctx.log().flatten());
+        self.recover(ctx);
         self.report_capacity(ctx);
         self.report_gauges(ctx);
         ctx.write(INCARNATION, &self.incarnation);

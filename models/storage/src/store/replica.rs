@@ -1,12 +1,12 @@
 //! A replica: stores values, and coordinates the operations of clients.
 
-mod checkpoint;
 mod status;
 
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeSet, Map, Set};
+use netsplit::storage::StorageError;
 
 /// The timers of a coordinator.
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub struct Replica {
     is_member: bool,
     stored: Map<u64, Numbered>,
     calls: Map<RequestId, Call>,
-    /// All requests since its start, to recognise copies. After a restart, the writes that it has stored since its checkpoint.
+    /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
     seen: LargeSet<RequestId>,
 }
 
@@ -50,6 +50,17 @@ fn key_of(operation: KeyValueOperation) -> u64 {
     match operation {
         KeyValueOperation::Read { key } | KeyValueOperation::Write { key, .. } => key,
     }
+}
+
+/// Adds an entry of the log to the stored values and their writes. A torn entry was never acknowledged, so it is skipped.
+fn replay(
+    (stored, writes): &mut (Map<u64, Numbered>, LargeSet<RequestId>),
+    entry: Result<(u64, Numbered), StorageError>,
+) {
+    let Ok((key, value)) = entry else { return };
+    writes.insert(value.value);
+    let newest = stored.entry(key).or_insert(value);
+    *newest = value.max(*newest);
 }
 
 impl Replica {
@@ -107,8 +118,7 @@ impl Replica {
 
     /// Enabled once for each request, as the network may duplicate it.
     fn on_request(&mut self, id: RequestId, operation: KeyValueOperation, ctx: &mut Context<Self>) {
-        let is_write = matches!(operation, KeyValueOperation::Write { .. });
-        if !self.seen.insert(id) || is_write && checkpoint::covers(id, ctx) {
+        if !self.seen.insert(id) {
             return;
         }
         ctx.set_timer(Timer::GiveUp(id), self.options.give_up);
@@ -303,7 +313,7 @@ impl Process for Replica {
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        (self.stored, self.seen) = checkpoint::recover(ctx);
+        (self.stored, self.seen) = ctx.fold_log(replay);
     }
 
     fn status(&self) -> Option<Status> {

@@ -95,36 +95,6 @@ fn gilbert_and_lynch(options: &Options) -> (bool, Option<u64>) {
 }
 
 #[test]
-fn a_replica_restarts_from_its_checkpoint_and_the_entries_after_it() {
-    let mut store = Store::new(1, &majorities(1));
-    let replica = store.replicas[0];
-    let client = store.sim.add_mailbox("writer");
-    let id = |operation| RequestId { client: client.id(), operation };
-    let write = |sim: &mut Simulation<Message>, key, number| {
-        let operation = KeyValueOperation::Write { key, value: id(number) };
-        sim.send(client, replica, Message::Request { id: id(number), operation });
-        sim.run_for(milliseconds(10));
-    };
-    let restart = |sim: &mut Simulation<Message>| {
-        sim.crash(replica);
-        sim.restart(replica);
-    };
-
-    (1..=1_000).for_each(|number| write(&mut store.sim, 0, number));
-    restart(&mut store.sim);
-    write(&mut store.sim, 1, 1_001);
-    restart(&mut store.sim);
-    // A late copy of a write before the checkpoint must not be stored again.
-    write(&mut store.sim, 0, 7);
-
-    let world = store.sim.world();
-    let checkpoint = world.storage(replica).read::<(usize, Vec<(u64, Numbered)>)>("checkpoint");
-    assert_eq!(checkpoint.expect("it decodes").map(|(entries, _)| entries), Some(1_000));
-    let stored = |key| Some(world.get::<Replica>(replica)?.stored(key)?.value);
-    assert_eq!([stored(0), stored(1)], [Some(id(1_000)), Some(id(1_001))]);
-}
-
-#[test]
 fn an_available_store_answers_across_a_partition_with_the_old_value() {
     assert_eq!(gilbert_and_lynch(&quorums(2, 1, 1)), (true, Some(1)));
 }

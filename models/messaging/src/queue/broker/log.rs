@@ -1,9 +1,10 @@
 //! The log of a durable broker, from which it recovers after a crash.
 
 use super::{Broker, Delivery};
-use crate::queue::{Durability, MessageId, Tag};
+use crate::queue::{Durability, MessageId, Tag, Window};
 use netsplit::prelude::*;
-use netsplit::sorted::LargeMap;
+use netsplit::sorted::{LargeMap, Map};
+use netsplit::storage::StorageError;
 use serde::{Deserialize, Serialize};
 
 /// An accepted publication of a message. A repetition with another number is another item.
@@ -33,6 +34,40 @@ pub(super) enum Status {
     Done,
 }
 
+/// The state of a broker according to its log.
+#[derive(Clone, Default)]
+struct Replay {
+    publications: Map<NodeId, Window<u64, Status>>,
+    /// The order in which the items were first accepted.
+    first_accepted: LargeMap<Item, usize>,
+    /// The items that are not forgotten, with their consumer if they are handed out.
+    pending: LargeMap<Item, Option<(Tag, NodeId)>>,
+}
+
+impl Replay {
+    fn apply(&mut self, entry: Result<LogEntry, StorageError>) {
+        // Other entries are payloads of a part, or torn: these were never synced, so no message depends on them.
+        let Ok(entry) = entry else { return };
+        let (item, status) = match entry {
+            LogEntry::Accepted(item) => {
+                let position = self.first_accepted.len();
+                self.first_accepted.entry(item).or_insert(position);
+                self.pending.insert(item, None);
+                (item, Status::Accepted)
+            }
+            LogEntry::HandedOut(item, tag, consumer) => {
+                self.pending.insert(item, Some((tag, consumer)));
+                (item, Status::Accepted)
+            }
+            LogEntry::Forgotten(item) => {
+                self.pending.remove(&item);
+                (item, Status::Done)
+            }
+        };
+        self.publications.entry(item.id.client).or_default().set(item.number, status);
+    }
+}
+
 impl Broker {
     /// Writes to the log of a durable broker. The entry is stable after the next sync.
     pub(super) fn log(&self, entry: LogEntry, ctx: &mut Context<Self>) {
@@ -41,35 +76,19 @@ impl Broker {
         }
     }
 
-    /// Replays the entries that decode. The others are payloads of a part, or torn: these were never synced, so no message depends on them.
-    pub(super) fn recover(&mut self, log: impl Iterator<Item = LogEntry>) {
-        let mut order = Vec::new();
-        let mut pending: LargeMap<Item, Option<(Tag, NodeId)>> = LargeMap::new();
-        for entry in log {
-            let (item, status) = match entry {
-                LogEntry::Accepted(item) => {
-                    order.push(item);
-                    pending.insert(item, None);
-                    (item, Status::Accepted)
-                }
-                LogEntry::HandedOut(item, tag, consumer) => {
-                    pending.insert(item, Some((tag, consumer)));
-                    (item, Status::Accepted)
-                }
-                LogEntry::Forgotten(item) => {
-                    pending.remove(&item);
-                    (item, Status::Done)
-                }
-            };
-            self.publications.entry(item.id.client).or_default().set(item.number, status);
-        }
-        for item in order {
-            match pending.remove(&item) {
-                Some(None) => self.line.push_back(item),
-                Some(Some((tag, consumer))) => {
+    /// Restores the publications, the queue and the deliveries from the log.
+    pub(super) fn recover(&mut self, ctx: &Context<Self>) {
+        let Replay { publications, first_accepted, pending } = ctx.fold_log(Replay::apply);
+        self.publications = publications;
+
+        let in_order =
+            pending.iter().filter_map(|(item, state)| Some((*first_accepted.get(item)?, (*item, *state))));
+        for (item, state) in in_order.collect::<LargeMap<_, _>>().values().copied() {
+            match state {
+                None => self.line.push_back(item),
+                Some((tag, consumer)) => {
                     self.handed_out.insert(tag, Delivery { item, consumer });
                 }
-                None => {}
             }
         }
     }

@@ -8,6 +8,8 @@
 //! rename. An appended entry can be *torn*: it is in the log and reads as an error (Pillai et al., "All file
 //! systems are not created equal", OSDI 2014).
 
+mod fold;
+
 use super::value::AnyMessage;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -87,6 +89,7 @@ pub struct Storage {
     pub(crate) past_calls: PastCalls,
     /// How often it was [erased](crate::fault::Fault::Wipe).
     pub(crate) wipes: u32,
+    folded: fold::Memo,
 }
 
 /// The library's record of a node's calls. No crash loses it, so it stands for ids that are unique, such as random ones.
