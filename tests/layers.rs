@@ -188,6 +188,14 @@ fn the_world_draws_nothing_and_schedules_nothing() {
 }
 
 #[test]
+fn the_core_reaches_programs_through_one_interface() {
+    let mut asking = modules();
+    asking.retain(|_, source| source.contains("Style::Program"));
+    // The world comes before the interface.
+    assert_eq!(Vec::from_iter(asking.keys()), ["simulation::programs", "world::clocks"]);
+}
+
+#[test]
 fn each_file_says_what_it_is() {
     for file in ["src", "models", "tests", "examples"].iter().flat_map(|folder| files(&root().join(folder))) {
         let text = fs::read_to_string(&file).expect("a readable file");

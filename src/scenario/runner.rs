@@ -15,6 +15,7 @@ use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, 
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Heard, Listener};
 use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, Verdict, Verdicts};
+use netsplit::check::{finding, search};
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
@@ -180,7 +181,7 @@ impl Runner {
             sim
         };
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
-        experiment.fit_nemesis();
+        search::fit_nemesis(&mut experiment);
         let content = &scenario.content;
         let metrics = Metrics::default()
             .with_deadline(content.deadline)
@@ -305,9 +306,7 @@ impl Runner {
             let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
         };
-        let (run, mut tally) = self
-            .experiment
-            .count_reporting(trial, reporting, &mut attach)
+        let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)
             .map_err(|check| anyhow!("{}", reason(&check)))?;
         let stale = run.stale();
         let Run { mut sim, plan, drawn, checks, .. } = run;
@@ -388,9 +387,9 @@ impl Runner {
         Ok(finished)
     }
 
-    /// Returns the [account](Experiment::account) of a trial that violates `check`.
+    /// Returns the [account](finding::account) of a trial that violates `check`.
     pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-        self.experiment.account(trial, check)
+        finding::account(&self.experiment, trial, check)
     }
 
     /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.

@@ -3,6 +3,7 @@
 use netsplit::check::Sweep;
 use netsplit::check::driver::{Driver, FailFast};
 use netsplit::check::experiment::{End, Experiment, Reporting, Trial};
+use netsplit::check::tally::Tally;
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::fault::Fault;
 use netsplit::history::History;
@@ -93,7 +94,7 @@ fn a_property_needs_a_server_that_is_up_for_some_time() {
         let end = End::At(Time::ZERO + seconds(1));
         let experiment =
             Experiment { scenario, faults: Default::default(), properties, promises: Vec::new(), end };
-        experiment.count(&Trial::of(0), &mut |_| {}).unwrap().1.checks[0].exercised
+        Tally::of_trial(&experiment, &Trial::of(0), &mut |_| {}).unwrap().1.checks[0].exercised
     };
     assert_eq!([exercised(seconds(0)), exercised(milliseconds(1))], [0, 1]);
 }
@@ -217,7 +218,8 @@ fn only_a_wanted_violation_is_worded_with_names() {
 
     let reasons = [true, false].map(|is_wanted| {
         let reporting = Reporting { is_wanted: &|_| is_wanted, at_once: None };
-        let (mut run, _) = experiment.count_reporting(&Trial::of(0), reporting, &mut |_| {}).expect("a run");
+        let (mut run, _) =
+            Tally::of_trial_reporting(&experiment, &Trial::of(0), reporting, &mut |_| {}).expect("a run");
         run.checks.remove(0).breach.expect("it is violated").how
     });
     assert_eq!(reasons, ["counter has 3, at 0.003s", "n0 has 3, at 0.003s"]);

@@ -244,7 +244,7 @@ fn a_limit_does_not_excuse_a_kind_that_is_seldom_tried() {
 }
 
 #[test]
-fn overtime_does_not_extend_the_deadline_of_eventually_after_heal() {
+fn the_liveness_phases_do_not_extend_the_deadline_of_eventually_after_heal() {
     let sweep = SHOP.sweep().within(seconds(1)).progress("clients are served");
     let sweep = sweep.eventually_after_heal("30 jobs are done", |world| done(world).len() >= 30);
     assert_says(&verdict(sweep), "it does not hold within 1s of healing");
@@ -257,6 +257,7 @@ fn a_finished_workload_is_evidence_only_if_each_kind_has_ended_well() {
         &Shop { jobs: 3, hangs_from: 2, ..SHOP }.verdict(progress()),
         "the last `Put` does not succeed",
     );
+    assert_says(&Shop { jobs: 4, hangs_from: 2, ..SHOP }.verdict(progress()), "client gives up: Put(4)");
 }
 
 #[test]
@@ -294,7 +295,7 @@ fn only_a_fault_that_lasts_exposes_a_client_that_knows_one_server() {
 }
 
 #[test]
-fn overtime_does_not_change_a_run_with_a_fixed_end() {
+fn the_liveness_phases_do_not_change_a_run_with_a_fixed_end() {
     let end = Time::ZERO + seconds(5);
     let run = |properties| {
         let scenario = Box::new(|seed| Shop { skips: 3, ..SHOP }.simulation(seed).into());

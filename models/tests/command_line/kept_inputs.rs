@@ -26,7 +26,7 @@ fn lines(command: &str) -> Vec<(&'static str, Vec<&'static str>)> {
         "explore" => vec![("s.toml --max-depth 1", scenario)],
         "lab" => vec![("l.md --wasm s.toml", [vec!["l.md"], scenario].concat())],
         "merge" => {
-            vec![("part-1-of-1.jsonl --search-states 0", [vec!["part-1-of-1.jsonl"], scenario].concat())]
+            vec![("part.jsonl --search-states 0", [vec!["part.jsonl"], scenario].concat())]
         }
         "history" => vec![("history.svg", vec!["history.svg"])],
         "grade" => vec![(". --tests tests", vec!["tests/t.toml", "node.py"])],

@@ -28,14 +28,14 @@ fn keep(experiment: &Experiment<'_>, first: u64) -> (u64, String) {
     };
     let (case, check) = (first..50_000).find_map(failing).expect("a seed fails");
     let shrunk = experiment.shrink(&case, &check, Options { runs: 1_000, threads: 1 }, &|_| {}, &|| false);
-    let kept = experiment.keep(&shrunk.expect("it fails again").case, &check.name).expect("it fits");
+    let kept = Kept::new(experiment, &shrunk.expect("it fails again").case, &check.name).expect("it fits");
     (case.seed, kept.text((experiment.scenario)(case.seed).world()))
 }
 
 /// Returns whether a kept failure violates its property, or why it cannot be run.
 fn fails(experiment: &Experiment<'_>, text: &str, events: u64) -> Result<bool, String> {
     let kept = Kept::read(text, (experiment.scenario)(0).world()).map_err(|error| error.to_string())?;
-    Ok(experiment.rerun(&kept, events).map_err(|misfit| misfit.problem)?.is_some())
+    Ok(kept.rerun(experiment, events).map_err(|misfit| misfit.problem)?.is_some())
 }
 
 fn with_periodic_message(mut experiment: Experiment<'static>) -> Experiment<'static> {

@@ -11,6 +11,7 @@ use crate::system::terminal::{report, say_aside, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::experiment::End;
+use netsplit::check::explain::Explained;
 use netsplit::check::explain::{Comparison, Effort, Explanation, Partial, SingleFault};
 use netsplit::check::report::ProgressLog;
 use netsplit::check::shrink::{Case, Failure, Options as Search};
@@ -215,7 +216,7 @@ fn of_failure(
     replay: &str,
 ) -> Result<Explanation> {
     let on_step = |partial: Partial<'_>| interrupt::set_best(&runner.names.show(partial), Some(replay));
-    let explained = runner.experiment.explain_in_steps(case, violated, search, effort, &on_step);
+    let explained = Explained::in_steps(&runner.experiment, case, violated, search, effort, &on_step);
     Ok(Explanation::Fails(Box::new(
         explained.context("the run is not reproduced by its faults and messages")?,
     )))

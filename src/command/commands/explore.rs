@@ -99,6 +99,9 @@ const TIMED_KEYS: [&str; 7] = [
     "duration=",
 ];
 
+/// Why a search of all states has no verdict.
+const OUT_OF_TIMERS: &str = "--timers ends some runs before an eventual check holds";
+
 /// The result of a search.
 struct Searched {
     explored: Explored,
@@ -349,7 +352,7 @@ impl Searched {
             (Verdict::Unknown, Some(bound)) => {
                 format!("No violation in {distinct} states. The search was stopped by {bound}.")
             }
-            (Verdict::Unknown, None) => format!("No violation in {distinct} states."),
+            (Verdict::Unknown, None) => format!("No violation in {distinct} states, but {OUT_OF_TIMERS}."),
         }
     }
 
@@ -401,7 +404,7 @@ impl Searched {
             (Verdict::Holds, _) => "holds".to_string(),
             (Verdict::Violated(_), _) => "violated".to_string(),
             (Verdict::Unknown, Some(bound)) => format!("unknown; stopped by {bound}"),
-            (Verdict::Unknown, None) => "unknown".to_string(),
+            (Verdict::Unknown, None) => format!("unknown; {OUT_OF_TIMERS}"),
         };
         say_under("verdict", [verdict_text]);
         if let Verdict::Violated(path) = verdict {

@@ -37,3 +37,4 @@ impl fmt::Display for InvalidValue {
 }
 
 impl std::error::Error for InvalidValue {}
+pub(crate) mod warning;

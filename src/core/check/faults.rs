@@ -7,7 +7,7 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis};
+use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis, table};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Engine, Target};
 use crate::world::World;
@@ -54,29 +54,41 @@ fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
 }
 
 impl FaultSchedule {
-    /// Returns the nemesis for the nodes of `world`, which can differ from seed to seed.
-    pub(super) fn nemesis_in(&self, world: &World) -> Option<Nemesis> {
-        Some(self.nemesis.as_ref()?.with_clients(world.ids(), &servers(world)))
+    /// Returns the nemesis of a seed, for the nodes of `world`.
+    pub(super) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
+        Some(self.nemesis.as_ref()?.with_clients(
+            world.ids(),
+            &servers(world),
+            table::partitions_clients(seed),
+        ))
     }
 
     /// Returns the faults and edits that the nemesis and the plan allow.
     pub(super) fn allowed(&self, world: &World) -> AllowedFaults {
-        AllowedFaults::new(self.nemesis_in(world).as_ref(), servers(world)).with_plan(&self.plan)
+        let servers = servers(world);
+        let widest = self.nemesis.as_ref().map(|nemesis| nemesis.with_clients(world.ids(), &servers, true));
+        AllowedFaults::new(widest.as_ref(), servers).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.
     pub(super) fn draw(&self, world: &World, seed: u64) -> Drawn {
-        let Some(mut nemesis) = self.nemesis_in(world) else { return Drawn::default() };
+        let Some(mut nemesis) = self.nemesis_in(world, seed) else { return Drawn::default() };
         let servers = servers(world);
 
-        // A uniform choice would hardly ever hit the one coordinator of a fleet.
-        if seed % 3 == 2 {
+        if table::focuses_on_small_roles(seed) {
             nemesis.focus(&outnumbered(world, &servers));
         }
-        if world.has_programs() {
+        if Programs::of(world).have_kernel {
             nemesis.keep_clock_jumps();
         }
         nemesis.draw(&Random::new(seed), &servers)
+    }
+
+    /// Generates faults without a repair. They do not cut a client off from a healthy leader, which few protocols survive.
+    pub(super) fn draw_lasting(&self, sim: &Engine, seed: u64) -> FaultPlan {
+        let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
+        let servers = servers(sim.world());
+        nemesis.with_clients(sim.world().ids(), &servers, false).draw_lasting(seed, &servers, &sim.quorums)
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.
@@ -92,7 +104,7 @@ impl FaultSchedule {
     }
 
     /// Schedules all faults that begin at `from` or later, and draws those of the nemesis from `seed`. Returns the plan
-    /// without aimed faults. If faults `may_last`, some seeds have faults without a repair.
+    /// without aimed faults. If faults `may_last`, some have no repair.
     pub(super) fn schedule(
         &self,
         sim: &mut Engine,
@@ -101,13 +113,13 @@ impl FaultSchedule {
         may_last: bool,
     ) -> (FaultPlan, Drawn) {
         let mut drawn = self.draw(sim.world(), seed);
-        if let Some(nemesis) = self.nemesis.as_ref().filter(|_| may_last) {
-            drawn.plan.extend(&nemesis.draw_lasting(seed, &servers(sim.world()), &sim.quorums));
+        if may_last {
+            drawn.plan.extend(&self.draw_lasting(sim, seed));
         }
 
         let is_starting = sim.world().ready_at().is_none() && from == Time::ZERO;
         let strikes_start_up = is_starting && !sim.spares_start_up() && drawn.strike_start_up(seed);
-        if from == Time::ZERO && !strikes_start_up && Programs::of(sim.world()).is_some() {
+        if from == Time::ZERO && !strikes_start_up && sim.programs().have_kernel {
             sim.set_ambushes(drawn.take_ambushes());
         }
 

@@ -21,9 +21,7 @@ pub mod faults;
 pub mod finding;
 mod harness;
 mod liveness;
-mod overtime;
-mod programs;
-mod reasons;
+mod memo;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod regressions;
@@ -32,13 +30,13 @@ mod released;
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod report;
 mod reproduce;
+mod run;
 pub mod scene;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod search;
 #[doc(hidden)]
 pub mod seeds;
-mod services;
 pub mod shrink;
 #[cfg(feature = "proptest")]
 pub mod strategies;
@@ -46,11 +44,9 @@ mod sweep;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod tally;
-mod threads;
 #[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod timed;
-mod triggers;
 #[doc(hidden)]
 pub mod twice;
 
@@ -68,8 +64,10 @@ pub use scene::Scene;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
+use crate::base::warning::warn;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
+use crate::judging::property::liveness::Kind;
 use crate::protocol::process::{Process, Value};
 use crate::simulation::{Checks, Engine};
 use crate::world::World;
@@ -205,18 +203,23 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Generates random faults from `nemesis` for each seed, in place of an earlier one: [`Nemesis::and`] combines them.
+    /// Generates random faults from `nemesis` for each seed, in place of an earlier one, with a warning: [`Nemesis::and`]
+    /// combines them.
     ///
     /// The first phase lasts until its end, or for the [`duration`](Self::duration). If that contradicts a longer
     /// [`Nemesis::until`], the later call counts.
     #[must_use]
+    #[track_caller]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
+        if self.experiment.faults.nemesis.is_some() {
+            warn("`faults` replaces the nemesis of the earlier call; `Nemesis::and` combines two");
+        }
         let has_end = nemesis.has_end();
 
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
         self.experiment.end = End::At(Time::ZERO + nemesis.end());
         self.experiment.faults.nemesis = Some(nemesis);
-        self.experiment.fit_nemesis();
+        search::fit_nemesis(&mut self.experiment);
 
         let end = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
         if !self.has_duration || has_end && end > self.duration {
@@ -230,7 +233,11 @@ impl<'a> Sweep<'a> {
     ///
     /// [`run`](Self::run) panics if the plan names a node that does not exist.
     #[must_use]
+    #[track_caller]
     pub fn plan(mut self, plan: &FaultPlan) -> Self {
+        if !self.experiment.faults.plan.is_empty() {
+            warn("`plan` replaces the faults of the earlier call; `FaultPlan::extend` combines two");
+        }
         self.experiment.faults.plan = plan.clone();
         self
     }
@@ -295,10 +302,16 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Accepts requests without an answer. By default, a sweep fails if the clients of async nodes or programs get none under any seed.
+    /// Accepts requests without an answer. By default, a sweep fails if the clients of async nodes or programs get none under any
+    /// seed, or if an async client keeps asking after the last repair and is never served.
     #[must_use]
     pub fn allow_unanswered(mut self) -> Self {
         self.allowed.push(Allowed::Unanswered);
+        for liveness in self.experiment.properties.iter_mut().flat_map(|property| &mut property.liveness) {
+            if let Kind::ClientsFinish(finish) = &mut liveness.kind {
+                finish.needs_answers = false;
+            }
+        }
         self
     }
 

@@ -5,6 +5,7 @@
 
 use super::experiment::{Experiment, NO_PANIC, Trial};
 use super::report::Cause;
+use super::run::{Started, observe_promises, run_to_violation};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
@@ -204,43 +205,40 @@ impl Follower {
     }
 }
 
-impl Experiment<'_> {
-    /// Repeats a run that violates `violated`, and describes the moment.
-    pub fn scene(&self, trial: &Trial<'_>, violated: &Checked) -> Scene {
-        Scene::from(&self.cause(trial, violated))
-    }
-
-    /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
-    pub fn scene_of(&self, sim: Engine, healed: Time, violated: &Checked) -> Scene {
-        Scene::from(&self.cause_of(sim, healed, violated))
-    }
-
+impl Cause {
     /// Repeats a run that violates `violated`, and returns what led to the violation.
-    pub fn cause(&self, trial: &Trial<'_>, violated: &Checked) -> Cause {
-        let started = self.start(trial, &mut Engine::detach_all);
-        started.map(|(sim, _, _, healed)| self.cause_of(sim, healed, violated)).unwrap_or_default()
+    pub(super) fn of_trial(experiment: &Experiment<'_>, trial: &Trial<'_>, violated: &Checked) -> Cause {
+        let started = Started::new(experiment, trial, &mut Engine::detach_all);
+        started.map(|it| Cause::of_run(experiment, it.sim, it.healed, violated)).unwrap_or_default()
     }
 
     /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
-    pub fn cause_of(&self, mut sim: Engine, healed: Time, violated: &Checked) -> Cause {
+    pub(super) fn of_run(
+        experiment: &Experiment<'_>,
+        mut sim: Engine,
+        healed: Time,
+        violated: &Checked,
+    ) -> Cause {
         let names = Names::of(sim.world());
         let mut follower = names.scope(|| Follower::new(&mut sim));
-        let seen = if sim.parts().next().is_some() { self.observe_promises(&mut sim) } else { Vec::new() };
+        let seen =
+            if sim.parts().next().is_some() { observe_promises(experiment, &mut sim) } else { Vec::new() };
         let mut follow = |sim: &Engine| {
             names.scope(|| follower.follow(sim));
             false
         };
-        let memory = names.in_notes(|| self.run_to_violation(&mut sim, healed, violated, &mut follow));
+        let memory = names.in_notes(|| run_to_violation(experiment, &mut sim, healed, violated, &mut follow));
         let (events, world) = (sim.observer(follower.events), sim.world());
 
         let Breach { how, moments, .. } = violated.breach.clone().unwrap_or_default();
-        let property = self.properties.iter().find(|property| property.name == violated.name);
+        let property = experiment.properties.iter().find(|property| property.name == violated.name);
         let reason = property.and_then(|property| Reason::of(property, &memory, world));
         // A panic cannot be asked again, so its message has ids.
         let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };
         let (error, named) = reason.map_or((how, ids.clone()), |reason| (reason.with_names, reason.nodes));
 
-        let parts = self.folded(&sim, &seen, healed, violated, events.handled.last().map(|(node, _)| *node));
+        let parts =
+            folded(experiment, &sim, &seen, healed, violated, events.handled.last().map(|(node, _)| *node));
         let Focus { shown, lines, ends } = events.at_responses(&moments, &parts).unwrap_or_else(|| {
             let mut involved = property.map(|property| needed(property, &memory, world)).unwrap_or_default();
             involved.extend(named.iter().copied());
@@ -279,33 +277,33 @@ impl Experiment<'_> {
             }
         })
     }
+}
 
-    /// Returns the nodes of parts with the name of their part, except for a part that has violated its own check or has panicked.
-    /// `seen` are the observers of the promises, and `last` has handled the last event.
-    fn folded(
-        &self,
-        sim: &Engine,
-        seen: &[usize],
-        healed: Time,
-        violated: &Checked,
-        last: Option<NodeId>,
-    ) -> Map<NodeId, String> {
-        let properties = self.properties.iter().filter(|it| it.name == violated.name);
-        // The user's guarantee often has the same name as that of a store.
-        let ended = Ended { world: sim.world(), now: sim.now(), healed };
-        let promises = self.promises.iter().zip(seen).filter(|(promise, seen)| {
-            promise.name() == violated.name
-                && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))
-        });
-        let failed: Vec<&String> =
-            properties.flat_map(|it| &it.part).chain(promises.flat_map(|(it, _)| &it.part)).collect();
-        let panicked = last.filter(|_| violated.name == NO_PANIC);
+/// Returns the nodes of parts with the name of their part, except for a part that has violated its own check or has panicked.
+/// `seen` are the observers of the promises, and `last` has handled the last event.
+fn folded(
+    experiment: &Experiment<'_>,
+    sim: &Engine,
+    seen: &[usize],
+    healed: Time,
+    violated: &Checked,
+    last: Option<NodeId>,
+) -> Map<NodeId, String> {
+    let properties = experiment.properties.iter().filter(|it| it.name == violated.name);
+    // The user's guarantee often has the same name as that of a store.
+    let ended = Ended { world: sim.world(), now: sim.now(), healed };
+    let promises = experiment.promises.iter().zip(seen).filter(|(promise, seen)| {
+        promise.name() == violated.name
+            && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))
+    });
+    let failed: Vec<&String> =
+        properties.flat_map(|it| &it.part).chain(promises.flat_map(|(it, _)| &it.part)).collect();
+    let panicked = last.filter(|_| violated.name == NO_PANIC);
 
-        sim.parts()
-            .filter(|(name, nodes)| {
-                failed.iter().all(|it| it != name) && panicked.is_none_or(|it| !nodes.contains(&it))
-            })
-            .flat_map(|(name, nodes)| nodes.iter().map(move |node| (*node, name.to_string())))
-            .collect()
-    }
+    sim.parts()
+        .filter(|(name, nodes)| {
+            failed.iter().all(|it| it != name) && panicked.is_none_or(|it| !nodes.contains(&it))
+        })
+        .flat_map(|(name, nodes)| nodes.iter().map(move |node| (*node, name.to_string())))
+        .collect()
 }

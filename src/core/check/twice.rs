@@ -1,6 +1,7 @@
 //! Finds out whether a scenario is a function of its seed, by running it twice.
 
 use super::experiment::{Experiment, Trial};
+use super::run::{Purpose, Runner, Started};
 use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
@@ -9,14 +10,8 @@ use crate::observe::named::Named;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::state;
 use crate::simulation::Engine;
+use crate::simulation::programs::Programs;
 use std::fmt;
-
-/// The usual sources of nondeterminism, and their remedies.
-const SOURCES: &str = "a process must not read the system's clock or randomness, a static variable, nor the order \
-     of a HashMap, of an unbiased select! or of the waiters of tokio::sync::watch; use now() and choose() of its ctx or node, and BTreeMap";
-/// The same for programs, whose clocks, random numbers and threads follow the seed.
-const SOURCES_IN_PROGRAMS: &str = "a program must not read a mounted file that changes, use the CPU's random numbers, or \
-     compute for seconds without a system call; see `netsplit guide limits`";
 
 /// The first difference of two runs of the same seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,26 +75,31 @@ impl Observer for Transcript {
     }
 }
 
-impl Experiment<'_> {
+impl Difference {
     /// Runs a trial twice, up to a violation, and returns the first difference.
     ///
     /// # Errors
     /// Returns a failed check if the scenario cannot be set up.
-    pub fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
-        let Some(difference) = self.first_difference(trial, false, [&|_| {}; 2])? else { return Ok(None) };
+    pub(super) fn find(
+        experiment: &Experiment<'_>,
+        trial: &Trial<'_>,
+    ) -> Result<Option<Difference>, Checked> {
+        let Some(difference) = Difference::between(experiment, trial, false, [&|_| {}; 2])? else {
+            return Ok(None);
+        };
         // Details only locate a difference. If nothing else differs, they do not count.
-        Ok(self.first_difference(trial, true, [&|_| {}; 2])?.or(Some(difference)))
+        Ok(Difference::between(experiment, trial, true, [&|_| {}; 2])?.or(Some(difference)))
     }
 
     /// Each of `changes` prepares one run.
-    pub(super) fn first_difference(
-        &self,
+    pub(super) fn between(
+        experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         in_detail: bool,
         changes: [&dyn Fn(&mut Engine); 2],
     ) -> Result<Option<Difference>, Checked> {
-        let (one, sim) = self.transcript(trial, in_detail, changes[0])?;
-        let (other, _) = self.transcript(trial, in_detail, changes[1])?;
+        let (one, sim) = transcript(experiment, trial, in_detail, changes[0])?;
+        let (other, _) = transcript(experiment, trial, in_detail, changes[1])?;
         let differs = |place: &usize| one.get(*place) != other.get(*place);
         let Some(place) = (0..one.len().max(other.len())).find(differs) else { return Ok(None) };
         let found = [one.get(place), other.get(place)];
@@ -120,43 +120,45 @@ impl Experiment<'_> {
         let node = sim.world().name(node).to_string();
         Ok(Some(Difference { node, handler: before.map(|entry| (entry.text.clone(), entry.time)), runs }))
     }
+}
 
-    fn transcript(
-        &self,
-        trial: &Trial<'_>,
-        in_detail: bool,
-        change: &dyn Fn(&mut Engine),
-    ) -> Result<(Vec<Entry>, Engine), Checked> {
-        let (mut sim, _, _, healed) = self.start(trial, &mut Engine::detach_all)?;
-        change(&mut sim);
-        sim.is_compared = in_detail;
-        // The first comparison is the verdict, which names must not affect.
-        let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
-        let state = |sim: &Engine, node: NodeId| {
-            let text = names.scope(|| sim.world().state(node))?;
-            Some(Entry { time: sim.now(), node, kind: Kind::State, text })
-        };
-        let mut log: Vec<Entry> = sim.world().ids().filter_map(|node| state(&sim, node)).collect();
-        let transcript = sim.observe(Named { names: names.clone(), observer: Transcript::default() });
-        let mut known = 0;
-        let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
-            let new = &sim.observer(transcript).observer.0[known..];
-            known += new.len();
-            log.extend_from_slice(new);
-            let handled = new.iter().filter(|entry| entry.kind == Kind::Handles);
-            log.extend(handled.filter_map(|entry| state(sim, entry.node)));
-            judge.ask(sim.world(), sim.now())
-        };
-        let mut judge = Judge::new(&self.properties, healed);
-        // A panic ends the run, and is compared like everything else.
-        let _ = caught(|| self.drive(&mut sim, trial.limit, healed, &mut judge, &mut watch));
-        Ok((log, sim))
-    }
+fn transcript(
+    experiment: &Experiment<'_>,
+    trial: &Trial<'_>,
+    in_detail: bool,
+    change: &dyn Fn(&mut Engine),
+) -> Result<(Vec<Entry>, Engine), Checked> {
+    let Started { mut sim, healed, .. } = Started::new(experiment, trial, &mut Engine::detach_all)?;
+    change(&mut sim);
+    sim.is_compared = in_detail;
+    // The first comparison is the verdict, which names must not affect.
+    let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
+    let state = |sim: &Engine, node: NodeId| {
+        let text = names.scope(|| sim.world().state(node))?;
+        Some(Entry { time: sim.now(), node, kind: Kind::State, text })
+    };
+    let mut log: Vec<Entry> = sim.world().ids().filter_map(|node| state(&sim, node)).collect();
+    let transcript = sim.observe(Named { names: names.clone(), observer: Transcript::default() });
+    let mut known = 0;
+    let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
+        let new = &sim.observer(transcript).observer.0[known..];
+        known += new.len();
+        log.extend_from_slice(new);
+        let handled = new.iter().filter(|entry| entry.kind == Kind::Handles);
+        log.extend(handled.filter_map(|entry| state(sim, entry.node)));
+        judge.ask(sim.world(), sim.now())
+    };
+    let mut judge = Judge::new(&experiment.properties, healed);
+    // A panic ends the run, and is compared like everything else.
+    let _ = caught(|| {
+        Runner::new(experiment, trial, &mut sim, &mut judge, &mut watch, Purpose::Verdicts).run(healed)
+    });
+    Ok((log, sim))
 }
 
 /// Describes the first difference, if it is known, and the usual sources, in indented lines.
-pub(super) fn describe(difference: Option<&Difference>, has_programs: bool) -> String {
-    let sources = if has_programs { SOURCES_IN_PROGRAMS } else { SOURCES };
+pub(super) fn describe(difference: Option<&Difference>, programs: &Programs) -> String {
+    let sources = programs.nondeterminism;
     match difference {
         Some(difference) => format!("{}\n  {sources}", locate(difference)),
         None => format!("  {sources}"),
@@ -174,6 +176,6 @@ pub(super) fn locate(Difference { node, handler, runs: [one, other] }: &Differen
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&describe(Some(self), false))
+        f.write_str(&describe(Some(self), &Programs::NONE))
     }
 }

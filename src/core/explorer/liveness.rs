@@ -12,11 +12,12 @@ use super::outcome::Violated;
 use super::path::counterexample;
 use super::search::StateSearch;
 use super::successors::{Initial, StepKind};
-use super::{Bound, Counterexample, Progress};
+use super::{Bound, Counterexample, Progress, Verdict};
+use crate::base::caught::caught;
 use crate::base::components::each_component;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::base::sorted::{LargeMap, Set};
+use crate::base::sorted::{LargeMap, LargeSet, Set};
 use crate::judging::property::Property;
 use std::collections::VecDeque;
 
@@ -39,25 +40,88 @@ struct Graph {
     /// For each state, the enabled actions that a fair run cannot postpone forever, including those that lead out of
     /// the graph.
     due: Vec<Set<u128>>,
-    /// Whether the budget of timers may keep a state from going on.
-    is_bounded: Vec<bool>,
 }
+
+/// Stands for the timers that are due in a state, but that their budget keeps from firing.
+const STARVED: u128 = u128::MAX;
 
 /// The number of expanded states between two reports of progress.
 const REPORT_INTERVAL: usize = 1 << 10;
 
 impl StateSearch<'_> {
-    /// Returns a fair run in which an eventual property never holds. The error is the bound that stopped the search.
-    pub(super) fn never(&mut self, initial: &[Initial]) -> Result<Option<Counterexample>, Bound> {
+    /// Looks for a fair run in which an eventual property never holds. The error is the bound that stopped the search.
+    pub(super) fn never(&mut self, initial: &[Initial]) -> Result<Verdict, Bound> {
+        let mut verdict = Verdict::Holds;
         for property in &self.options.eventual {
-            let graph = self.graph_without(property, initial)?;
+            let mut graph = self.graph_without(property, initial)?;
             if let Some((start, steps, cycle)) = graph.fair_run() {
                 let violated = Violated::new(property.name.clone());
                 let path = counterexample(&self.space, &initial[start], steps, None, violated);
-                return Ok(Some(Counterexample { cycle, ..path }));
+                return Ok(Verdict::Violated(Counterexample { cycle, ..path }));
+            }
+
+            // A run that is only fair without these timers may or may not go on for ever.
+            let was_starved = graph.due.iter().any(|due| due.contains(&STARVED));
+            graph.due.iter_mut().for_each(|due| _ = due.remove(&STARVED));
+            if was_starved && graph.fair_run().is_some() {
+                verdict = Verdict::Unknown;
             }
         }
-        Ok(None)
+        Ok(verdict)
+    }
+
+    /// Returns a shortest path to a state in which nothing is pending and one of the properties does not hold.
+    pub(super) fn dead_end(
+        &mut self,
+        properties: &[&Property<'_>],
+        initial: &[Initial],
+    ) -> Option<Counterexample> {
+        let mut graph = Graph::default();
+        graph.origins.extend((0..initial.len()).map(Err));
+        let mut known = LargeSet::from_iter(initial.iter().map(|(_, fingerprint)| *fingerprint));
+        let mut queue = VecDeque::from_iter(initial.iter().cloned());
+        let mut steps = Vec::new();
+
+        for number in 0..self.options.max_states {
+            let (state, fingerprint) = queue.pop_front()?;
+            self.steps(&state, fingerprint, &mut steps).ok()?;
+
+            if !self.has_timers(&state) && steps.iter().all(|step| self.due(&state, step.action).is_none()) {
+                let world = self.workers[0].checker.world(&self.space, &state);
+                let is_violated =
+                    |it: &Property<'_>| it.unmet_precondition(world).is_none() && !it.holds(world);
+                if let Some(property) = properties.iter().find(|it| caught(|| is_violated(it)) == Ok(true)) {
+                    let (start, steps) = graph.path_to(number);
+                    let violated = Violated::new(property.name.clone());
+                    return Some(counterexample(&self.space, &initial[start], steps, None, violated));
+                }
+            }
+
+            // Further states would never be expanded.
+            let has_room = known.len() < self.options.max_states;
+            for (step, successor) in (0..).zip(&steps).filter(|_| has_room) {
+                if known.insert(successor.fingerprint) {
+                    let mut next = Vec::new();
+                    self.space.write(&state, successor, &mut next);
+                    graph.origins.push(Ok((number, step)));
+                    queue.push_back((next, successor.fingerprint));
+                }
+            }
+        }
+        None
+    }
+
+    fn fires(&self, state: &[u32], action: StepKind) -> bool {
+        let StepKind::Local { node, index } = action else { return false };
+        let events = &self.space.catalogue.node_states[state[node as usize]].events;
+        matches!(events[index as usize], LocalEvent::Fire(..))
+    }
+
+    fn has_timers(&self, state: &[u32]) -> bool {
+        let mut events = state[..self.space.nodes]
+            .iter()
+            .flat_map(|number| &self.space.catalogue.node_states[*number].events);
+        events.any(|event| matches!(event, LocalEvent::Fire(..)))
     }
 
     /// Searches the states that are reachable without the property ever holding.
@@ -96,12 +160,9 @@ impl StateSearch<'_> {
             }
             // An estimate for the state in the queue, the entries of maps, edges and due actions.
             graph_bytes += 256 + 4 * state.len() + 32 * (edges.len() + due.len());
-            let has_timer = |number: &u32| {
-                let events = &self.space.catalogue.node_states[*number].events;
-                events.iter().any(|event| matches!(event, LocalEvent::Fire(..)))
-            };
-            let has_timers = state[..self.space.nodes].iter().any(has_timer);
-            graph.is_bounded.push(self.space.rules.timers.is_some() && has_timers);
+            if self.has_timers(&state) && !steps.iter().any(|step| self.fires(&state, step.action)) {
+                due.insert(STARVED);
+            }
             graph.edges.push(edges);
             graph.due.push(due);
 
@@ -141,7 +202,7 @@ impl Graph {
     /// Returns a fair run that stays in the graph: the index of its initial state, its steps, and the number of steps
     /// after which it repeats, if it does not end.
     fn fair_run(&self) -> Option<(usize, Vec<u32>, Option<usize>)> {
-        let end = (0..self.edges.len()).find(|&at| self.due[at].is_empty() && !self.is_bounded[at]);
+        let end = (0..self.edges.len()).find(|&at| self.due[at].is_empty());
         if let Some(end) = end {
             let (start, steps) = self.path_to(end);
             return Some((start, steps, None));

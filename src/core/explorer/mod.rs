@@ -34,7 +34,9 @@ mod table;
 mod tests;
 mod worker;
 
+use crate::base::names::quoted;
 use crate::base::outlined::Outlined;
+use crate::base::warning::warn;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
 pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
@@ -44,7 +46,7 @@ pub use symmetry::{Rename, Renaming};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::judging::promise::{Ended, Promise};
-use crate::judging::property::{Answer, Property};
+use crate::judging::property::{Answer, Property, When};
 use crate::protocol::process::{Process, Value};
 use crate::simulation::Engine;
 use crate::world::World;
@@ -122,6 +124,8 @@ pub struct Exploration<'a> {
     /// The names of the properties that a partial-order reduction preserves.
     reducible: Vec<String>,
     watch: Option<Watch<'a>>,
+    /// The names of the checks that need time.
+    left_out: Vec<String>,
 }
 
 impl fmt::Debug for Exploration<'_> {
@@ -185,6 +189,7 @@ impl<'a> Exploration<'a> {
             reduces: false,
             reducible: Vec::new(),
             watch: None,
+            left_out: Vec::new(),
         }
     }
 
@@ -368,11 +373,15 @@ impl<'a> Exploration<'a> {
     }
 
     /// Adds promises that must be kept in every state. The history of client operations becomes part of the state.
-    /// Promises about the end of a run are ignored: [convergence](Promise::converges) and [custom ones](Promise::of).
+    /// Promises about the end of a run are left out, with a warning: [convergence](Promise::converges) and [custom ones](Promise::of).
     #[must_use]
     pub fn promises(mut self, promises: impl IntoIterator<Item = Promise<'a>>) -> Self {
-        for promise in promises.into_iter().filter(Promise::holds_before) {
+        for promise in promises {
             let name = promise.name().to_string();
+            if !promise.holds_before() {
+                self.left_out.push(name);
+                continue;
+            }
             let shared =
                 Arc::new(Promised { promise, is_exercised: false.into(), omits_calls: false.into() });
             self.promises.push(shared.clone());
@@ -400,7 +409,7 @@ impl<'a> Exploration<'a> {
     /// fairness for each message and each timer). Lost messages need not be delivered, and random choices need not
     /// have every result. Losses, duplicates, crashes and partitions never have to happen. The property is violated
     /// by a path on which it never holds and which ends in a state where nothing has to happen, or in a cycle that a
-    /// fair run can repeat forever. States that cannot go on only because of the budget of timers are no violations.
+    /// fair run can repeat forever. If only the budget of timers ends such a path, the verdict is [`Unknown`](Verdict::Unknown).
     ///
     /// Eventual properties are checked after all others hold, in a separate search that keeps the states in which the
     /// property has not held yet. That search has the same bounds on states and memory, and reports progress at depth
@@ -421,11 +430,16 @@ impl<'a> Exploration<'a> {
         self.properties([Property::reachable(name, holds)])
     }
 
-    /// Adds properties. Those that must hold eventually after everything has healed are ignored, because there is no
-    /// time.
+    /// Adds properties. Those about [liveness](crate::guide::liveness) are left out with a warning, because there is no time. Use
+    /// [`eventually`](Self::eventually) in their place.
     #[must_use]
     pub fn properties(mut self, properties: impl IntoIterator<Item = Property<'a>>) -> Self {
-        self.properties.extend(properties);
+        for property in properties {
+            match property.when {
+                When::EventuallyAfterHeal => self.left_out.push(property.name),
+                When::Always | When::Reachable => self.properties.push(property),
+            }
+        }
         self
     }
 
@@ -437,8 +451,11 @@ impl<'a> Exploration<'a> {
     /// storage, and properties that remember. It does not speed up eventual properties, and has no effect on more than
     /// eight nodes.
     #[must_use]
+    #[track_caller]
     pub fn symmetric(mut self, role: &str) -> Self {
-        self.symmetry = Some(symmetry::Symmetry::new(role));
+        if self.symmetry.replace(symmetry::Symmetry::new(role)).is_some() {
+            warn("`symmetric` replaces the role of the earlier call, since a search has only one");
+        }
         self
     }
 
@@ -458,13 +475,48 @@ impl<'a> Exploration<'a> {
         self
     }
 
-    /// Runs the search.
+    /// Runs the search as a test.
+    ///
+    /// # Panics
+    /// Panics with the counterexample if a property is violated, and also if the search has no verdict or a reachable property is not
+    /// reached, or if it leaves out all its checks. Otherwise it panics as [`run`](Self::run) does.
+    #[track_caller]
+    pub fn assert_holds(self) {
+        let has_checks =
+            !(self.properties.is_empty() && self.eventual.is_empty() && self.history_properties.is_empty());
+        assert!(has_checks || self.left_out.is_empty(), "{}", self.describe_left_out());
+        self.run().assert_holds();
+    }
+
+    /// Runs the search, and returns its verdict. [`assert_holds`](Self::assert_holds) fails a test instead.
     ///
     /// # Panics
     /// Panics if a node is paused, if a scenario that has not run has scheduled faults (set budgets instead), or if
     /// [`reduced`](Self::reduced) or [`symmetric`](Self::symmetric) cannot be combined with the other settings.
     #[track_caller]
     pub fn run(self) -> Explored {
+        if !self.left_out.is_empty() {
+            warn(&self.describe_left_out());
+        }
+        self.search()
+    }
+
+    fn describe_left_out(&self) -> String {
+        let checks = quoted(self.left_out.iter().map(String::as_str));
+        format!("exhaustive search has no time, and leaves out {checks}; `eventually` checks liveness in it")
+    }
+
+    /// Searches for a state in which nothing is pending and one of the properties does not hold.
+    pub(crate) fn dead_end(self, properties: &[&Property<'_>]) -> Option<Counterexample> {
+        let single = self.threads(1);
+        let mut search = search::StateSearch::new(&single);
+        let initial = search.initial().ok()?;
+        search.dead_end(properties, &initial)
+    }
+
+    /// Like [`run`](Self::run), for a caller that has other ways to check what it leaves out.
+    #[track_caller]
+    pub(crate) fn search(self) -> Explored {
         if self.reduces {
             for Property { name, .. } in self.properties.iter().chain(&self.eventual) {
                 assert!(

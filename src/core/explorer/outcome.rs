@@ -13,7 +13,8 @@ pub enum Verdict {
     Holds,
     /// A property is violated.
     Violated(Counterexample),
-    /// The search stopped at a bound; see [`Explored::stopped`].
+    /// The search stopped at a bound; see [`Explored::stopped`]. Without one, the budget of timers has ended a run before an
+    /// [eventual](super::Exploration::eventually) property held.
     Unknown,
 }
 
@@ -188,7 +189,10 @@ impl Explored {
             (Verdict::Unknown, Some(bound)) => {
                 panic!("{bound} was reached after {} states", self.distinct)
             }
-            (Verdict::Unknown, None) => panic!("no verdict after {} states", self.distinct),
+            (Verdict::Unknown, None) => panic!(
+                "no verdict after {} states: the budget of timers ends a run before an eventual property holds; raise it, or leave it out if the states are finite without it",
+                self.distinct
+            ),
         }
         assert!(self.unreached.is_empty(), "no state reaches {:?}", self.unreached);
     }

@@ -88,10 +88,16 @@ impl<'s> StateSearch<'s> {
         }
     }
 
+    /// Returns the initial states. The error is the panic of a handler.
+    #[track_caller]
+    pub(super) fn initial(&mut self) -> Result<Vec<Initial>, Box<Violated>> {
+        let SearchStart { in_flight, has_started, .. } = self.options.start.search_start();
+        self.space_mut().initial(in_flight, has_started)
+    }
+
     #[track_caller]
     pub(super) fn run(mut self) -> Explored {
-        let SearchStart { in_flight, has_started, .. } = self.options.start.search_start();
-        let mut initial = match self.space_mut().initial(in_flight, has_started) {
+        let mut initial = match self.initial() {
             Ok(initial) => initial,
             Err(panic) => {
                 let Violated { property, reason, cause } = *panic;
@@ -221,8 +227,7 @@ impl<'s> StateSearch<'s> {
     /// Returns the result of a search that has seen every state, after checking the eventual properties.
     pub(super) fn finish(mut self, depth: usize, initial: &[Initial]) -> Explored {
         match self.never(initial) {
-            Ok(Some(path)) => self.explored(depth, Verdict::Violated(path), None),
-            Ok(None) => self.explored(depth, Verdict::Holds, None),
+            Ok(verdict) => self.explored(depth, verdict, None),
             Err(bound) => self.explored(depth, Verdict::Unknown, Some(bound)),
         }
     }

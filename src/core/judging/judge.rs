@@ -1,8 +1,10 @@
 //! The judge of all runs: it is called after every event and once at the end.
 
 use super::inconclusive::Inconclusive;
-use super::property::liveness::{Decision, Kind, Liveness, Phase};
+use super::property::liveness::{Decision, Kind, Phase};
 use super::property::{Memory, Property, When};
+use super::relapses::Relapses;
+use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::world::{Lookups, World, record_lookups};
@@ -101,10 +103,8 @@ pub(crate) struct Judge<'j> {
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
     is_deserted: bool,
-    /// Describes an async client that is stuck.
-    pub(crate) stuck: Option<String>,
-    /// Describes a thread of a program that spins for good.
-    pub(crate) spinner: Option<String>,
+    /// Whether liveness checks may hold after a shorter wait, because a search only looks for violations.
+    pub(crate) is_hasty: bool,
     on_violation: Option<OnViolation<'j>>,
 }
 
@@ -134,6 +134,29 @@ struct Judged<'j> {
     lookups: Lookups,
     /// The verdict on a liveness property, and its time.
     decision: Option<(Decision, Time)>,
+    /// Whether its phase is under way, in which the caller evaluates it.
+    is_handed_over: bool,
+    /// Whether it has held at the end of an earlier phase.
+    has_held: bool,
+    relapses: Relapses,
+}
+
+impl Judged<'_> {
+    /// Notes the items and the relapses of a liveness property before its phase.
+    fn follow(&mut self, world: &World, now: Time) {
+        let Judged { property, memory, relapses, .. } = self;
+        match property.kind() {
+            _ if self.is_handed_over || self.decision.is_some() => {}
+            Some(Kind::LeadsTo(leads_to)) if !leads_to.is_recorded => (leads_to.update)(memory, world),
+            // A condition need not expect faults or an early state, so a panic is no violation.
+            Some(Kind::Converges) if world.is_whole() => {
+                relapses.sample(now, || caught(|| property.holds(world)).ok())
+            }
+            // The fault explains a relapse.
+            Some(Kind::Converges) => relapses.excuse(),
+            _ => {}
+        }
+    }
 }
 
 impl<'j> Judge<'j> {
@@ -146,6 +169,9 @@ impl<'j> Judge<'j> {
             reason: String::new(),
             lookups: Lookups { found: !property.needs_types, ..Lookups::default() },
             decision: None,
+            is_handed_over: false,
+            has_held: false,
+            relapses: Relapses::default(),
         };
         Judge {
             healed,
@@ -154,8 +180,7 @@ impl<'j> Judge<'j> {
             events: 0,
             is_due: false,
             is_deserted: false,
-            stuck: None,
-            spinner: None,
+            is_hasty: false,
             on_violation: None,
         }
     }
@@ -201,17 +226,13 @@ impl<'j> Judge<'j> {
 
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
-        for Judged { property, memory, first, reason, lookups, decision } in &mut self.judged {
-            if let Some(Liveness { kind, .. }) = &property.liveness {
-                if let Kind::LeadsTo(leads_to) = kind
-                    && !leads_to.is_recorded
-                    && decision.is_none()
-                {
-                    (leads_to.update)(memory, world);
-                }
+        for judged in &mut self.judged {
+            if judged.property.liveness.is_some() {
+                judged.follow(world, now);
                 continue;
             }
 
+            let Judged { property, memory, first, reason, lookups, .. } = judged;
             let is_eventual = property.when == When::EventuallyAfterHeal;
             let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
             if !is_asked {
@@ -261,9 +282,38 @@ impl<'j> Judge<'j> {
         if lookups.found { evaluate(memory) } else { record_lookups(lookups, || evaluate(memory)) }
     }
 
+    /// Leaves the evaluation of a liveness property to the caller, whose phase begins.
+    pub(crate) fn hand_over(&mut self, index: usize) {
+        self.judged[index].is_handed_over = true;
+    }
+
+    pub(crate) fn relapses(&self, index: usize) -> Relapses {
+        self.judged[index].relapses
+    }
+
+    /// Notes that a liveness property holds at the end of a phase. That evidence stays if a later phase has none.
+    pub(crate) fn note_held(&mut self, index: usize) {
+        self.judged[index].has_held = true;
+    }
+
+    pub(crate) fn has_held(&self, index: usize) -> bool {
+        self.judged[index].has_held
+    }
+
     /// Sets the verdict on a liveness property, unless it has one.
     pub(crate) fn decide(&mut self, index: usize, decision: Decision, at: Time) {
-        self.judged[index].decision.get_or_insert((decision, at));
+        let judged = &mut self.judged[index];
+        let decision = if judged.has_held && !decision.is_bad() { Decision::Holds } else { decision };
+        judged.decision.get_or_insert((decision, at));
+    }
+
+    /// Takes back that verdict for another phase, unless the run has ended badly.
+    pub(crate) fn reopen(&mut self, index: usize) {
+        let judged = &mut self.judged[index];
+        if let Some((decision, _)) = judged.decision.take_if(|(decision, _)| !decision.is_bad()) {
+            judged.has_held = matches!(decision, Decision::Holds);
+            judged.is_handed_over = false;
+        }
     }
 
     /// Changes the time of that verdict.
@@ -288,6 +338,11 @@ impl<'j> Judge<'j> {
     /// Returns what the property called `name` remembers.
     pub(crate) fn memory(&self, name: &str) -> Memory {
         self.judged.iter().find(|it| it.property.name == name).map(|it| it.memory.clone()).unwrap_or_default()
+    }
+
+    /// Returns whether a property that must always hold is violated.
+    pub(crate) fn has_violation(&self) -> bool {
+        self.judged.iter().any(|it| it.property.when == When::Always && it.first.is_some())
     }
 
     /// Returns whether the property called `name` is known to be violated.

@@ -10,5 +10,6 @@ pub(crate) mod involved;
 pub mod judge;
 pub mod promise;
 pub mod property;
+pub(crate) mod relapses;
 pub(crate) mod source;
 mod timing;

@@ -30,12 +30,6 @@ pub enum Style {
     Program(&'static dyn std::any::Any),
 }
 
-impl Style {
-    pub(crate) fn is_program(self) -> bool {
-        matches!(self, Style::Program(_))
-    }
-}
-
 /// The behaviour of a node: a state machine that handles one event at a time.
 ///
 /// A process is a plain [`Value`]. Its handlers run to completion and act on the outside world only through their

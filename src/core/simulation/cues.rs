@@ -11,7 +11,6 @@ use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, kind_of};
 use crate::protocol::mail::Letter;
-use crate::protocol::process::Style;
 use crate::world::World;
 use std::sync::Arc;
 
@@ -63,7 +62,7 @@ impl Cue {
         if is_edit && (verb, delay) != (Verb::Sends, 0) {
             return Err("a message is altered when it is sent: expected `sends`, without `later`".to_string());
         }
-        if matches!(verb, Verb::Writes | Verb::Fires) && world.styles().all(Style::is_program) {
+        if matches!(verb, Verb::Writes | Verb::Fires) && !super::programs::has_local_events(world) {
             return Err(
                 "the writes and timers of programs are no events: expected `sends` or `receives`".to_string()
             );

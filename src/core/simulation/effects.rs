@@ -141,7 +141,7 @@ impl Engine {
                 Other::Respond { operation, outcome, value } => {
                     self.record(What::Responded { client: node, operation, outcome, value: &*value });
                     if let Some(operations) = &mut self.operations {
-                        operations.respond((node, operation), outcome, self.now);
+                        operations.respond((node, operation), outcome, value, &self.world);
                     }
                 }
             },
@@ -163,7 +163,11 @@ impl Engine {
         let syncs = &mut self.backlogs.of(node).syncs;
         *syncs += 1;
         let number = self.random.at(Domain::Sync, self.world.key(node).place(), *syncs)[0];
-        self.disks.of(node, number).sync_latency
+        let latency = self.disks.of(node, number).sync_latency;
+        if !self.disks.faults.is_empty() {
+            self.disturb_until(self.now + latency);
+        }
+        latency
     }
 
     fn set_timer(&mut self, node: NodeId, slot: usize, after: Duration) {

@@ -75,6 +75,8 @@ pub struct Engine {
     /// See [`lose_messages_if`](Self::lose_messages_if).
     pub(super) filter: Option<Filter>,
     pub(crate) quorums: Vec<Quorum>,
+    /// See [`keep_in_shrinking`](Self::keep_in_shrinking).
+    pub(crate) kept_in_shrinking: Vec<NodeId>,
     /// Kept only for liveness properties.
     pub(crate) operations: Option<Box<Operations>>,
     /// The last time at which a fault began or ended, or zero.
@@ -152,6 +154,7 @@ impl Engine {
             failing: Failing::default(),
             filter: None,
             quorums: Vec::new(),
+            kept_in_shrinking: Vec::new(),
             operations: None,
             last_fault_change: Time::ZERO,
             start_up: StartUp::default(),

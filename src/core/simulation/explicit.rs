@@ -3,12 +3,21 @@
 use super::Engine;
 use super::pending::Pending;
 use crate::base::node::NodeId;
+use crate::base::node::Nodes;
 use crate::base::random::Domain;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::network::{Address, Block, Fate, drawn};
 use std::time::Duration;
 
 impl Engine {
+    /// Keeps [shrinking](crate::guide::replay) from leaving out these nodes, or their restarts. Use it for servers without which a
+    /// correct system would fail in the same way. Scenarios with async nodes keep all their servers.
+    ///
+    /// `sim.keep_in_shrinking(&replicas)`
+    pub fn keep_in_shrinking(&mut self, nodes: impl Nodes) {
+        self.kept_in_shrinking.extend(nodes.ids());
+    }
+
     /// Restricts a client to these operations, given by their numbers and times since the start.
     ///
     /// Each operation is invoked at its time, or when the one before has an outcome if that is later. The operations

@@ -309,6 +309,10 @@ impl Engine {
         if fault.kind().is_some() || !self.world.is_whole() || matches!(fault, Fault::SetClock(_)) {
             self.last_fault_change = self.now;
         }
+        // A fault of links disturbs only through the messages that it hits.
+        if fault.links().is_none() && *fault != Fault::Heal {
+            self.disturb_until(self.now);
+        }
         self.record(What::Fault { fault, lost_writes, lost_state });
     }
 
@@ -329,7 +333,7 @@ impl Engine {
                 self.transition(event);
                 self.world.keep_monotonic(node, before, self.now);
                 self.reschedule_timers(node, before);
-                if self.world.is_up(node) && self.world.is_program(node) {
+                if self.world.is_up(node) && self.has_kernel(node) {
                     self.transition(Event::Notice(node, Notice::Clock));
                 }
             }

@@ -43,6 +43,7 @@ impl Engine {
             failing: self.failing.clone(),
             filter: self.filter.clone(),
             quorums: self.quorums.clone(),
+            kept_in_shrinking: self.kept_in_shrinking.clone(),
             operations: self.operations.clone(),
             last_fault_change: self.last_fault_change,
             start_up: self.start_up.clone(),

@@ -18,7 +18,7 @@ pub(super) struct HostFaults {
 impl Engine {
     pub(super) fn apply_host_fault(&mut self, fault: &Fault) {
         match *fault {
-            Fault::Readdress(node) if !self.world.is_program(node) || self.is_finished_job(node) => {}
+            Fault::Readdress(node) if !self.has_kernel(node) || self.is_finished_job(node) => {}
             Fault::Readdress(node) if self.world.is_up(node) => {
                 [Fault::Kill, Fault::Readdress, Fault::Restart]
                     .iter()

@@ -46,6 +46,7 @@ mod failures;
 mod faults;
 mod fork;
 mod host_faults;
+mod liveness;
 #[cfg(feature = "tracing")]
 mod logs;
 mod manual;
@@ -53,7 +54,6 @@ mod notices;
 mod observers;
 pub(crate) mod operations;
 mod order;
-mod overtime;
 mod parts;
 mod pending;
 #[doc(hidden)]

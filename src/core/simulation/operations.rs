@@ -1,12 +1,18 @@
 //! The operations of a run, as far as liveness properties need them. It is no observer, so that copies of a simulation have it.
 
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
-use crate::observe::record::{is_name, kind_of};
+use crate::observe::record::{is_name, kind_of, text_up_to};
 use crate::protocol::process::{AnyValue, Outcome};
-use std::collections::BTreeMap;
+use crate::world::World;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+
+/// So many timeouts of a kind in a row are no tail of the latency.
+const TIMEOUTS_IN_A_ROW: usize = 3;
+/// So many `Err` in a row that nobody has classified are worth a warning.
+const ERRORS_IN_A_ROW: usize = 10;
 
 /// A client, and its number for an operation.
 type Id = (NodeId, u64);
@@ -15,10 +21,18 @@ type Id = (NodeId, u64);
 pub(crate) struct Operations {
     open: BTreeMap<Id, Operation>,
     timed_out: BTreeMap<Id, Operation>,
-    /// The last outcome of each client.
-    pub(crate) last: BTreeMap<NodeId, (Time, Step)>,
-    /// The kinds whose last operation has failed or timed out, each with its client.
-    pub(crate) failing: Map<String, NodeId>,
+    /// The last operation of each client that has an outcome.
+    pub(crate) last: BTreeMap<NodeId, Ended>,
+    /// The last operation of each kind, if it has not succeeded and was not refused.
+    pub(crate) failing: Map<String, Ended>,
+    /// The clients that have got no message since their last operation timed out.
+    unanswered: Set<NodeId>,
+    /// The last responses that count as successes.
+    responses: VecDeque<Arc<dyn AnyValue>>,
+    /// Whether some response was a success and not an `Err`.
+    has_succeeded: bool,
+    /// The latest time up to which a fault or a loss has had an effect.
+    disturbed_until: Option<Time>,
     /// The steps that the reader has not taken yet. `None` until there is a reader.
     news: Option<Vec<(Step, Operation)>>,
 }
@@ -29,6 +43,18 @@ pub(crate) struct Operation {
     pub(crate) invoked: Time,
     pub(crate) value: Arc<dyn AnyValue>,
     is_refused: bool,
+}
+
+/// An operation with its outcome.
+#[derive(Clone)]
+pub(crate) struct Ended {
+    pub(crate) operation: Operation,
+    pub(crate) at: Time,
+    pub(crate) step: Step,
+    /// Whether it has failed while a fault or a loss had an effect anywhere. Causes are not traced, so any of them may be to blame.
+    is_disturbed: bool,
+    /// The number of undisturbed timeouts of its kind in a row, up to this one.
+    timeouts: usize,
 }
 
 impl Operation {
@@ -42,6 +68,8 @@ impl Operation {
 pub(crate) enum Step {
     Invoked,
     Failed,
+    /// Its response is an `Err` that nobody has classified, in a run that has had no other success.
+    Erred,
     TimedOut,
     /// It has succeeded after its timeout.
     Late,
@@ -54,9 +82,35 @@ impl Operations {
         self.open.values()
     }
 
+    pub(crate) fn has_open(&self, client: NodeId) -> bool {
+        self.open.range((client, 0)..=(client, u64::MAX)).next().is_some()
+    }
+
     /// Returns the nodes that have invoked an operation, some of them repeatedly.
     pub(crate) fn callers(&self) -> impl Iterator<Item = NodeId> {
         self.last.keys().copied().chain(self.open().map(|operation| operation.client))
+    }
+
+    /// Returns the failures that no fault, loss or late answer explains, and that no success has followed.
+    pub(crate) fn unexplained_failures(&self) -> impl Iterator<Item = &Ended> {
+        let last = self.last.values().filter(|ended| match ended.step {
+            Step::TimedOut => self.unanswered.contains(&ended.operation.client),
+            // If another client then succeeds, the two have only competed.
+            Step::Failed | Step::Erred => self.failing.contains_key(&ended.operation.kind()),
+            _ => false,
+        });
+        let of_kinds = self.failing.values().filter(|ended| ended.timeouts >= TIMEOUTS_IN_A_ROW);
+        last.filter(|ended| !ended.is_disturbed).chain(of_kinds)
+    }
+
+    /// Returns whether the last successes are all errors that nobody has classified.
+    pub(crate) fn ends_in_errors(&self) -> bool {
+        self.responses.len() == ERRORS_IN_A_ROW && self.responses.iter().all(|response| is_error(&**response))
+    }
+
+    /// Notes that a node gets a message, which may be a late answer.
+    pub(super) fn deliver(&mut self, node: NodeId) {
+        self.unanswered.remove(&node);
     }
 
     /// Returns the steps since the last call.
@@ -76,7 +130,7 @@ impl Operations {
         self.open.entry(id).and_modify(|operation| operation.is_refused = true);
     }
 
-    pub(super) fn respond(&mut self, id: Id, outcome: Outcome, now: Time) {
+    pub(super) fn respond(&mut self, id: Id, outcome: Outcome, response: Arc<dyn AnyValue>, world: &World) {
         let Some(operation) = self.open.remove(&id) else {
             if let Some(late) = self.timed_out.remove(&id).filter(|_| outcome == Outcome::Ok) {
                 self.tell(Step::Late, &late);
@@ -85,22 +139,62 @@ impl Operations {
         };
 
         let step = match outcome {
+            Outcome::Ok if !self.has_succeeded && is_error(&*response) => Step::Erred,
             Outcome::Ok => Step::Succeeded,
             Outcome::Failed if operation.is_refused => Step::Refused,
             Outcome::Failed => Step::Failed,
             Outcome::Unknown => Step::TimedOut,
         };
         self.tell(step, &operation);
-        self.last.insert(id.0, (now, step));
+        match step {
+            Step::TimedOut => _ = self.timed_out.insert(id, operation.clone()),
+            Step::Succeeded => self.note_success(response),
+            _ => {}
+        }
+        if step != Step::TimedOut || !self.is_superseded(&operation) {
+            self.end(operation, step, world);
+        }
+    }
 
-        if matches!(step, Step::Failed | Step::TimedOut) {
-            self.failing.insert(operation.kind(), id.0);
+    fn note_success(&mut self, response: Arc<dyn AnyValue>) {
+        if self.responses.len() == ERRORS_IN_A_ROW {
+            self.responses.pop_front();
+        }
+        self.responses.push_back(response);
+
+        // Beside other responses, an `Err` is an ordinary result.
+        if !std::mem::replace(&mut self.has_succeeded, true) {
+            self.failing.retain(|_, ended| ended.step != Step::Erred);
+            let erred = self.last.values_mut().filter(|ended| ended.step == Step::Erred);
+            erred.for_each(|ended| ended.step = Step::Succeeded);
+        }
+    }
+
+    /// Returns whether another operation of its client and kind has succeeded meanwhile, as with hedged requests and quorums.
+    fn is_superseded(&self, operation: &Operation) -> bool {
+        let success = self.last.get(&operation.client).filter(|ended| ended.step == Step::Succeeded);
+        success
+            .is_some_and(|ended| ended.at > operation.invoked && ended.operation.kind() == operation.kind())
+    }
+
+    /// Makes an operation the last of its client and of its kind.
+    fn end(&mut self, operation: Operation, step: Step, world: &World) {
+        let client = operation.client;
+        let mut ended = Ended { operation, at: world.now(), step, is_disturbed: false, timeouts: 0 };
+
+        if matches!(step, Step::Failed | Step::Erred | Step::TimedOut) {
+            let kind = ended.operation.kind();
+            ended.is_disturbed =
+                self.disturbed_until >= Some(ended.operation.invoked) || world.has_faulty_nodes();
+            if step == Step::TimedOut && !ended.is_disturbed {
+                ended.timeouts = self.failing.get(&kind).map_or(0, |earlier| earlier.timeouts) + 1;
+                self.unanswered.insert(client);
+            }
+            self.failing.insert(kind, ended.clone());
         } else if !self.failing.is_empty() {
-            self.failing.remove(&operation.kind());
+            self.failing.remove(&ended.operation.kind());
         }
-        if step == Step::TimedOut {
-            self.timed_out.insert(id, operation);
-        }
+        self.last.insert(client, ended);
     }
 
     /// Forgets the open operations of a process that has ended.
@@ -113,4 +207,19 @@ impl Operations {
             news.push((step, operation.clone()));
         }
     }
+}
+
+impl super::Engine {
+    /// Notes that a fault or a loss has an effect up to this time.
+    #[inline]
+    pub(super) fn disturb_until(&mut self, time: Time) {
+        if let Some(operations) = &mut self.operations {
+            operations.disturbed_until = operations.disturbed_until.max(Some(time));
+        }
+    }
+}
+
+/// Returns whether a response is an `Err`, also inside of `Ok`, as that of a gateway is. No downcast matches every `Result`.
+fn is_error(response: &dyn AnyValue) -> bool {
+    text_up_to(response, 16).trim_start_matches("Ok(").starts_with("Err(")
 }

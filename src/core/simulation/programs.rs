@@ -1,4 +1,5 @@
-//! The hook by which real programs bring their checks and their account of a failure into any simulation that has one.
+//! The one interface between the core and real programs. A simulation without them has hooks that do nothing, so callers ask what the
+//! nodes need, and not what they are.
 
 use super::{Caveats, Checks, Engine};
 use crate::base::node::NodeId;
@@ -19,6 +20,14 @@ pub const NO_CRASH_LOOP: &str = "no program is in a crash loop";
 
 /// The hooks of a type of process that runs real programs.
 pub struct Programs {
+    /// Whether a run costs so much more than its events that searches and shrinking must save runs.
+    pub are_costly: bool,
+    /// Whether the nodes have a kernel. It reports the moments that faults aim at, runs threads, and keeps the steps of its clock.
+    pub have_kernel: bool,
+    /// Whether answers count by [`Contact`], since an operation also fails if nobody listens.
+    pub report_contacts: bool,
+    /// The usual sources of nondeterminism, and their remedies.
+    pub nondeterminism: &'static str,
     /// Returns the default checks for the nodes of a new simulation.
     pub checks: fn(&World) -> Vec<Property<'static>>,
     /// Returns the assertions that programs have reported so far.
@@ -86,40 +95,78 @@ impl Contact {
 }
 
 impl Programs {
-    pub(crate) fn of(world: &World) -> Option<&'static Programs> {
-        world.styles().find_map(|style| match style {
+    /// The hooks of state machines and async nodes.
+    pub(crate) const NONE: Programs = Programs {
+        are_costly: false,
+        have_kernel: false,
+        report_contacts: false,
+        nondeterminism: "a process must not read the system's clock or randomness, a static variable, nor the order of a HashMap, \
+            of an unbiased select! or of the waiters of tokio::sync::watch; use now() and choose() of its ctx or node, and BTreeMap",
+        checks: |_| Vec::new(),
+        assertions: |_| Assertions::default(),
+        not_checked: |_| Vec::new(),
+        is_finished_job: |_, _| false,
+        may_stall: |_, _| false,
+        stalled: |_| Duration::ZERO,
+        spinner: |_| None,
+        observer: |_| None,
+        account: |_| Vec::new(),
+        is_cancelled: || false,
+    };
+
+    pub(crate) fn of(world: &World) -> &'static Programs {
+        world.styles().find_map(Programs::of_style).unwrap_or(&Programs::NONE)
+    }
+
+    fn of_style(style: Style) -> Option<&'static Programs> {
+        match style {
             Style::Program(programs) => programs.downcast_ref(),
             _ => None,
-        })
+        }
     }
 }
 
+/// Returns whether some node has writes and timers that are events of the simulation.
+pub(super) fn has_local_events(world: &World) -> bool {
+    world.styles().any(|style| Programs::of_style(style).is_none())
+}
+
 impl Engine {
+    pub(crate) fn programs(&self) -> &'static Programs {
+        Programs::of(self.world())
+    }
+
+    /// Returns whether a node has a kernel, which has an address and must be told when its clock changes.
+    pub(super) fn has_kernel(&self, node: NodeId) -> bool {
+        Programs::of_style(self.world().style_of(node)).is_some()
+    }
+
     /// Returns the assertions that programs have reported so far.
     #[doc(hidden)]
     pub fn assertions(&self) -> Assertions {
-        Programs::of(self.world()).map(|programs| (programs.assertions)(self.world())).unwrap_or_default()
+        (self.programs().assertions)(self.world())
     }
 
     /// Returns whether a node has no process that a fault could hit, and never gets one again.
     pub(super) fn is_finished_job(&self, node: NodeId) -> bool {
-        Programs::of(self.world()).is_some_and(|programs| (programs.is_finished_job)(self.world(), node))
+        (self.programs().is_finished_job)(self.world(), node)
     }
 
     /// Returns the caveats of a run that ends now.
     pub(crate) fn final_caveats(&self) -> Caveats {
-        let (world, mut caveats) = (self.world(), self.caveats().clone());
-        for (node, what) in Programs::of(world).map(|it| (it.not_checked)(world)).unwrap_or_default() {
-            caveats.add(Caveat::NotChecked, what, world.name(node));
+        let mut caveats = self.caveats().clone();
+        for (node, what) in (self.programs().not_checked)(self.world()) {
+            caveats.add(Caveat::NotChecked, what, self.world().name(node));
         }
         caveats
     }
 
-    /// Returns the checks of the parts, followed by the default checks of programs.
+    /// Returns the checks of the parts, followed by the default checks of programs and of async nodes.
     pub(crate) fn checks_with_defaults(&self) -> Checks {
         let mut checks = self.checks();
-        let defaults = Programs::of(self.world()).map(|programs| (programs.checks)(self.world()));
-        for mut property in defaults.unwrap_or_default() {
+        let mut defaults = (self.programs().checks)(self.world());
+        defaults.extend(self.world().has_async_nodes().then(Property::clients_finish));
+        for mut property in defaults {
             property.is_default = true;
             if checks.properties.iter().all(|other| other.name != property.name) {
                 checks.properties.push(property);

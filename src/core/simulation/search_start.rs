@@ -19,6 +19,12 @@ pub(crate) struct SearchStart<'s> {
 }
 
 impl Engine {
+    /// Returns whether a fault is still to come, which a search does not allow.
+    pub(crate) fn schedules_faults(&self) -> bool {
+        let is_fault = |pending: &Pending| matches!(pending, Pending::Fault(_) | Pending::Aim(_));
+        !self.triggers.is_empty() || self.scheduler.pending().into_iter().any(is_fault)
+    }
+
     /// Returns the state in which an exhaustive search begins.
     ///
     /// # Panics

@@ -103,9 +103,12 @@ impl Engine {
             }
             let faulty = self.apply_slowdown(address, self.apply_link_faults(address, link, drawn));
             let (edited, reason) = self.apply_edit(address, letter, faulty);
+            self.note_delay(drawn, edited);
             (self.order.apply(address, self.now, edited), reason)
         } else {
-            self.apply_edit(address, letter, drawn)
+            let (edited, reason) = self.apply_edit(address, letter, drawn);
+            self.note_delay(drawn, edited);
+            (edited, reason)
         };
 
         let Fate::Arrives { after, copy_after } = fate else {
@@ -118,6 +121,17 @@ impl Engine {
             self.check_pending();
         }
         self.schedule_arrival(message, after);
+    }
+
+    /// Notes it if a fault or an edit has changed when a message arrives.
+    #[inline]
+    fn note_delay(&mut self, drawn: Fate, changed: Fate) {
+        if let Fate::Arrives { after, .. } = changed
+            && self.operations.is_some()
+            && changed != drawn
+        {
+            self.disturb_until(self.now.after(after));
+        }
     }
 
     /// Returns whether a link is neither cut nor loses every message.
@@ -237,6 +251,18 @@ impl Engine {
     #[inline(always)]
     pub(super) fn deliver(&mut self, message: Message) {
         let Message { address, letter, is_copy: copy, .. } = message;
+        if !self.observers.is_empty() || self.operations.is_some() {
+            self.note_delivery(address, letter, copy);
+        }
+        let Address { from, to, .. } = address;
+        self.transition_of(to, Event::Message { from, to, letter });
+    }
+
+    #[cold]
+    fn note_delivery(&mut self, address: Address, letter: Letter, copy: bool) {
+        if let Some(operations) = &mut self.operations {
+            operations.deliver(address.to);
+        }
         if !self.observers.is_empty() {
             let what = What::Delivered { address, copy, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
@@ -244,8 +270,6 @@ impl Engine {
                 self.cue_message(Verb::Receives, address, letter);
             }
         }
-        let Address { from, to, .. } = address;
-        self.transition_of(to, Event::Message { from, to, letter });
     }
 
     /// Drops a message, on any part of its path.
@@ -256,5 +280,6 @@ impl Engine {
             Self::notify(&mut self.observers, Record { time: self.now, what });
         }
         self.mail.discard(letter);
+        self.disturb_until(self.now);
     }
 }

@@ -5,6 +5,7 @@ use crate::base::caught::expect_time;
 use crate::base::clock::{Clock, Offset};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::protocol::process::Style;
 
 impl World {
     /// Returns the wall clock of `node` minus its [monotonic clock](Self::monotonic_clock).
@@ -55,7 +56,8 @@ impl World {
     /// Returns the wrong clocks that are faults in force. For programs, a step needs no repair: NTP does not take one back, and doing
     /// so would end the stall that it has caused.
     pub(crate) fn faulty_clocks(&self) -> impl Iterator<Item = NodeId> {
-        self.wrong_clocks().filter(|node| self.clock(*node).drifts() || !self.has_programs())
+        let keeps_steps = || self.styles().any(|style| matches!(style, Style::Program(_)));
+        self.wrong_clocks().filter(move |node| self.clock(*node).drifts() || !keeps_steps())
     }
 
     /// Returns the time, so that a property can say when something must happen.

@@ -79,6 +79,11 @@ impl World {
         self.is_healthy(node) && core.iter().filter(|other| **other != node).all(is_linked)
     }
 
+    /// Returns whether a fault is in force that does more than to lose, delay or duplicate single messages.
+    pub(crate) fn has_faulty_nodes(&self) -> bool {
+        self.has_throttles() || self.ids().any(|node| !self.is_healthy(node))
+    }
+
     fn is_healthy(&self, node: NodeId) -> bool {
         !self.nodes[node.index()].is_absent()
             && !self.is_terminating(node)

@@ -144,8 +144,8 @@ impl World {
         self.roster.styles()
     }
 
-    pub(crate) fn is_program(&self, node: NodeId) -> bool {
-        matches!(self.roster.style_of(node.index()), Style::Program(_))
+    pub(crate) fn style_of(&self, node: NodeId) -> Style {
+        self.roster.style_of(node.index())
     }
 
     pub(crate) fn role_of(&self, node: NodeId) -> &str {
@@ -161,11 +161,23 @@ impl World {
         format!("{:?}", self.roster.process(node.index()).process())
     }
 
-    /// Returns the world as if `node` had crashed and lost its storage.
-    pub(crate) fn without(&self, node: NodeId) -> World {
+    /// Returns the nodes that are down.
+    pub(crate) fn crashed(&self) -> impl Iterator<Item = NodeId> {
+        let count = if self.absent == 0 { 0 } else { self.count() };
+        self.ids().take(count).filter(|node| !self.is_up(*node))
+    }
+
+    /// Returns the world as if these nodes were down.
+    pub(crate) fn while_down(&self, nodes: &[NodeId]) -> World {
         let mut world = self.clone();
         world.changes.note_all();
-        world.nodes[node.index()].crash(0, false);
+        nodes.iter().for_each(|node| world.nodes[node.index()].crash(0, false));
+        world
+    }
+
+    /// Returns the world as if `node` had crashed and lost its storage.
+    pub(crate) fn without(&self, node: NodeId) -> World {
+        let mut world = self.while_down(&[node]);
         world.nodes[node.index()].storage = world.empty.clone();
         world
     }

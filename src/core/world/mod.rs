@@ -242,11 +242,6 @@ impl World {
         self.nodes.iter().flat_map(|node| &node.process).all(|process| process.get().is_copyable())
     }
 
-    /// Returns whether a real program runs.
-    pub(crate) fn has_programs(&self) -> bool {
-        self.styles().any(|style| style.is_program())
-    }
-
     pub(crate) fn count(&self) -> usize {
         self.nodes.len()
     }

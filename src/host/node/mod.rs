@@ -345,6 +345,11 @@ impl Process for Host {
 
     fn style() -> Style {
         Style::Program(&Programs {
+            are_costly: true,
+            have_kernel: true,
+            report_contacts: true,
+            nondeterminism: "a program must not read a mounted file that changes, use the CPU's random numbers, or compute for \
+                seconds without a system call; see `netsplit guide limits`",
             checks: defaults::checks,
             assertions: checks::assertions,
             not_checked: unchecked::at_end,

@@ -526,28 +526,17 @@ impl<'de> Deserialize<'de> for DrawnKind {
                 target,
             });
         }
-        let disks = [nemesis::slow_disks, nemesis::write_errors, nemesis::sync_errors, nemesis::full_disks];
-        let others = [
-            nemesis::terminations,
-            nemesis::resets,
-            nemesis::throttles,
-            nemesis::losses,
-            nemesis::duplicates,
-            nemesis::wipes,
-            nemesis::silences,
-            nemesis::stalls,
-        ];
-        let unlisted = [&disks.map(|new| new())[..], &others.map(|new| new()), &kinds_of_names()].concat();
-        if let Some(untargeted) = unlisted.iter().find(|nemesis| nemesis.kinds().contains(kind)) {
-            return Ok(DrawnKind { untargeted: Some(untargeted.clone()), hits_one_node: true, target });
-        }
-        let kind = Kind::deserialize(kind.into_deserializer()).map_err(|error: de::value::Error| {
-            // The error ends with a list of the known kinds.
-            let others: String =
-                unlisted.iter().flat_map(Nemesis::kinds).map(|name| format!(", `{name}`")).collect();
-            de::Error::custom(format!("{error}{others}, `default`, `all`"))
-        })?;
-        Ok(DrawnKind { untargeted: Some(Nemesis::of(kind)), hits_one_node: kind.hits_one_node(), target })
+
+        let Some(untargeted) = nemesis::each_kind().find(|nemesis| nemesis.kinds().contains(kind)) else {
+            let known: String =
+                nemesis::each_kind().flat_map(|it| it.kinds()).map(|name| format!("`{name}`, ")).collect();
+            let expected = format!("expected one of {known}`default`, `all`");
+            return Err(de::Error::custom(format!("unknown variant `{kind}`, {expected}")));
+        };
+        // All kinds that hit several nodes are released ones.
+        let released: Result<Kind, de::value::Error> = Kind::deserialize(kind.into_deserializer());
+        let hits_one_node = released.ok().is_none_or(Kind::hits_one_node);
+        Ok(DrawnKind { untargeted: Some(untargeted), hits_one_node, target })
     }
 }
 

@@ -1,6 +1,7 @@
 //! A sweep waits for its async clients.
 
 use netsplit::check::Sweep;
+use netsplit::fault::{Fault, FaultPlan};
 use netsplit::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
 
@@ -90,14 +91,18 @@ fn endless_clients_pass() {
 }
 
 #[test]
-#[should_panic(expected = "`client` returns under other seeds")]
-fn a_client_that_returns_under_some_seeds_is_not_endless() {
+#[should_panic(expected = "client returns in a run without faults, but still runs")]
+fn a_client_that_returns_without_faults_is_not_endless() {
     let client = Async::new(async |node| {
-        if node.chance(1, 2) {
+        node.sleep(milliseconds(1)).await;
+        if node.now() > Time::ZERO + seconds(1) {
             tick(node).await;
         }
     });
-    sweep(false, client).run();
+    let mut plan = FaultPlan::default();
+    plan.add(Time::ZERO + microseconds(1), Fault::Pause(NodeId::new(1)));
+    plan.add(Time::ZERO + seconds(2), Fault::Resume(NodeId::new(1)));
+    sweep(false, client).plan(&plan).seeds(3..4).run();
 }
 
 #[test]

@@ -180,12 +180,12 @@ fn experiment(scenario: impl Fn(u64) -> Simulation + Sync + 'static) -> Experime
 
 /// Returns the text of a kept panic.
 fn keep(experiment: &Experiment<'_>, case: &Case) -> String {
-    experiment.keep(case, NO_PANIC).unwrap().text((experiment.scenario)(0).world())
+    Kept::new(experiment, case, NO_PANIC).unwrap().text((experiment.scenario)(0).world())
 }
 
 fn fails_again(experiment: &Experiment<'_>, text: &str) -> bool {
     let kept = Kept::read(text, (experiment.scenario)(0).world()).unwrap();
-    experiment.rerun(&kept, 5_000).unwrap().is_some()
+    kept.rerun(experiment, 5_000).unwrap().is_some()
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::{AfterRead, Contact, Numbered, Replica, Requests};
 use crate::key_value::StoreClient;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeSet, Map, Set};
+use netsplit::sorted::{LargeMap, LargeSet, Map, Set};
 use netsplit::world::Checkpoint;
 
 /// What clients were told, and therefore must stay stored.
@@ -120,14 +120,27 @@ pub(super) fn stored_anywhere(world: &World) -> Vec<Version> {
     world.each().flat_map(Replica::all_stored).map(|(&key, &value)| Version { key, value }).collect()
 }
 
-/// Returns the values that every replica stores or has replaced with a newer one. Only the logs still have replaced values.
+/// Returns the values that have reached every replica, and older ones of their keys. Only the logs still have replaced values.
+///
+/// Replicas that never hear from each other also replace their values with newer ones, so that alone is no evidence.
 pub(super) fn stored_everywhere(world: &World) -> Vec<Version> {
-    let replicas = Vec::from_iter(world.each::<Replica>().filter(|replica| replica.is_member()));
-    let logged = world.nodes_of::<Replica>().flat_map(|node| world.storage(node).log().flatten());
-    logged
-        .map(|(key, value)| Version { key, value })
-        .filter(|version| replicas.iter().all(|replica| replica.stored(version.key) >= Some(version.value)))
-        .collect()
+    let members = world
+        .nodes_of::<Replica>()
+        .filter(|node| world.get::<Replica>(*node).is_some_and(Replica::is_member));
+    let log_of =
+        |node| world.storage(node).log().flatten().map(|(key, value)| Version { key, value }).collect();
+    let logs: Vec<LargeSet<Version>> = members.map(log_of).collect();
+
+    // A set is sorted, so the newest value of a key comes last.
+    let shared = logs
+        .iter()
+        .take(1)
+        .flat_map(LargeSet::iter)
+        .filter(|version| logs.iter().all(|log| log.contains(version)));
+    let newest: LargeMap<u64, Numbered> = shared.map(|version| (version.key, version.value)).collect();
+
+    let is_replaced = |version: &&Version| newest.get(&version.key) >= Some(&version.value);
+    logs.iter().flat_map(LargeSet::iter).filter(is_replaced).cloned().collect()
 }
 
 /// With fewer operations per key in a run, no client may use a stale key while the check waits.

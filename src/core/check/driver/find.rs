@@ -31,9 +31,11 @@ impl Driver<'_> {
     /// Sweeps the jobs without observers. Each run ends at its first violation.
     pub fn find(&self, jobs: &[Job<'_>]) -> Vec<Outcome> {
         let run = |index: usize, trial: &Trial<'_>| {
-            let counted = jobs[index]
-                .experiment
-                .count(&Trial { stop: Stop::AtFirst, ..*trial }, &mut Engine::detach_all);
+            let counted = Tally::of_trial(
+                jobs[index].experiment,
+                &Trial { stop: Stop::AtFirst, ..*trial },
+                &mut Engine::detach_all,
+            );
             Ok::<_, Infallible>(Counted::new(trial.seed, counted))
         };
 
@@ -75,7 +77,7 @@ impl Outcome {
 }
 
 impl Counted {
-    /// Takes the result of [`Experiment::count`]. A scenario that cannot be set up is a violation.
+    /// Takes the result of [`Tally::of_trial`]. A scenario that cannot be set up is a violation.
     pub(crate) fn new(seed: u64, counted: Result<(Run, Tally), Checked>) -> Counted {
         let (tally, violated, plan) = match counted {
             Ok((run, tally)) => (tally, run.violated().cloned(), run.plan),

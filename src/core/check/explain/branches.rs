@@ -1,10 +1,11 @@
 //! Runs of one case with one change each. What happens before the change is simulated once, and each run continues a
 //! copy of the simulation.
 
-use super::{Alteration, Effort};
+use super::{Alteration, Effort, Explainer};
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Trial};
+use crate::check::experiment::Trial;
+use crate::check::run::{Judgement, Started, healed, observe_promises};
 use crate::check::shrink::{Case, Drawn, Redraw};
 use crate::faults::nemesis::Drawn as DrawnFaults;
 use crate::judging::judge::{Checked, Judge};
@@ -24,7 +25,7 @@ struct Trunk<'e> {
     seen: Vec<usize>,
 }
 
-impl Experiment<'_> {
+impl Explainer<'_> {
     /// Runs a case once for each alteration, until the end of `trial`. Returns the `outcome` of each run, given its
     /// verdicts, or `None` for runs that an early end prevented.
     pub(super) fn branches<T: Clone + Send>(
@@ -32,7 +33,6 @@ impl Experiment<'_> {
         case: &Case,
         trial: &Trial<'_>,
         branches: &[Branch],
-        effort: &Effort<'_>,
         outcome: &(dyn Fn(&[Checked]) -> T + Sync),
     ) -> Vec<Option<T>> {
         let mut order: Vec<usize> = (0..branches.len()).collect();
@@ -41,7 +41,7 @@ impl Experiment<'_> {
         let run = |chunk: &&[usize]| {
             let mut trunk = None;
             let mut outcomes = Vec::new();
-            for &place in chunk.iter().take_while(|_| (effort.goes_on)()) {
+            for &place in chunk.iter().take_while(|_| (self.effort.goes_on)()) {
                 let (from, change) = &branches[place];
                 let changed = change.apply(case);
                 let trial = Trial { stop: trial.stop, limit: trial.limit, ..Trial::case(&changed) };
@@ -49,17 +49,18 @@ impl Experiment<'_> {
                     .get_or_insert_with(|| self.trunk(case))
                     .as_mut()
                     .and_then(|trunk| self.branch(trunk, *from, change, (&changed, &trial)));
-                let checks = checks.unwrap_or_else(|| match self.run(&trial, &mut Engine::detach_all) {
-                    Ok(run) => run.checks,
-                    Err(check) => vec![check],
-                });
+                let checks =
+                    checks.unwrap_or_else(|| match self.experiment.run(&trial, &mut Engine::detach_all) {
+                        Ok(run) => run.checks,
+                        Err(check) => vec![check],
+                    });
                 outcomes.push((place, outcome(&checks)));
             }
             outcomes
         };
         let mut all = vec![None; branches.len()];
         // `goes_on` is asked before each run, not before each chunk.
-        let effort = Effort { goes_on: &|| true, ..*effort };
+        let effort = Effort { goes_on: &|| true, ..self.effort };
         for (place, outcome) in effort.map(&chunks, run).into_iter().flatten() {
             all[place] = Some(outcome);
         }
@@ -67,9 +68,10 @@ impl Experiment<'_> {
     }
 
     fn trunk(&self, case: &Case) -> Option<Trunk<'_>> {
-        let (mut sim, _, _, healed) = self.start(&Trial::case(case), &mut Engine::detach_all).ok()?;
-        let seen = self.observe_promises(&mut sim);
-        Some(Trunk { sim, judge: Judge::new(&self.properties, healed), seen })
+        let Started { mut sim, healed, .. } =
+            Started::new(self.experiment, &Trial::case(case), &mut Engine::detach_all).ok()?;
+        let seen = observe_promises(self.experiment, &mut sim);
+        Some(Trunk { sim, judge: Judge::new(&self.experiment.properties, healed), seen })
     }
 
     /// Continues the trunk until `from`, and from there a copy of it with `change`. Returns `None` if this is not possible.
@@ -80,9 +82,9 @@ impl Experiment<'_> {
         change: &Alteration,
         (case, trial): (&Case, &Trial<'_>),
     ) -> Option<Vec<Checked>> {
-        let healed = self.healed(&case.plan(), &DrawnFaults::default(), trial);
-        // `finish` handles the end of the run and everything after it.
-        let until = from.min(self.end_of_faults(&trunk.sim, healed));
+        let healed = healed(self.experiment, &case.plan(), &DrawnFaults::default(), trial);
+        // The judgement handles the end of the run and everything after it.
+        let until = from.min(self.experiment.end.of_faults(&trunk.sim, healed));
         if let Some(before) = until.as_nanoseconds().checked_sub(1).map(Time::from_nanoseconds) {
             while trunk.sim.step_before(before) {
                 trunk.judge.ask(trunk.sim.world(), trunk.sim.now());
@@ -92,11 +94,11 @@ impl Experiment<'_> {
         if !change.apply_to(&mut sim) {
             return None;
         }
-        let copies = self.promises.iter().zip(&trunk.seen);
+        let copies = self.experiment.promises.iter().zip(&trunk.seen);
         let seen: Vec<usize> =
             copies.map(|(promise, seen)| sim.attach(promise.copy(trunk.sim.observer_at(*seen)))).collect();
         let judge = trunk.judge.healed_at(healed);
-        Some(self.finish(&mut sim, trial, healed, judge, &seen).checks)
+        Some(Judgement::with_ids(self.experiment, &mut sim, trial, healed, judge, &seen).checks)
     }
 }
 
@@ -132,6 +134,7 @@ mod tests {
     use crate::base::time::{milliseconds, seconds};
     use crate::check::check;
     use crate::check::experiment::Stop;
+    use crate::check::reproduce::Reproduction;
     use crate::nemesis;
     use crate::protocol::process::{Context, Process};
     use crate::simulation::Simulation;
@@ -190,7 +193,8 @@ mod tests {
         let run = check.run_seed(3, &mut Engine::detach_all).expect("a run");
         let case = Case::new(3, &run.plan, &[]);
         let trial = Trial { stop: Stop::AtFirst, limit: Time::ZERO + seconds(9), ..Trial::case(&case) };
-        let (_, heard) = check.experiment.repeat(&case, run.violated().expect("it never holds"), true);
+        let (_, heard) =
+            Reproduction::new(&check.experiment, run.violated().expect("it never holds")).repeat(&case, true);
         let arrivals =
             heard.messages.iter().filter_map(|message| Some((message.address.to, message.arrived?)));
         let arrivals = arrivals.collect();
@@ -207,7 +211,12 @@ mod tests {
         }
         assert!(branches.len() > 150, "{}", branches.len());
         let effort = Effort { threads: 2, goes_on: &|| true };
-        let outcomes = check.experiment.branches(&case, &trial, &branches, &effort, &<[Checked]>::to_vec);
+        let outcomes = Explainer { experiment: &check.experiment, effort }.branches(
+            &case,
+            &trial,
+            &branches,
+            &<[Checked]>::to_vec,
+        );
         for ((_, change), outcome) in branches.iter().zip(outcomes) {
             let altered = change.apply(&case);
             let trial = Trial { stop: trial.stop, limit: trial.limit, ..Trial::case(&altered) };

@@ -1,12 +1,12 @@
 //! The causes of a failure: the faults, messages and random choices without which it goes away.
 
 use super::branches::Branch;
-use super::{Alteration, Effort, readable};
+use super::{Alteration, Explainer, readable};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::check::experiment::Experiment;
+use crate::check::reproduce::Reproduction;
 use crate::check::shrink::{Case, Drawn, Failure, Heard, Message, Redraw, Spell};
 use crate::faults::fault::{Change, Edit};
 use crate::judging::judge::Checked;
@@ -61,21 +61,22 @@ const FIRST: usize = 5;
 /// How often a suspect that can matter is drawn again.
 const REDRAWS: usize = 20;
 
-impl Experiment<'_> {
+impl Explainer<'_> {
     /// Draws each fault, message and random choice of a failing case again, one at a time, and returns those without which
     /// `violated` holds. Returns `None` if the case does not violate it.
-    pub fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
-        let (failure, heard) = self.repeat(case, violated, true);
-        let failure = self.named_failure(&self.trial_of(case, violated), violated).or(failure)?;
+    pub(in crate::check) fn causes(&self, case: &Case, violated: &Checked) -> Option<Causes> {
+        let reproduction = Reproduction::new(self.experiment, violated);
+        let (failure, heard) = reproduction.repeat(case, true);
+        let failure = reproduction.named_failure(&reproduction.trial(case)).or(failure)?;
         let end = if violated.must_hold(When::Always) { failure.time } else { Time::MAX };
         let suspects = self.suspects(case, &heard, end);
-        let trial = self.trial_of(case, violated);
+        let trial = reproduction.trial(case);
         let passes = |checks: &[Checked]| {
             checks.iter().all(|check| check.name != violated.name || check.holds() && check.is_judged())
         };
         let run = |branches: &[Branch]| -> Vec<bool> {
             // After an early end, those that are missing count as failing.
-            let outcomes = self.branches(case, &trial, branches, effort, &passes);
+            let outcomes = self.branches(case, &trial, branches, &passes);
             outcomes.into_iter().map(|passes| passes == Some(true)).collect()
         };
         let first: Vec<Branch> =
@@ -128,7 +129,7 @@ impl Experiment<'_> {
         let messages = heard.messages.iter().filter(|message| message.sent <= end);
         let mut fates: Map<usize, Vec<Change>> = Map::new();
         for &seed in &seeds {
-            let sim = (self.scenario)(seed);
+            let sim = (self.experiment.scenario)(seed);
             for (place, Message { address, .. }) in messages.clone().enumerate() {
                 fates.entry(place).or_default().push(match sim.drawn_fate(*address) {
                     Fate::Lost => Change::Drop,
@@ -175,9 +176,10 @@ impl Experiment<'_> {
         let Spell { fault, .. } = &case.faults[place];
         let of_kind = |spell: &&Spell| spell.fault.kind() == fault.kind();
         let number = case.faults[..place].iter().filter(of_kind).count();
-        let sim = (self.scenario)(case.seed);
+        let sim = (self.experiment.scenario)(case.seed);
         seeds.iter().filter_map(move |seed| {
-            let drawn = self.faults.draw_spells(sim.world(), *seed, fault.nodes().first().copied());
+            let drawn =
+                self.experiment.faults.draw_spells(sim.world(), *seed, fault.nodes().first().copied());
             drawn.iter().filter(|spell| spell.fault.kind() == fault.kind()).cycle().nth(number).cloned()
         })
     }

@@ -69,25 +69,22 @@ impl Comparison {
     }
 }
 
-impl Experiment<'_> {
-    /// Runs a case, and another one of another experiment, which may be this one. Returns their difference until the first
-    /// violation in the first run.
-    ///
-    /// # Errors
-    /// Returns a failed check if a case does not fit its scenario.
-    pub fn compare(
-        &self,
-        one: &Case,
-        (others, other): (&Experiment<'_>, &Case),
+impl Comparison {
+    /// Runs a case of each experiment, and returns their difference until the first violation in the first run.
+    pub(in crate::check) fn of_cases(
+        [one, other]: [(&Experiment<'_>, &Case); 2],
     ) -> Result<Comparison, Checked> {
-        let one = self.log(&Trial { stop: Stop::AtFirst, ..Trial::case(one) })?;
-        Ok(Comparison::of(&one, &others.log(&Trial::case(other))?))
+        let first = Log::of(one.0, &Trial { stop: Stop::AtFirst, ..Trial::case(one.1) })?;
+        let second = Log::of(other.0, &Trial::case(other.1))?;
+        Ok(Comparison::of(&first, &second))
     }
+}
 
+impl Log {
     /// Returns the events of a run.
-    pub(super) fn log(&self, trial: &Trial<'_>) -> Result<Log, Checked> {
+    pub(super) fn of(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<Log, Checked> {
         let mut log = None;
-        let Run { sim, .. } = self.run(trial, &mut |sim| {
+        let Run { sim, .. } = experiment.run(trial, &mut |sim| {
             sim.detach_all();
             log = Some(sim.observe(Named { names: Names::of(sim.world()), observer: Log::default() }));
         })?;

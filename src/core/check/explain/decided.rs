@@ -1,9 +1,11 @@
 //! When a failure was decided: how likely it is if everything after a moment is drawn again, over all moments.
 
-use super::{Effort, Event, readable};
+use super::log::Log;
+use super::{Event, Explainer, readable};
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Trial};
+use crate::check::experiment::Trial;
+use crate::check::reproduce::Reproduction;
 use crate::check::shrink::{Case, Drawn, Failure, Redraw};
 use crate::judging::judge::Checked;
 use std::fmt;
@@ -37,24 +39,25 @@ const REFINEMENTS: usize = 8;
 /// The number of runs for each moment.
 const RUNS: u64 = 40;
 
-impl Experiment<'_> {
+impl Explainer<'_> {
     /// Runs a case that violates `violated` many times, and draws everything again from some moment on. Returns `None` if
     /// the case does not violate it.
-    pub fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
-        let failure = self.named_failure(&self.trial_of(case, violated), violated)?;
+    pub(in crate::check) fn decided(&self, case: &Case, violated: &Checked) -> Option<Decided> {
+        let reproduction = Reproduction::new(self.experiment, violated);
+        let failure = reproduction.named_failure(&reproduction.trial(case))?;
         let end = failure.time.as_nanoseconds();
         let times = (0..=MOMENTS).map(|place| Time::from_nanoseconds(end / MOMENTS * place));
-        let mut moments = self.moments(case, violated, times.collect(), effort);
+        let mut moments = self.moments(case, violated, times.collect());
         for _ in 0..REFINEMENTS {
             let Some([before, after]) = steepest(&moments) else { break };
             let middle = before.at + (after.at - before.at) / 2;
             if middle == before.at {
                 break;
             }
-            moments.extend(self.moments(case, violated, vec![middle], effort));
+            moments.extend(self.moments(case, violated, vec![middle]));
             moments.cold_sort_by_key(|moment| moment.at);
         }
-        let log = self.log(&Trial::case(case)).ok()?;
+        let log = Log::of(self.experiment, &Trial::case(case)).ok()?;
         let mut decided = Decided { failure, moments, events: Vec::new() };
         if let Some([before, after]) = decided.between() {
             decided.events = log.between(before.at, after.at);
@@ -62,7 +65,7 @@ impl Experiment<'_> {
         Some(decided)
     }
 
-    fn moments(&self, case: &Case, violated: &Checked, times: Vec<Time>, effort: &Effort<'_>) -> Vec<Moment> {
+    fn moments(&self, case: &Case, violated: &Checked, times: Vec<Time>) -> Vec<Moment> {
         let redrawn = |at: Time, more: u64| {
             let mut case = case.clone();
             case.faults.retain(|spell| spell.at < at);
@@ -71,7 +74,9 @@ impl Experiment<'_> {
         };
         let cases: Vec<Case> =
             times.iter().flat_map(|at| (1..=RUNS).map(|more| redrawn(*at, more))).collect();
-        let failed = effort.map(&cases, |case| self.repeat(case, violated, false).0.is_some());
+        let failed = self
+            .effort
+            .map(&cases, |case| Reproduction::new(self.experiment, violated).repeat(case, false).0.is_some());
         let all = times.iter().zip(failed.chunks(RUNS as usize));
         let count = |failed: &[bool]| failed.iter().filter(|failed| **failed).count();
         all.map(|(at, failed)| Moment { at: *at, runs: failed.len(), failed: count(failed) }).collect()

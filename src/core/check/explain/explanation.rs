@@ -89,23 +89,11 @@ impl Sweep<'_> {
     }
 }
 
-impl Experiment<'_> {
-    /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller
-    /// case, whose causes are easier to see; without runs, the case is explained as it is.
-    pub fn explain(
-        &self,
-        case: &Case,
-        violated: &Checked,
-        shrinking: Options,
-        effort: &Effort<'_>,
-    ) -> Option<Explained> {
-        self.explain_in_steps(case, violated, shrinking, effort, &|_| {})
-    }
-
-    /// Like [`explain`](Self::explain), and calls `on_step` after each step with the results so far.
+impl Explained {
+    /// Like [`Experiment::explain`], and calls `on_step` after each step with the results so far.
     #[doc(hidden)]
-    pub fn explain_in_steps(
-        &self,
+    pub fn in_steps(
+        experiment: &Experiment<'_>,
         case: &Case,
         violated: &Checked,
         shrinking: Options,
@@ -115,19 +103,19 @@ impl Experiment<'_> {
         let failure = Failure::of(violated);
         let interrupted = || !(effort.goes_on)();
         let shrunk = (shrinking.runs > 0)
-            .then(|| self.shrink(case, violated, shrinking, &|_| {}, &interrupted))
+            .then(|| experiment.shrink(case, violated, shrinking, &|_| {}, &interrupted))
             .flatten();
         let partial = Partial { failure: &failure, shrunk: shrunk.as_ref(), causes: None };
         on_step(partial);
 
         let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
-        let causes = self.causes(small, violated, effort)?;
+        let causes = experiment.causes(small, violated, effort)?;
         // After an early end, a suspect that was not tried would count as no cause.
         on_step(Partial { causes: Some(&causes).filter(|_| !interrupted()), ..partial });
 
         let without = causes.causes.first().map(|cause| &cause.passing);
-        let difference = without.and_then(|passing| self.compare(small, (self, passing)).ok());
-        let decided = self.decided(case, violated, effort)?;
+        let difference = without.and_then(|passing| experiment.compare(small, (experiment, passing)).ok());
+        let decided = experiment.decided(case, violated, effort)?;
         Some(Explained { failure, shrunk, causes, difference, decided })
     }
 }

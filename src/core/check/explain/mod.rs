@@ -12,6 +12,7 @@ mod explanation;
 mod log;
 mod single;
 
+use super::experiment::Experiment;
 pub use causes::{Cause, Causes, Suspect};
 pub use comparison::{Comparison, Row};
 pub use decided::{Decided, Moment};
@@ -42,6 +43,12 @@ impl fmt::Debug for Effort<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Effort").field("threads", &self.threads).finish_non_exhaustive()
     }
+}
+
+/// Answers questions about the runs of an experiment. Each question has a file.
+pub(super) struct Explainer<'e> {
+    pub(super) experiment: &'e Experiment<'e>,
+    pub(super) effort: Effort<'e>,
 }
 
 /// Returns a time rounded down to microseconds, for people to read.

@@ -2,12 +2,12 @@
 //! receiver must not crash.
 
 use super::branches::Branch;
-use super::{Alteration, Effort, readable};
+use super::{Alteration, Effort, Explainer, readable};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time, milliseconds};
 use crate::check::Sweep;
-use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::experiment::{Stop, Trial};
 use crate::check::shrink::{Case, Failure, Heard, Listener, Message, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::judging::judge::{Checked, first_violated};
@@ -69,17 +69,16 @@ impl Sweep<'_> {
     }
 }
 
-impl Experiment<'_> {
+impl Explainer<'_> {
     /// Runs a case that passes once more for each message sent before `end` and each of `faults`; see [`Sweep::single_faults`].
     ///
     /// # Errors
     /// Returns the failure if the case fails.
-    pub fn single_faults(
+    pub(in crate::check) fn single_faults(
         &self,
         case: &Case,
         faults: &[SingleFault],
         end: Time,
-        effort: &Effort<'_>,
     ) -> Result<SingleFaults, Failure> {
         let heard = self.passes(case).map_err(|check| Failure::of(&check))?;
         let arrivals: Set<(NodeId, Time)> = heard
@@ -102,7 +101,7 @@ impl Experiment<'_> {
             all.iter().map(|(_, message, change)| (message.sent, change.clone())).collect();
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
         let failure = |checks: &[Checked]| first_violated(checks).map(Failure::of);
-        let outcomes = self.branches(case, &trial, &branches, effort, &failure);
+        let outcomes = self.branches(case, &trial, &branches, &failure);
         let (mut tried, mut weaknesses) = (BTreeMap::new(), Vec::new());
         for ((fault, message, change), outcome) in all.into_iter().zip(outcomes) {
             let Some(outcome) = outcome else { continue };
@@ -113,9 +112,9 @@ impl Experiment<'_> {
         }
 
         // A branch cannot be repeated up to its violation, so its reason has ids.
-        let named = effort.map(&weaknesses, |weakness: &Weakness| {
+        let named = self.effort.map(&weaknesses, |weakness: &Weakness| {
             let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&weakness.case) };
-            failure(&self.run(&trial, &mut |sim| sim.detach_all()).ok()?.checks)
+            failure(&self.experiment.run(&trial, &mut |sim| sim.detach_all()).ok()?.checks)
         });
         for (weakness, named) in weaknesses.iter_mut().zip(named) {
             if let Some(named) = named {
@@ -128,7 +127,7 @@ impl Experiment<'_> {
     /// Returns the recording of a case that passes.
     fn passes(&self, case: &Case) -> Result<Heard, Checked> {
         let mut listener = None;
-        let run = self.run(&Trial::case(case), &mut |sim| {
+        let run = self.experiment.run(&Trial::case(case), &mut |sim| {
             sim.detach_all();
             listener = Some(sim.observe(Listener::default()));
         })?;

@@ -3,11 +3,13 @@
 //! Rust and every command take the same steps, [`shrink`](Finding::shrink) and [`describe`](Finding::describe). Each adds to the
 //! finding, which can be reported before or after any of them.
 
-mod memo;
+mod account;
 mod repeat;
 mod text;
 
-pub use memo::Memo;
+pub use crate::check::memo::Memo;
+use crate::check::reproduce::Reproduction;
+pub use account::account;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
 pub use text::describe_size;
@@ -22,8 +24,8 @@ use crate::check::shrink::{Base, Case, Failure, Redraw, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
 use crate::observe::story::Story;
 use crate::page::Entry;
+use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
-use crate::world::World;
 
 /// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
 const REPEATS: u32 = 10;
@@ -50,11 +52,12 @@ pub struct Finding {
     pub memo: Memo,
     /// Without one, only threads are perturbed.
     has_nemesis: bool,
-    /// The digest and the caveats of the run that was [repeated](Self::repeat) last.
+    /// The number of events, the digest and the caveats of the run that was [repeated](Self::repeat) last.
+    pub(crate) events: u64,
     pub(crate) digest: Option<String>,
     pub(crate) caveats: Caveats,
     names: Names,
-    has_programs: bool,
+    programs: &'static Programs,
     /// The faults and edits at events that every run has, in words.
     cues: Vec<String>,
     total_loss: Option<&'static str>,
@@ -87,13 +90,14 @@ impl Finding {
             nondeterminism: None,
             trace: None,
             memo: Memo::default(),
+            events: 0,
             digest: None,
             has_nemesis: experiment.faults.nemesis.is_some(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),
             names,
-            has_programs: world.is_some_and(World::has_programs),
+            programs: world.map_or(&Programs::NONE, Programs::of),
         }
     }
 
@@ -129,7 +133,8 @@ impl Finding {
             return;
         }
         if !is_stopped() {
-            self.shrunk = experiment.shrink_within(&self.case, &self.violated, shrinking, &self.memo);
+            self.shrunk =
+                Reproduction::new(experiment, &self.violated).shrink(&self.case, shrinking, &self.memo);
         }
 
         if is_stopped() {
@@ -138,7 +143,7 @@ impl Finding {
         } else if self.shrunk.is_none() {
             self.not_shrunk = Some("the failure does not occur again when its faults are replayed");
             self.repeat(experiment, 2, is_stopped);
-        } else if !self.has_programs {
+        } else if !self.programs.are_costly {
             // Programs are slow, and their kernel gives them no source of randomness but the seed.
             self.repeat(experiment, REPEATS, is_stopped);
         }
@@ -157,7 +162,7 @@ impl Finding {
         if self.nondeterminism.is_some() {
             return;
         }
-        let account = self.memo.reuse(|| experiment.account(&self.trial(), self.check()));
+        let account = self.memo.reuse(|| account(experiment, &self.trial(), self.check()));
         self.trace = match account.is_empty() {
             true => self
                 .end_of_long_run(experiment)
@@ -168,7 +173,7 @@ impl Finding {
 
     /// Returns the last events of a whole run, if following its states would take too long.
     fn end_of_long_run(&self, experiment: &Experiment<'_>) -> Option<Trace> {
-        if self.shrunk.is_some() || self.case.base != Base::Drawn || self.has_programs {
+        if self.shrunk.is_some() || self.case.base != Base::Drawn || self.programs.are_costly {
             return None;
         }
         let (watchdog, mut story) = (Watchdog::new(&|| true), None);
@@ -192,7 +197,7 @@ impl Finding {
     pub(crate) fn cause(&self, experiment: &Experiment<'_>) -> Option<Cause> {
         let trial = self.up_to_violation();
         let run = experiment.run(&trial, &mut Engine::detach_all).ok()?;
-        Some(experiment.cause(&trial, run.checks.iter().find(|check| self.is_same(check))?))
+        Some(Cause::of_trial(experiment, &trial, run.checks.iter().find(|check| self.is_same(check))?))
     }
 
     pub(crate) fn up_to_violation(&self) -> Trial<'_> {

@@ -1,7 +1,8 @@
 //! Repeats a failing run, to tell a bug of the protocol from a scenario that is not a function of its seed.
 
 use super::Finding;
-use crate::check::experiment::Experiment;
+use crate::check::experiment::{Experiment, Trial};
+use crate::check::search::Watchdog;
 use crate::check::twice::Difference;
 use crate::observe::digest::Digest;
 use crate::simulation::{Engine, Observed};
@@ -38,7 +39,10 @@ impl Finding {
         let mut violating = 0;
         for _ in 0..repeats {
             let mut digest = None;
-            let run = experiment.run(&self.up_to_violation(), &mut |sim| {
+            let watchdog = Watchdog::new(&|| true);
+            let count = || watchdog.tick();
+            let trial = Trial { interrupted: Some(&count), ..self.up_to_violation() };
+            let run = experiment.run(&trial, &mut |sim| {
                 sim.detach_all();
                 digest = Some(sim.observe_digest());
             });
@@ -46,6 +50,7 @@ impl Finding {
                 return;
             }
 
+            self.events = watchdog.events();
             let checks = run.as_ref().map_or_else(std::slice::from_ref, |run| &run.checks);
             violating += u32::from(checks.iter().any(|check| self.is_same(check)));
             if let (Ok(run), Some(digest)) = (run, digest) {
@@ -64,7 +69,7 @@ impl Finding {
     /// Records that repetitions differ, of which `violating` have the violation, and looks for the first difference.
     pub fn set_unrepeatable(&mut self, experiment: &Experiment<'_>, repeats: u32, violating: u32) {
         // Two runs may agree by chance.
-        let attempts = if self.has_programs { 1 } else { super::REPEATS };
+        let attempts = if self.programs.are_costly { 1 } else { super::REPEATS };
         let difference = (0..attempts).find_map(|_| experiment.run_twice(&self.trial()).ok()?);
         self.nondeterminism = Some(Nondeterminism { repeats, violating, difference });
     }

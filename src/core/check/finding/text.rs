@@ -95,7 +95,7 @@ impl Finding {
         Nondeterminism { repeats, violating, difference }: &Nondeterminism,
     ) -> String {
         let (seed, origin) = (self.case.seed, self.origin());
-        let detail = twice::describe(difference.as_ref(), self.has_programs);
+        let detail = twice::describe(difference.as_ref(), self.programs);
         format!(
             "nondeterminism: the scenario is not a function of its seed: two runs of seed {seed} differ\n  \
              the violation was found {origin}, and occurs in {violating} of {repeats} repetitions\n{detail}"

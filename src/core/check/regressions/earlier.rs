@@ -1,7 +1,7 @@
 //! Moves the faults and edits of a failure to earlier occurrences of their events, to shorten its run.
 
 use super::neighbours::{Bounds, Neighbour, moved};
-use super::{Kept, one_line};
+use super::{Kept, one_line, run_timed};
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Faults, Trial};
 use crate::check::shrink::Case;
@@ -11,18 +11,18 @@ pub(in crate::check) const EARLIER: [u32; 5] = [0, 10, 25, 50, 75];
 /// The max number of runs of an attempt. The first has no faults, and each other has them at the events of the one before.
 const ROUNDS: usize = 3;
 
-impl Experiment<'_> {
+impl Kept {
     /// Runs a failure as a `trial`, with only `percent` of the time before its first fault, and counts the `runs`. Returns the
     /// case if it violates the same property.
     pub(in crate::check) fn run_earlier(
         &self,
-        kept: &Kept,
+        experiment: &Experiment<'_>,
         bounds: &Bounds,
         percent: u32,
         trial: &Trial<'_>,
         runs: &mut u64,
     ) -> Option<Case> {
-        let mut kept = kept.clone();
+        let mut kept = self.clone();
         let first = kept.case.faults.iter().map(|spell| spell.at).min().unwrap_or(Time::ZERO);
         let earlier = bounds.start + first.since(bounds.start) * percent / 100;
         for spell in &mut kept.case.faults {
@@ -37,7 +37,8 @@ impl Experiment<'_> {
         let mut case = Case { faults: Vec::new(), edits: Vec::new(), ..kept.case.clone() };
         for _ in 0..ROUNDS {
             *runs += 1;
-            let (run, timeline) = self.run_timed(&Trial { faults: Faults::Case(&case), ..*trial }).ok()?;
+            let (run, timeline, _) =
+                run_timed(experiment, &Trial { faults: Faults::Case(&case), ..*trial }).ok()?;
             if run.checks.iter().any(|check| !check.holds() && one_line(&check.name) == kept.property) {
                 return Some(case);
             }

@@ -5,20 +5,20 @@
 //! nodes by name (`text.rs`).
 
 mod earlier;
-mod files;
 mod neighbours;
 mod text;
 mod ties;
+mod triggers;
 
 pub(super) use text::{lines, one_line};
 
 pub(super) use earlier::EARLIER;
-pub(super) use files::{KEEP, Place};
 pub(super) use neighbours::Bounds;
+pub(super) use triggers::with_triggers;
 
 use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, Stop, Trial};
-use super::overtime::CLIENTS_FINISH;
 use super::shrink::{Case, Failure};
+use super::tally::Tally;
 use crate::base::time::Time;
 use crate::judging::judge::{Checked, first_violated};
 use crate::judging::property::When;
@@ -70,16 +70,15 @@ impl Kept {
     fn ties(&self) -> impl Iterator<Item = &Tie> {
         self.faults.iter().chain(&self.edits).flatten()
     }
-}
 
-impl Experiment<'_> {
     /// Runs a case that violates `property`, or once did, and ties its faults and edits to the events of that run.
     ///
     /// # Errors
     /// If the case does not fit the scenario.
-    pub fn keep(&self, case: &Case, property: &str) -> Result<Kept, Misfit> {
-        let case = &self.with_triggers(case, property);
-        let (run, timeline) = self.run_timed(&Trial { stop: Stop::At(property), ..Trial::case(case) })?;
+    pub fn new(experiment: &Experiment<'_>, case: &Case, property: &str) -> Result<Kept, Misfit> {
+        let case = &with_triggers(experiment, case, property);
+        let (run, timeline, _) =
+            run_timed(experiment, &Trial { stop: Stop::At(property), ..Trial::case(case) })?;
         let violated = run.checks.into_iter().find(|check| check.name == property);
         Ok(Kept {
             property: one_line(property),
@@ -90,42 +89,63 @@ impl Experiment<'_> {
         })
     }
 
-    /// Runs a kept failure as it was recorded, and then its neighbours until `events` have happened. Returns the first run that
+    /// Runs it as it was recorded, and then its neighbours until `events` have happened. Returns the first run that
     /// fails.
     ///
     /// # Errors
     /// If no run fails and a name no longer exists, or if the case does not fit the scenario.
-    pub fn rerun(&self, kept: &Kept, events: u64) -> Result<Option<Again>, Misfit> {
-        let is_kept = |name: &str| one_line(name) == kept.property;
-        let (run, timeline) = self.run_timed(&Trial { stop: Stop::AtFirst, ..Trial::case(&kept.case) })?;
+    pub fn rerun(&self, experiment: &Experiment<'_>, events: u64) -> Result<Option<Again>, Misfit> {
+        self.rerun_with_tally(experiment, events).map(|(again, _)| again)
+    }
+
+    /// Like [`rerun`](Self::rerun), and also returns the tally of the recorded case.
+    pub(super) fn rerun_with_tally(
+        &self,
+        experiment: &Experiment<'_>,
+        events: u64,
+    ) -> Result<(Option<Again>, Tally), Misfit> {
+        let (run, timeline, tally) =
+            run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&self.case) })?;
+        Ok((self.search(experiment, &run, &timeline, events)?, tally))
+    }
+
+    /// Returns the recorded run if it fails, and otherwise the first neighbour that does.
+    fn search(
+        &self,
+        experiment: &Experiment<'_>,
+        run: &Run,
+        timeline: &Timeline,
+        events: u64,
+    ) -> Result<Option<Again>, Misfit> {
+        let is_kept = |name: &str| one_line(name) == self.property;
         // Other eventual properties may never hold without the nodes and operations that the case leaves out.
         let counts = |check: &&Checked| is_kept(&check.name) || !check.must_hold(When::EventuallyAfterHeal);
         if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
-            return Ok(Some(Again { case: kept.case.clone(), check: check.clone() }));
+            return Ok(Some(Again { case: self.case.clone(), check: check.clone() }));
         }
-        let is_panic = kept.property == NO_PANIC || kept.property.ends_with(PANICS);
+        let is_panic = self.property == NO_PANIC || self.property.ends_with(PANICS);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
             None if is_panic => true,
-            None if [CLIENTS_FINISH, NO_SPIN].contains(&&*kept.property) => false,
+            None if self.property == NO_SPIN => false,
             None => {
-                let problem = format!("no property is named `{}`", kept.property);
-                return Err(Misfit { name: Some(format!("property {}", kept.property)), problem });
+                let problem = format!("no property is named `{}`", self.property);
+                return Err(Misfit { name: Some(format!("property {}", self.property)), problem });
             }
         };
         if events == 0 {
             return Ok(None);
         }
-        let mut unseen: Vec<&Tie> = kept.ties().filter(|tie| !timeline.has_name(tie)).collect();
-        let bounds = Bounds::of(self, &kept.case, run.sim.world());
+        let mut unseen: Vec<&Tie> = self.ties().filter(|tie| !timeline.has_name(tie)).collect();
+        let bounds = Bounds::of(experiment, &self.case, run.sim.world());
         let (mut spent, mut number) = (0, 0);
         while spent < events {
-            let neighbour = Neighbour::new(kept, &bounds, number);
-            let mut case = if number == 0 { neighbour.tied(&timeline) } else { neighbour.untied() };
+            let neighbour = Neighbour::new(self, &bounds, number);
+            let mut case = if number == 0 { neighbour.tied(timeline) } else { neighbour.untied() };
             for _ in 0..ROUNDS {
                 let limit = neighbour.limit(&case).filter(|_| is_always).unwrap_or(Time::MAX);
-                let (run, timeline) =
-                    self.run_timed(&Trial { stop: Stop::AtFirst, limit, ..Trial::case(&case) })?;
+                let (run, timeline, _) =
+                    run_timed(experiment, &Trial { stop: Stop::AtFirst, limit, ..Trial::case(&case) })?;
                 let counts = |check: &&Checked| is_kept(&check.name) || check.must_hold(When::Always);
                 if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
                     return Ok(Some(Again { case, check: check.clone() }));
@@ -140,30 +160,30 @@ impl Experiment<'_> {
             }
             number += 1;
         }
-        self.check_names(unseen).map(|()| None)
+        check_names(experiment, unseen).map(|()| None)
     }
+}
 
-    /// Checks that the messages, timers and records of these ties occur under some seed.
-    fn check_names(&self, mut ties: Vec<&Tie>) -> Result<(), Misfit> {
-        for seed in 0..SAMPLES {
-            if !ties.is_empty() {
-                let (_, timeline) = self.run_timed(&Trial::of(seed))?;
-                ties.retain(|tie| !timeline.has_name(tie));
-            }
+/// Checks that the messages, timers and records of these ties occur under some seed.
+fn check_names(experiment: &Experiment<'_>, mut ties: Vec<&Tie>) -> Result<(), Misfit> {
+    for seed in 0..SAMPLES {
+        if !ties.is_empty() {
+            let (_, timeline, _) = run_timed(experiment, &Trial::of(seed))?;
+            ties.retain(|tie| !timeline.has_name(tie));
         }
-        let Some(Tie { event, .. }) = ties.first() else { return Ok(()) };
-        let name = format!("{} `{}`", event.action.verb(), event.name);
-        Err(Misfit { problem: format!("no node {name} any more"), name: Some(name) })
     }
+    let Some(Tie { event, .. }) = ties.first() else { return Ok(()) };
+    let name = format!("{} `{}`", event.action.verb(), event.name);
+    Err(Misfit { problem: format!("no node {name} any more"), name: Some(name) })
+}
 
-    fn run_timed(&self, trial: &Trial<'_>) -> Result<(Run, Timeline), Misfit> {
-        let mut observed = None;
-        let run = self.run(trial, &mut |sim| {
-            sim.detach_all();
-            observed = Some(sim.observe(Timeline::default()));
-        });
-        let run = run.map_err(|check| Misfit { name: None, problem: Failure::of(&check).how })?;
-        let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
-        Ok((run, timeline))
-    }
+fn run_timed(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<(Run, Timeline, Tally), Misfit> {
+    let mut observed = None;
+    let run = Tally::of_trial(experiment, trial, &mut |sim| {
+        sim.detach_all();
+        observed = Some(sim.observe(Timeline::default()));
+    });
+    let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::of(&check).how })?;
+    let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
+    Ok((run, timeline, tally))
 }

@@ -11,6 +11,7 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Trial};
+use crate::check::run::Started;
 use crate::check::shrink::{Base, Case, Spell};
 use crate::faults::fault::{Edit, Fault, FaultKind};
 use crate::faults::nemesis::AllowedFaults;
@@ -37,7 +38,9 @@ impl Bounds {
     pub(in crate::check) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
         let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
-            let Ok((sim, plan, drawn, healed)) = experiment.start(&Trial::of(seed), &mut |_| {}) else {
+            let Ok(Started { sim, plan, drawn, healed }) =
+                Started::new(experiment, &Trial::of(seed), &mut |_| {})
+            else {
                 break;
             };
             spells.extend(Spell::of(&plan));

@@ -103,7 +103,9 @@ impl Observer for Timeline {
                 self.requests.insert((client, operation), value.to_shared());
             }
             What::Fired { node, timer } => self.add_kind(node, Action::Fires, timer, 0),
-            What::Dropped { address, reason: DropReason::Partition, .. } | What::Slowed { address } => {
+            What::Dropped { address, reason: DropReason::Partition | DropReason::Loss, .. }
+            | What::Slowed { address }
+            | What::Duplicated { address } => {
                 self.hit.push((record.time, address));
             }
             _ => {}
@@ -163,7 +165,7 @@ impl Timeline {
     /// Ties a fault of links to the first message that it hit, and a fault of a node to the last event of that node.
     pub(super) fn tie_fault(&self, Spell { at, until, fault }: &Spell) -> Option<Tie> {
         let (event, index) = match fault {
-            Fault::Partition(links) | Fault::SlowLinks { links, .. } => {
+            Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Link { links, .. } => {
                 let is_hit = |(time, address): &&(Time, Address)| {
                     (*at..until.unwrap_or(Time::MAX)).contains(time)
                         && links.contains(address.from, address.to)

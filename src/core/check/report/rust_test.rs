@@ -6,6 +6,8 @@
 use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::check::experiment::{PANICS, Stop, Trial};
+use crate::check::regressions::with_triggers;
+use crate::check::run::{Purpose, Runner, Started};
 use crate::check::shrink::{Case, Failure, commands, span, test};
 use crate::check::{Allowed, Sweep, harness};
 use crate::judging::judge::Judge;
@@ -27,7 +29,7 @@ struct Selection {
 impl Sweep<'_> {
     /// Returns the test as source code.
     pub(crate) fn as_test(&self, case: &Case, failure: &Failure) -> String {
-        let case = &self.experiment.with_triggers(case, &failure.property);
+        let case = &with_triggers(&self.experiment, case, &failure.property);
         let Selection { properties, promises } = self.needed(case, failure).unwrap_or_default();
         let features = if promises.is_empty() { "its default features" } else { "the feature `checker`" };
         let mut lines = vec![format!("// Needs the crate `netsplit`, with {features}.")];
@@ -58,7 +60,13 @@ impl Sweep<'_> {
         lines.push(".search_states(0)".to_string());
 
         // Once the bug is fixed, the few operations of a shrunk case may get no answer, and exercise no check.
-        lines.extend([".allow_inconclusive()", ".allow_unanswered()"].map(str::to_string));
+        lines.push(".allow_inconclusive()".to_string());
+        let is_about_clients = |it: &Property<'_>| it.awaits_clients() && it.name == failure.property;
+        if self.allowed.contains(&Allowed::Unanswered)
+            || !self.experiment.properties.iter().any(is_about_clients)
+        {
+            lines.push(".allow_unanswered()".to_string());
+        }
         if self.allowed.contains(&Allowed::Unreadable) {
             lines.push(".allow_unreadable()".to_string());
         }
@@ -103,23 +111,20 @@ impl Sweep<'_> {
             if index < properties.len() { Some(index) } else { properties.iter().position(panics) };
 
         // Other checks may keep the run going until the violation, or decide when faults are repaired and clients stop.
-        let has_overtime = properties.iter().any(|it| it.liveness.is_some());
-        let needs_others = has_overtime && failure.time >= Time::ZERO + self.duration
+        let has_liveness = properties.iter().any(|it| it.liveness.is_some());
+        let needs_others = has_liveness && failure.time >= Time::ZERO + self.duration
             || self.settles_before(&trial, property, failure.time);
         let is_eventual = |index: usize| properties[index].when == When::EventuallyAfterHeal;
         let watches = |index: usize| !promises[index].watch().is_zero();
 
-        // The checks of parts and the defaults of programs come first, and the test gets them from its scenario.
+        // The test gets the checks of parts, which come first, and the default ones from its scenario.
         let given = caught(|| (self.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
-        let replaces_default = |own: &Property<'_>| {
-            !own.is_default && given.properties.iter().any(|it| it.is_default && it.name == own.name)
-        };
-        let is_kept = |it: &&Property<'_>| {
-            properties.iter().any(|own| own.name == it.name && own.is_default == it.is_default)
-        };
-        let first = given.properties.iter().filter(is_kept).count();
+        let replaces_default =
+            |own: &Property<'_>| given.properties.iter().any(|it| it.is_default && it.name == own.name);
+        let first = given.properties.iter().filter(|it| !it.is_default).count();
         Some(Selection {
             properties: (first..properties.len())
+                .filter(|index| !properties[*index].is_default)
                 .filter(|index| {
                     property == Some(*index)
                         || needs_others && is_eventual(*index)
@@ -135,7 +140,8 @@ impl Sweep<'_> {
     /// Returns whether a run with no other check than this property would end before it fails at `time`.
     fn settles_before(&self, trial: &Trial<'_>, property: Option<usize>, time: Time) -> bool {
         let experiment = &self.experiment;
-        let Ok((mut sim, _, _, healed)) = experiment.start(trial, &mut Engine::detach_all) else {
+        let Ok(Started { mut sim, healed, .. }) = Started::new(experiment, trial, &mut Engine::detach_all)
+        else {
             return false;
         };
         let alone = property.map_or(&[][..], |index| &experiment.properties[index..=index]);
@@ -143,7 +149,10 @@ impl Sweep<'_> {
         let mut judge = Judge::new(alone, healed);
         let mut is_over =
             |sim: &Engine, judge: &mut Judge<'_>| judge.ask(sim.world(), sim.now()) || judge.is_settled();
-        let ran = caught(|| experiment.drive(&mut sim, time, healed, &mut judge, &mut is_over));
+        let trial = Trial { limit: time, ..*trial };
+        let ran = caught(|| {
+            Runner::new(experiment, &trial, &mut sim, &mut judge, &mut is_over, Purpose::Verdicts).run(healed)
+        });
         ran.is_ok() && judge.is_settled() && sim.now() < time
     }
 }
@@ -176,7 +185,9 @@ fn call_of_liveness(property: &Property<'_>, liveness: &Liveness<'_>) -> String 
     let (name, first) = (&property.name, |signature| argument(property.condition, signature));
 
     let mut call = match &liveness.kind {
-        Kind::Converges | Kind::AtEnd(_) => format!("converges({name:?}, {})", first("|_| -> bool")),
+        Kind::Converges | Kind::AtEnd(_) | Kind::ClientsFinish(_) => {
+            format!("converges({name:?}, {})", first("|_| -> bool"))
+        }
         Kind::Progress => format!("progress({name:?})"),
         Kind::Grows(_) => format!("progress_of({name:?}, {})", first("|_| -> u64")),
         Kind::LeadsTo(leads_to) => {

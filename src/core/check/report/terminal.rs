@@ -2,7 +2,7 @@
 //! are the same everywhere.
 
 use super::Document;
-use std::io::{IsTerminal, Write, stderr};
+use std::io::{IsTerminal, stderr};
 use std::panic::{Location, resume_unwind};
 use std::process::{Command, Stdio};
 
@@ -23,11 +23,6 @@ pub fn width(stream: impl IsTerminal + Into<Stdio>) -> Option<usize> {
 /// Prints a report to stderr.
 pub(crate) fn say(report: &Document) {
     eprintln!("{}", report.render(width(stderr())));
-}
-
-/// Like [`say`], but a test that passes shows it, too.
-pub(crate) fn warn(report: &Document) {
-    _ = writeln!(stderr(), "{}", report.render(width(stderr())));
 }
 
 /// Panics with a report, which a terminal shows fitted to its width.

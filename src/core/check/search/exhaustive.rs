@@ -1,10 +1,11 @@
 //! The exhaustive search of a sweep: every order of the first events, under few faults. (Feature `explorer`.)
 //!
 //! A finding fails the sweep only if a timed run with its faults and delays shows it, or if the same search does not find
-//! it again. Other findings are described in a remark.
+//! it again. Other findings are described in a remark. For liveness, it looks for a state at rest in which a check is false.
 
+use super::goal::Goal;
 use super::remark::{Remark, Untimed};
-use super::runs::{GoesOn, Seen};
+use super::runs::{GoesOn, Seen, is_patient, timeless, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
@@ -33,6 +34,12 @@ const BUDGETS: [Budget; 4] = [
     Budget { timers: 1, crashes: 1, drops: 0 },
     Budget { timers: 3, crashes: 0, drops: 1 },
 ];
+
+/// The budget of the search for liveness. Only a system that is at rest after so few timers can show a violation.
+const TO_REST: Budget = Budget { timers: 3, crashes: 1, drops: 1 };
+
+/// It gets one of so many states of its share: it has only one budget, and runs on one thread.
+const STATES_PER_STATE_AT_REST: usize = 8;
 
 /// Later searches, which have more states. The first finds a vote that a crash has erased. Each gets one more timer whenever it has
 /// visited all its states.
@@ -82,19 +89,48 @@ impl<'e> Exhaustive<'e> {
         goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<(Case, Checked)> {
-        let first = self
-            .first
-            .take()
-            .and_then(|states| self.within(&mut { BUDGETS }, 0, states, threads, goes_on, say));
-        let states = (events / EVENTS_PER_STATE).saturating_sub(self.spent).min(MAX_STATES);
-        if first.is_some() || states / 2 < self.last {
-            return first;
+        let experiment = self.experiment;
+        if let Some(states) = self.first.take() {
+            // The first search also finds panics, so it never has less than the states that the user has set.
+            let for_liveness =
+                Goal::Liveness.share(states as u64, experiment) as usize / STATES_PER_STATE_AT_REST;
+            let found = self.within(&mut { BUDGETS }, 0, states, threads, goes_on, say);
+            if let Some(found) = found.or_else(|| self.at_rest(for_liveness, goes_on, say)) {
+                return Some(found);
+            }
+        }
+
+        let states = Goal::Safety
+            .share(events / EVENTS_PER_STATE, experiment)
+            .saturating_sub(self.spent)
+            .min(MAX_STATES);
+        if states / 2 < self.last {
+            return None;
         }
         (self.last, self.spent) = (states, self.spent + states);
         let mut deeper = self.deeper;
         let found = self.within(&mut deeper, MAX_TIMERS, states as usize, threads, goes_on, say);
         self.deeper = deeper;
         found
+    }
+
+    /// Searches for a state in which nothing is pending, and in which a liveness check does not hold.
+    fn at_rest(&self, states: usize, goes_on: GoesOn<'_>, say: &dyn Fn(Remark)) -> Option<Seen> {
+        let experiment = self.experiment;
+        let checks =
+            Vec::from_iter(experiment.properties.iter().filter(|it| is_patient(it) && !it.is_progress()));
+        if self.is_impossible || checks.is_empty() {
+            return None;
+        }
+
+        let sim = caught(|| (experiment.scenario)(0)).ok()?;
+        let budget = Budget { drops: if sim.loses_messages() { TO_REST.drops } else { 0 }, ..TO_REST };
+        let searched = caught(|| exploration(experiment, budget, &sim, states, goes_on).dead_end(&checks));
+        let path = searched.map_err(|why| say(Remark::Unsearchable { why })).ok()??;
+
+        let timed = timed_run(experiment, &path, goes_on).map_err(Untimed::NotFound);
+        let possible = timed.and_then(|seen| possible(experiment, seen, &sim, goes_on));
+        possible.map_err(|why| say(Remark::NoTimedRun { check: path.property, why, steps: path.steps })).ok()
     }
 
     /// Searches within each budget for its share of the states. Raises the budgets that need fewer, up to `max_timers`.
@@ -109,7 +145,13 @@ impl<'e> Exhaustive<'e> {
     ) -> Option<(Case, Checked)> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
-        let may_crash = experiment.spared(&sim).len() < sim.world().count();
+        if sim.schedules_faults() {
+            say(Remark::Unsearchable { why: "the scenario schedules faults itself".to_string() });
+            self.is_impossible = true;
+            return None;
+        }
+
+        let may_crash = spared(experiment, &sim).len() < sim.world().count();
         let is_possible = |Budget { crashes, drops, .. }: &&mut Budget| {
             (*crashes == 0 || may_crash) && (*drops == 0 || sim.loses_messages())
         };
@@ -121,7 +163,7 @@ impl<'e> Exhaustive<'e> {
             let verdict = caught(|| {
                 loop {
                     let Explored { verdict, distinct, .. } =
-                        experiment.search(*budget, &sim, left, threads, goes_on);
+                        search(experiment, *budget, &sim, left, threads, goes_on);
                     if !matches!(verdict, Verdict::Holds) || budget.timers >= max_timers {
                         return verdict;
                     }
@@ -139,8 +181,8 @@ impl<'e> Exhaustive<'e> {
                 return None;
             }
 
-            let timed = experiment.timed_run_while(&path, goes_on).map_err(Untimed::NotFound);
-            let why = match timed.and_then(|seen| experiment.possible(seen, &sim, goes_on)) {
+            let timed = timed_run(experiment, &path, goes_on).map_err(Untimed::NotFound);
+            let why = match timed.and_then(|seen| possible(experiment, seen, &sim, goes_on)) {
                 Ok(found) => return Some(found),
                 Err(why) => why,
             };
@@ -148,7 +190,7 @@ impl<'e> Exhaustive<'e> {
                 continue;
             }
 
-            let again = caught(|| experiment.search(*budget, &sim, left, threads, goes_on).verdict);
+            let again = caught(|| search(experiment, *budget, &sim, left, threads, goes_on).verdict);
             let repeats =
                 matches!(again, Ok(Verdict::Violated(again)) if again.steps.len() == path.steps.len());
             let why = match goes_on() {
@@ -182,100 +224,104 @@ fn unrepeated(path: &Counterexample) -> Seen {
     (Case::default(), Checked::violated(&check_of(path), When::Always.word(), how, Time::ZERO))
 }
 
-impl Experiment<'_> {
-    /// Searches at most `states` states, and returns a run that violates a property and that could have been one of the sweep.
-    /// Returns `None` if there is none, or if the scenario cannot be searched: because it has scheduled faults, or because a
-    /// process reads its clock.
-    pub fn opening(&self, states: usize, threads: usize) -> Option<(Case, Checked)> {
-        (states > 0).then(|| Exhaustive::new(self, states).search(0, threads, &|| true, &|_| {}))?
+fn exploration<'e>(
+    experiment: &'e Experiment<'e>,
+    Budget { timers, crashes, drops }: Budget,
+    sim: &Engine,
+    states: usize,
+    goes_on: GoesOn<'e>,
+) -> Exploration<'e> {
+    let messages = if sim.has_ordered_links() { Messages::Ordered } else { Messages::Multiset };
+    Exploration::new((experiment.scenario)(0))
+        .messages(messages)
+        .timers(timers)
+        .crashes(crashes)
+        .sparing(spared(experiment, sim))
+        .drops(drops)
+        .max_states(states.max(1))
+        .watch(|_| goes_on())
+}
+
+fn search(
+    experiment: &Experiment<'_>,
+    budget: Budget,
+    sim: &Engine,
+    states: usize,
+    threads: usize,
+    goes_on: GoesOn<'_>,
+) -> Explored {
+    exploration(experiment, budget, sim, states, goes_on)
+        .threads(threads)
+        .properties(timeless(experiment, sim).into_iter().map(Property::borrowed))
+        .promises(experiment.promises.iter().map(Promise::borrowed))
+        .search()
+}
+
+/// Returns the nodes that the sweep never crashes.
+fn spared(experiment: &Experiment<'_>, sim: &Engine) -> Vec<NodeId> {
+    let allowed = experiment.faults.allowed(sim.world());
+    sim.world().ids().filter(|node| !allowed.permits(&Fault::Crash(*node))).collect()
+}
+
+/// Restricts a case to faults and delays that the sweep could draw.
+///
+/// # Errors
+/// Returns what else the violation needs.
+fn possible(
+    experiment: &Experiment<'_>,
+    (case, violated): Seen,
+    sim: &Engine,
+    goes_on: GoesOn<'_>,
+) -> Result<Seen, Untimed> {
+    let allowed = experiment.faults.allowed(sim.world());
+    if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
+        return Err(Untimed::NeedsFault(Names::of(sim.world()).show(&spell.fault)));
     }
 
-    fn search(
-        &self,
-        Budget { timers, crashes, drops }: Budget,
-        sim: &Engine,
-        states: usize,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-    ) -> Explored {
-        let messages = if sim.has_ordered_links() { Messages::Ordered } else { Messages::Multiset };
-        Exploration::new((self.scenario)(0))
-            .messages(messages)
-            .timers(timers)
-            .crashes(crashes)
-            .sparing(self.spared(sim))
-            .drops(drops)
-            .max_states(states.max(1))
-            .threads(threads)
-            .watch(|_| goes_on())
-            .properties(self.timeless(sim).into_iter().map(Property::borrowed))
-            .promises(self.promises.iter().map(Promise::borrowed))
-            .run()
-    }
-
-    /// Returns the nodes that the sweep never crashes.
-    fn spared(&self, sim: &Engine) -> Vec<NodeId> {
-        let allowed = self.faults.allowed(sim.world());
-        sim.world().ids().filter(|node| !allowed.permits(&Fault::Crash(*node))).collect()
-    }
-
-    /// Restricts a case to faults and delays that the sweep could draw.
-    ///
-    /// # Errors
-    /// Returns what else the violation needs.
-    fn possible(&self, (case, violated): Seen, sim: &Engine, goes_on: GoesOn<'_>) -> Result<Seen, Untimed> {
-        let allowed = self.faults.allowed(sim.world());
-        if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
-            return Err(Untimed::NeedsFault(Names::of(sim.world()).show(&spell.fault)));
+    let nearest_delay = |from, to, delay| {
+        if allowed.permits_edit(from, to, Change::Delay(delay)) || allowed.permits_waiting(to) {
+            return delay;
         }
-
-        let nearest_delay = |from, to, delay| {
-            if allowed.permits_edit(from, to, Change::Delay(delay)) || allowed.permits_waiting(to) {
-                return delay;
-            }
-            let delays = sim.delays(from, to);
-            delay.clamp(*delays.start(), *delays.end())
-        };
-        if let Base::Constant(delay) = case.base {
-            let nodes = || sim.world().ids();
-            if !nodes().all(|from| nodes().all(|to| nearest_delay(from, to, delay) == delay)) {
-                return Err(Untimed::NeedsDelays);
-            }
+        let delays = sim.delays(from, to);
+        delay.clamp(*delays.start(), *delays.end())
+    };
+    if let Base::Constant(delay) = case.base {
+        let nodes = || sim.world().ids();
+        if !nodes().all(|from| nodes().all(|to| nearest_delay(from, to, delay) == delay)) {
+            return Err(Untimed::NeedsDelays);
         }
-
-        let mut restricted = case.clone();
-        for Edit { address, change, .. } in &mut restricted.edits {
-            let (from, to) = (address.from, address.to);
-            match change {
-                Change::Delay(delay) | Change::Duplicate(delay) => *delay = nearest_delay(from, to, *delay),
-                Change::Drop if sim.is_lossy(from, to) || allowed.permits_edit(from, to, Change::Drop) => {}
-                Change::Drop => return Err(Untimed::NeedsLoss),
-            }
-        }
-        if restricted == case {
-            return Ok((case, violated));
-        }
-
-        let violated = self.violated_by(&restricted, &violated.name, goes_on).ok_or(Untimed::NeedsDelays)?;
-        Ok((restricted, violated))
     }
 
-    /// Returns a timed run that takes the steps of `path` and violates the same property.
-    ///
-    /// # Errors
-    /// Returns the last obstacle if there is no such run.
-    pub fn timed_run(&self, path: &Counterexample) -> Result<(Case, Checked), Obstacle> {
-        self.timed_run_while(path, &|| true)
+    let mut restricted = case.clone();
+    for Edit { address, change, .. } in &mut restricted.edits {
+        let (from, to) = (address.from, address.to);
+        match change {
+            Change::Delay(delay) | Change::Duplicate(delay) => *delay = nearest_delay(from, to, *delay),
+            Change::Drop if sim.is_lossy(from, to) || allowed.permits_edit(from, to, Change::Drop) => {}
+            Change::Drop => return Err(Untimed::NeedsLoss),
+        }
+    }
+    if restricted == case {
+        return Ok((case, violated));
     }
 
-    fn timed_run_while(&self, path: &Counterexample, goes_on: GoesOn<'_>) -> Result<Seen, Obstacle> {
-        let name = check_of(path);
-        let mut violated = None;
-        let violates = |case: &Case| {
-            violated = self.violated_by(case, &name, goes_on);
-            violated.is_some()
-        };
-        let case = timed::case_while(path, &self.scenario, violates, goes_on)?;
-        Ok((case, violated.expect("the last run violates the check")))
-    }
+    let violated =
+        violated_by(experiment, &restricted, &violated.name, goes_on).ok_or(Untimed::NeedsDelays)?;
+    Ok((restricted, violated))
+}
+
+/// Returns a timed run that takes the steps of `path` and violates the same property, or the last obstacle.
+pub(in crate::check) fn timed_run(
+    experiment: &Experiment<'_>,
+    path: &Counterexample,
+    goes_on: GoesOn<'_>,
+) -> Result<Seen, Obstacle> {
+    let name = check_of(path);
+    let mut violated = None;
+    let violates = |case: &Case| {
+        violated = violated_by(experiment, case, &name, goes_on);
+        violated.is_some()
+    };
+    let case = timed::case_while(path, &experiment.scenario, violates, goes_on)?;
+    Ok((case, violated.expect("the last run violates the check")))
 }

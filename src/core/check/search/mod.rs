@@ -1,7 +1,8 @@
 //! The search strategies beside the seeds.
 
 #[cfg(feature = "explorer")]
-mod exhaustive;
+pub(super) mod exhaustive;
+mod goal;
 pub(crate) mod perturbation;
 mod profile;
 mod remark;
@@ -10,7 +11,10 @@ mod runs;
 mod stalls;
 mod walks;
 
+pub(super) use profile::Habits;
+pub use profile::fit_nemesis;
 pub use remark::Remark;
 #[cfg(feature = "explorer")]
 pub use remark::Untimed;
-pub(super) use runs::Watchdog;
+pub(super) use runs::{Watchdog, is_unsafe};
+pub(super) use walks::Walks;

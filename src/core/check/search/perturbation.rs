@@ -4,32 +4,31 @@
 //! Under a seed, messages mostly take far less than a timeout, and a partition loses them. Hard bugs need a message that outlives
 //! an election. These runs have time, so they also serve processes that read their clock.
 
+use super::goal::Goal;
 use super::profile::Habits;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_about};
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_about, is_patient, is_unsafe, timeless, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::shrink::{Case, Listener, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
+use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{AllowedFaults, SLOWEST, magnitude};
 use crate::judging::judge::Checked;
-use crate::judging::property::{Property, When};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
 use crate::simulation::Engine;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-/// One of so many runs slows links instead of messages. It takes up to three times as long.
-const RUNS_PER_SLOW_LINKS: u64 = 12;
-/// One of so many runs has the faults of the nemesis, too. Coprime to the number above, so that both kinds of runs get them.
-const RUNS_PER_NEMESIS: u64 = 5;
 /// Programs get one run for so many seeds. Each run starts them anew, and most of their seeds have slow links already.
 const SEEDS_PER_RUN_OF_PROGRAMS: u64 = 4;
+/// A run with slow links through all phases takes about as long as so many seeds.
+const SEEDS_PER_WHOLE_RUN: u64 = 4;
 /// The most runs that look for an earlier violation.
 const MOST_RUNS: u64 = 10_000;
 /// A finding with so many late messages is small enough.
@@ -55,31 +54,22 @@ pub struct Spread<'e> {
     /// How many of the first messages of a link can be late.
     messages: u64,
     reads_clock: bool,
-    has_programs: bool,
+    is_costly: bool,
+    /// The links that carry messages, with those of clients.
+    busy_links: Vec<(NodeId, NodeId)>,
+    has_server_traffic: bool,
+    /// The timers of all nodes that may be timeouts, of which there is at least one.
+    timers: Vec<u64>,
     allowed: AllowedFaults,
     /// The names of the checks that no delay may violate.
     safe: Vec<String>,
 }
 
-impl Experiment<'_> {
-    /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
-    pub fn spread(&self, seed: u64) -> Option<Spread<'_>> {
-        Spread::new(self, self.habits(seed, self.faults.nemesis.as_ref()?.end() / 2, &|| true)?)
-    }
-
-    /// Returns the properties that must hold in every state, without those that read the time.
-    pub(crate) fn timeless(&self, sim: &Engine) -> Vec<&Property<'_>> {
-        let mut world = sim.world().clone();
-        world.forget_time();
-        let always = self.properties.iter().filter(|property| property.when == When::Always);
-        always.filter(|property| !property.reads_time(&world)).collect()
-    }
-}
-
 impl<'e> Spread<'e> {
     /// Returns `None` unless the nemesis makes links slow.
-    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
-        let Habits { nodes, timeout, messages, reads_clock, has_programs, .. } = habits;
+    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: &Habits) -> Option<Self> {
+        let Habits { timeout, messages, reads_clock, is_costly, .. } = *habits;
+        let nodes = habits.nodes.clone();
         let nemesis = experiment.faults.nemesis.as_ref();
         let allowed = AllowedFaults::new(nemesis, nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
@@ -91,8 +81,11 @@ impl<'e> Spread<'e> {
 
         // A link does not change its delay more than a few hundred times.
         let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
+        let mut timers =
+            Vec::from_iter(habits.timeouts().filter(|it| *it >= nanoseconds_of(end / 200).max(RANGE)));
+        timers.extend(timers.is_empty().then_some(timeout));
         let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
-        let properties = experiment.timeless(&sim).into_iter().map(|property| &*property.name);
+        let properties = timeless(experiment, &sim).into_iter().map(|property| &*property.name);
         let promises = experiment.promises.iter().filter(|it| it.holds_before()).map(|it| it.name());
         let safe = properties.chain(promises).chain([NO_PANIC]).map(str::to_string).collect();
         Some(Spread {
@@ -102,7 +95,10 @@ impl<'e> Spread<'e> {
             timeout,
             messages,
             reads_clock,
-            has_programs,
+            is_costly,
+            busy_links: habits.links.iter().copied().collect(),
+            has_server_traffic: habits.has_server_traffic(),
+            timers,
             allowed,
             safe,
         })
@@ -140,9 +136,22 @@ impl<'e> Spread<'e> {
     }
 
     /// Returns the seeds of a round that get a run.
-    pub(super) fn part_of(&self, seeds: Range<u64>) -> Range<u64> {
-        let per_run = if self.has_programs { SEEDS_PER_RUN_OF_PROGRAMS } else { 1 };
-        seeds.start..seeds.start + (seeds.end - seeds.start).div_ceil(per_run)
+    pub(super) fn part_of(&self, seeds: Range<u64>, goal: Goal) -> Range<u64> {
+        let per_run = match goal {
+            Goal::Liveness if !self.experiment.properties.iter().any(is_patient) => {
+                return seeds.start..seeds.start;
+            }
+            _ if self.is_costly => SEEDS_PER_RUN_OF_PROGRAMS,
+            Goal::Liveness => SEEDS_PER_WHOLE_RUN,
+            Goal::Safety => 1,
+        };
+        let runs = (seeds.end - seeds.start).div_ceil(per_run);
+        seeds.start..seeds.start + goal.share(runs, self.experiment)
+    }
+
+    /// Returns its runs for liveness.
+    pub(super) fn whole(&self) -> impl Sampler {
+        Whole { spread: self }
     }
 
     /// Returns its runs, cut at `limit`.
@@ -151,16 +160,17 @@ impl<'e> Spread<'e> {
     }
 
     /// Draws the delays and the faults of a seed.
-    fn case(&self, seed: u64) -> Case {
+    fn case(&self, seed: u64, goal: Goal) -> Case {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
-        if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| seed.is_multiple_of(RUNS_PER_NEMESIS)) {
+        if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| table::perturbs_under_faults(seed)) {
             plan.extend(&nemesis.draw(&random, &self.nodes).plan);
         }
         let mut case = Case::new(seed, &plan, &[]);
-        let stream = &mut Stream::new(&random, Domain::Nemesis, u64::MAX - 1);
-        match seed % RUNS_PER_SLOW_LINKS == RUNS_PER_SLOW_LINKS - 1 {
-            true => case.faults.extend(self.slow_links(stream)),
+        let stream = &mut Use::Perturbation.stream(&random);
+        // An edit has no time, so it could delay a message of the liveness phase.
+        match goal == Goal::Liveness || table::perturbs_links(seed) {
+            true => case.faults.extend(self.slow_links(stream, goal)),
             false => case.edits = self.late_messages(seed, stream),
         }
         case.faults.cold_sort_by_key(|spell| spell.at);
@@ -168,18 +178,28 @@ impl<'e> Spread<'e> {
     }
 
     /// Returns the most that a message is later than usual.
-    fn longest(&self) -> u64 {
+    fn longest(&self, timeout: u64) -> u64 {
         // Protocols with clocks may rely on a bound of the delay, so that of the nemesis holds for them.
-        (TIMEOUTS * self.timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX })
+        (TIMEOUTS * timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX })
+    }
+
+    /// Returns the timeout that the delays of a run outlast. The timers of clients are often pauses, so each run tries another one.
+    fn timeout(&self, goal: Goal, stream: &mut Stream<'_>) -> u64 {
+        match goal == Goal::Liveness || !self.has_server_traffic {
+            true => self.timers[stream.below(self.timers.len() as u64) as usize],
+            false => self.timeout,
+        }
     }
 
     /// Makes each link slow for half of the time, by amounts that change every few timeouts.
-    fn slow_links(&self, stream: &mut Stream<'_>) -> Vec<Spell> {
-        let (longest, mut spells) = (self.longest(), Vec::new());
-        for (from, to) in self.links(stream) {
+    fn slow_links(&self, stream: &mut Stream<'_>, goal: Goal) -> Vec<Spell> {
+        let timeout = self.timeout(goal, stream);
+        let longest = self.longest(timeout);
+        let mut spells = Vec::new();
+        for (from, to) in self.links(stream, goal) {
             let mut time = 0;
             while time < self.until {
-                let end = (time + magnitude(stream, self.timeout / 2, 4 * self.timeout)).min(self.until);
+                let end = (time + magnitude(stream, timeout / 2, 4 * timeout)).min(self.until);
                 if stream.below(2) == 0 {
                     let links = Links { from: vec![from], to: vec![to], one_way: true };
                     let by = Duration::from_nanos(magnitude(stream, longest / RANGE, longest));
@@ -196,17 +216,30 @@ impl<'e> Spread<'e> {
     fn late_messages(&self, seed: u64, stream: &mut Stream<'_>) -> Vec<Edit> {
         let Ok(sim) = caught(|| (self.experiment.scenario)(seed)) else { return Vec::new() };
         // Other seeds may have fewer nodes than the first.
-        if self.nodes.last().is_some_and(|node| node.index() >= sim.world().count()) {
+        let linked = self.busy_links.iter().flat_map(|(from, to)| [from, to]);
+        if self.nodes.iter().chain(linked).any(|node| node.index() >= sim.world().count()) {
             return Vec::new();
         }
+        let longest = self.longest(self.timeout(Goal::Safety, stream));
+        let allowed = self.experiment.faults.allowed(sim.world());
         let mut edits = Vec::new();
-        for (from, to) in self.links(stream) {
+        for (from, to) in self.links(stream, Goal::Safety) {
+            // A client that collects a quorum repeats its requests, and the first copy counts. Losing most of them gives every order.
+            let loses = !self.has_server_traffic
+                && table::perturbs_by_losses(seed)
+                && allowed.permits_edit(from, to, Change::Drop);
             for address in (1..=self.messages).map(|number| Address { from, to, number }) {
-                if stream.below(2) == 0
+                if loses {
+                    edits.extend((stream.below(4) > 0).then_some(Edit {
+                        address,
+                        kind: None,
+                        change: Change::Drop,
+                    }));
+                } else if stream.below(2) == 0
                     && let Fate::Arrives { after, .. } = sim.drawn_fate(address)
                 {
                     // Uniform, so that most late messages outlive a time-out.
-                    let delay = Duration::from_nanos(after.saturating_add(stream.below(self.longest())));
+                    let delay = Duration::from_nanos(after.saturating_add(stream.below(longest)));
                     edits.push(Edit { address, kind: None, change: Change::Delay(delay) });
                 }
             }
@@ -215,24 +248,40 @@ impl<'e> Spread<'e> {
     }
 
     /// Returns each direction of each link that may be slow, or some random ones if there are too many.
-    fn links(&self, stream: &mut Stream<'_>) -> Set<(NodeId, NodeId)> {
-        let (count, others) = (self.nodes.len(), self.nodes.len().saturating_sub(1));
-        let link = |number: usize| {
-            let from = number / others;
-            let to = (from + 1 + number % others) % count;
-            (self.nodes[from], self.nodes[to])
-        };
-        let may_be_slow = |&(from, to): &(NodeId, NodeId)| {
-            self.allowed.permits_edit(from, to, Change::Delay(Duration::MAX))
-        };
-
-        match count * others {
-            all @ ..=MOST_LINKS => (0..all).map(link).filter(may_be_slow).collect(),
-            all => {
-                (0..MOST_LINKS).map(|_| link(stream.below(all as u64) as usize)).filter(may_be_slow).collect()
+    fn links(&self, stream: &mut Stream<'_>, goal: Goal) -> Set<(NodeId, NodeId)> {
+        let mut links = match goal {
+            Goal::Liveness => {
+                some_of(self.busy_links.len(), stream).map(|number| self.busy_links[number]).collect()
             }
-        }
+            Goal::Safety if self.has_server_traffic => {
+                let count = self.nodes.len();
+                let link = |number: usize| {
+                    let from = number / (count - 1);
+                    let to = (from + 1 + number % (count - 1)) % count;
+                    (self.nodes[from], self.nodes[to])
+                };
+                some_of(count * (count - 1), stream).map(link).collect()
+            }
+            // Servers that only answer clients differ only by the order of their requests.
+            Goal::Safety => {
+                let to_servers = Vec::from_iter(
+                    self.busy_links.iter().filter(|(_, to)| self.nodes.binary_search(to).is_ok()),
+                );
+                Set::from_iter(some_of(to_servers.len(), stream).map(|number| *to_servers[number]))
+            }
+        };
+        links.retain(|&(from, to)| self.allowed.permits_edit(from, to, Change::Delay(Duration::MAX)));
+        links
     }
+}
+
+/// Returns all numbers below `count`, or some random ones if there are too many.
+fn some_of(count: usize, stream: &mut Stream<'_>) -> impl Iterator<Item = usize> + use<> {
+    let numbers = match count {
+        ..=MOST_LINKS => Vec::from_iter(0..count),
+        _ => (0..MOST_LINKS).map(|_| stream.below(count as u64) as usize).collect(),
+    };
+    numbers.into_iter()
 }
 
 /// The runs with spread delays, up to a time.
@@ -256,14 +305,14 @@ impl Cut<'_> {
         let run = Watchdog::new(goes_on).run(experiment, &trial, observe)?;
 
         let counts =
-            |check: &Checked| experiment.is_unsafe(check) && safe.iter().any(|name| is_about(check, name));
+            |check: &Checked| is_unsafe(experiment, check) && safe.iter().any(|name| is_about(check, name));
         Some((run.checks.into_iter().find(counts)?, run.sim))
     }
 }
 
 impl Sampler for Cut<'_> {
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let case = self.spread.case(seed);
+        let case = self.spread.case(seed, Goal::Safety);
         let (violated, _) = self.violated(&case, goes_on, &mut Engine::detach_all)?;
         Some((case, violated))
     }
@@ -288,8 +337,31 @@ impl Sampler for Cut<'_> {
         let mut short = whole.clone();
         short.faults.retain(|spell| violated.breach.as_ref().is_none_or(|breach| spell.at <= breach.at));
         [short, whole].into_iter().find_map(|case| {
-            let violated = self.spread.experiment.violated_by(&case, &violated.name, goes_on)?;
+            let violated = violated_by(self.spread.experiment, &case, &violated.name, goes_on)?;
             Some((case, violated))
         })
+    }
+}
+
+/// The runs with spread delays, through all phases.
+struct Whole<'s> {
+    spread: &'s Spread<'s>,
+}
+
+impl Sampler for Whole<'_> {
+    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let Spread { experiment, safe, .. } = self.spread;
+        let case = self.spread.case(seed, Goal::Liveness);
+        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
+        let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
+
+        let patient = experiment.properties.iter().filter(|it| is_patient(it)).map(|it| &it.name);
+        let names = Vec::from_iter(safe.iter().chain(patient));
+        let violated = run.violated().filter(|check| names.iter().any(|name| is_about(check, name)))?.clone();
+        Some((case, violated))
+    }
+
+    fn confirm(&self, (case, violated): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
+        Some((case.clone(), violated_by(self.spread.experiment, case, &violated.name, goes_on)?))
     }
 }

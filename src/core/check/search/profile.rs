@@ -1,18 +1,20 @@
 //! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
-use super::runs::{GoesOn, Seen, Watchdog, is_flaky};
+use super::runs::{GoesOn, Seen, Watchdog, first_unsafe, is_flaky, is_unsafe};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::base::sorted::Map;
+use crate::base::sorted::{LargeSet, Map};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::check::experiment::{Experiment, Trial};
+use crate::check::experiment::{Experiment, Faults, Trial};
 use crate::check::faults::servers;
 use crate::check::shrink::Case;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::LONGEST_TIMEOUT;
+use crate::faults::nemesis::{LONGEST_TIMEOUT, Nemesis};
 use crate::judging::judge::Checked;
 use crate::observe::record::{Observer, Record, What};
 use crate::simulation::Engine;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 /// The observations of one run.
@@ -24,27 +26,48 @@ pub(crate) struct Habits {
     pub(crate) nodes: Vec<NodeId>,
     /// The longest timer of these nodes.
     pub(crate) timeout: Option<Duration>,
-    /// The longest timer of each order of magnitude, with those of clients, in nanoseconds.
-    pub(crate) timers: Map<u32, u64>,
+    /// The timers of each order of magnitude, with those of clients.
+    timers: Map<u32, Timers>,
     /// The most messages on one link.
     pub(crate) messages: u64,
     pub(crate) reads_clock: bool,
-    pub(crate) has_programs: bool,
+    /// The links that carry messages.
+    pub(crate) links: LargeSet<(NodeId, NodeId)>,
+    /// See [`Programs::are_costly`](crate::simulation::programs::Programs::are_costly).
+    pub(crate) is_costly: bool,
     /// A check that the run violates, and that must hold at every moment.
     pub(crate) violated: Option<Checked>,
+}
+
+#[derive(Clone, Copy)]
+struct Timers {
+    /// In nanoseconds.
+    longest: u64,
+    /// False for a client's timer that is set only once, which is a delay of its start.
+    may_be_timeout: bool,
 }
 
 impl Observer for Habits {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
             What::Set { node, after, .. } if !after.is_zero() && after <= self.limit => {
-                let longest = self.timers.entry(nanoseconds_of(after).ilog2()).or_default();
-                *longest = nanoseconds_of(after).max(*longest);
-                if self.nodes.binary_search(&node).is_ok() {
+                let is_server = self.nodes.binary_search(&node).is_ok();
+                let longest = nanoseconds_of(after);
+                let timers = match self.timers.get(&longest.ilog2()) {
+                    Some(known) => Timers { longest: longest.max(known.longest), may_be_timeout: true },
+                    None => Timers { longest, may_be_timeout: is_server },
+                };
+                self.timers.insert(longest.ilog2(), timers);
+                if is_server {
                     self.timeout = self.timeout.max(Some(after));
                 }
             }
-            What::Sent { address, .. } => self.messages = self.messages.max(address.number),
+            What::Sent { address, .. } => {
+                self.messages = self.messages.max(address.number);
+                if address.number == 1 && address.from != address.to {
+                    self.links.insert((address.from, address.to));
+                }
+            }
             What::Misled { by_timer: false, .. } => self.reads_clock = true,
             _ => {}
         }
@@ -55,62 +78,130 @@ impl Observer for Habits {
     }
 }
 
-impl Experiment<'_> {
-    /// Runs a seed without faults until the nemesis ends, and observes its timers up to `limit`. Returns `None` without a nemesis,
-    /// or if the scenario cannot be set up or the run is interrupted.
-    pub(super) fn habits(&self, seed: u64, limit: Duration, goes_on: GoesOn<'_>) -> Option<Habits> {
-        self.habits_of(&caught(|| (self.scenario)(seed)).ok()?, seed, limit, goes_on)
+impl Habits {
+    /// Runs a seed without faults until the nemesis ends. Returns `None` without a nemesis, or if the scenario cannot be set up or the
+    /// run is interrupted.
+    pub(in crate::check) fn of_seed(
+        experiment: &Experiment<'_>,
+        seed: u64,
+        goes_on: GoesOn<'_>,
+    ) -> Option<Habits> {
+        let limit = experiment.faults.nemesis.as_ref()?.end() / 2;
+        Habits::observe(experiment, &caught(|| (experiment.scenario)(seed)).ok()?, limit, goes_on)
     }
 
-    /// Like [`habits`](Self::habits), for a caller that has the new simulation of `seed`.
-    pub(super) fn habits_of(
-        &self,
+    /// Like [`of_seed`](Self::of_seed), for a caller that has the new simulation. Timers count up to `limit`.
+    pub(super) fn observe(
+        experiment: &Experiment<'_>,
         sim: &Engine,
-        seed: u64,
         limit: Duration,
         goes_on: GoesOn<'_>,
     ) -> Option<Habits> {
-        let end = self.faults.nemesis.as_ref()?.end();
+        let end = experiment.faults.nemesis.as_ref()?.end();
         let nodes = servers(sim.world());
         // Only readings of a wrong clock are recorded.
         let mut plan = FaultPlan::default();
         for node in sim.world().ids() {
             plan.add(Time::ZERO, Fault::DriftClock { node, parts_per_million: 1 });
         }
-        let (case, mut observed) = (Case::new(seed, &plan, &[]), None);
+        let (case, mut observed) = (Case::new(sim.seed(), &plan, &[]), None);
         let trial = Trial { limit: Time::ZERO + end, ..Trial::case(&case) };
-        let run = Watchdog::new(goes_on).run(self, &trial, &mut |sim| {
+        let run = Watchdog::new(goes_on).run(experiment, &trial, &mut |sim| {
             sim.detach_all();
             observed = Some(sim.observe(Habits { limit, nodes: nodes.clone(), ..Habits::default() }));
         })?;
 
         Some(Habits {
-            has_programs: run.sim.world().has_programs(),
-            violated: run.checks.into_iter().find(|check| self.is_unsafe(check)),
+            is_costly: sim.programs().are_costly,
+            violated: run.checks.into_iter().find(|check| is_unsafe(experiment, check)),
             ..run.sim.observer(observed?).clone()
         })
     }
 
-    /// Returns a run of the sweep for a violation in the profile of `seed`, unless that is due to the wrong clocks or the missing plan.
-    pub(super) fn confirm_profile(&self, seed: u64, violated: Checked, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let case = Case::new(seed, &self.faults.plan, &[]);
-        if let Some(confirmed) = self.first_unsafe(&case, goes_on) {
-            return Some((case, confirmed));
-        }
-
-        let repeat = || self.habits(seed, Duration::ZERO, goes_on)?.violated;
-        is_flaky(&violated, goes_on, &repeat).then_some((case, violated))
+    /// Returns the longest timer of each order of magnitude that may be a timeout, in nanoseconds and in ascending order.
+    pub(super) fn timeouts(&self) -> impl Iterator<Item = u64> {
+        self.timers.values().filter(|timers| timers.may_be_timeout).map(|timers| timers.longest)
     }
 
-    /// Fits the faults of [`nemesis::all`](crate::nemesis::all) to the timeouts of seed 0. Does nothing for other nemeses.
-    pub fn fit_nemesis(&mut self) {
-        if !self.faults.nemesis.as_ref().is_some_and(|nemesis| nemesis.has_all()) {
-            return;
-        }
-        let longest =
-            self.habits(0, LONGEST_TIMEOUT, &|| true).and_then(|habits| habits.timers.into_values().max());
-        if let (Some(nemesis), Some(longest)) = (&mut self.faults.nemesis, longest) {
-            nemesis.fit(Duration::from_nanos(longest));
+    pub(super) fn has_server_traffic(&self) -> bool {
+        self.links
+            .iter()
+            .any(|(from, to)| [from, to].iter().all(|node| self.nodes.binary_search(node).is_ok()))
+    }
+}
+
+/// Returns a run of the sweep for a violation in the profile of `seed`, unless that is due to the wrong clocks or the missing plan.
+pub(super) fn confirm_profile(
+    experiment: &Experiment<'_>,
+    seed: u64,
+    violated: Checked,
+    goes_on: GoesOn<'_>,
+) -> Option<Seen> {
+    let case = Case::new(seed, &experiment.faults.plan, &[]);
+    if let Some(confirmed) = first_unsafe(experiment, &case, goes_on) {
+        return Some((case, confirmed));
+    }
+
+    let repeat = || Habits::of_seed(experiment, seed, goes_on)?.violated;
+    is_flaky(&violated, goes_on, &repeat).then_some((case, violated))
+}
+
+/// Fits the nemesis to seed 0 without faults: [`all`](crate::nemesis::all) to its timeouts, and the faults of links to its traffic.
+pub fn fit_nemesis(experiment: &mut Experiment<'_>) {
+    let Some(mut nemesis) =
+        experiment.faults.nemesis.clone().filter(|it| it.has_all() || it.needs_server_traffic())
+    else {
+        return;
+    };
+    let Ok(sim) = caught(|| (experiment.scenario)(0)) else { return };
+
+    if nemesis.has_all()
+        && let Some(habits) = Habits::observe(experiment, &sim, LONGEST_TIMEOUT, &|| true)
+        && let Some(longest) = habits.timers.values().map(|timers| timers.longest).max()
+    {
+        nemesis.fit(Duration::from_nanos(longest));
+    }
+    if nemesis.needs_server_traffic()
+        && !sim.programs().are_costly
+        && !finds_server_traffic(experiment, &nemesis, &sim)
+    {
+        nemesis.expect_no_server_traffic();
+    }
+    experiment.faults.nemesis = Some(nemesis);
+}
+
+/// Runs seed 0 without faults up to the first message between two servers. Returns whether there is one before the nemesis ends.
+fn finds_server_traffic(experiment: &Experiment<'_>, nemesis: &Nemesis, sim: &Engine) -> bool {
+    let servers = servers(sim.world());
+    if servers.len() < 2 {
+        return false;
+    }
+
+    let is_found = Arc::new(AtomicBool::new(false));
+    let no_faults = FaultPlan::default();
+    let interrupted = || is_found.load(Relaxed);
+    let limit = Time::ZERO + nemesis.end();
+    let trial =
+        Trial { faults: Faults::Plan(&no_faults), limit, interrupted: Some(&interrupted), ..Trial::of(0) };
+    _ = experiment.run_with_ids(&trial, &mut |sim| {
+        sim.detach_all();
+        sim.observe(ServerTraffic { servers: servers.clone(), is_found: is_found.clone() });
+    });
+    interrupted()
+}
+
+struct ServerTraffic {
+    servers: Vec<NodeId>,
+    is_found: Arc<AtomicBool>,
+}
+
+impl Observer for ServerTraffic {
+    fn observe(&mut self, record: Record<'_>) {
+        if let What::Sent { address, .. } = record.what
+            && address.from != address.to
+            && [address.from, address.to].iter().all(|node| self.servers.binary_search(node).is_ok())
+        {
+            self.is_found.store(true, Relaxed);
         }
     }
 }

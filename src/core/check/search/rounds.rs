@@ -2,11 +2,14 @@
 //!
 //! A sweep runs in rounds of growing size. Each has some seeds, and then about as many events of random walks, of delay
 //! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted
-//! in events, never in time, so the result is the same on every machine and for any number of threads.
+//! in events, never in time, so the result is the same on every machine and for any number of threads. Each strategy divides its
+//! effort between safety and liveness: see [`Goal::share`].
 
+use super::goal::Goal;
 use super::perturbation::Spread;
+use super::profile::{Habits, confirm_profile};
 use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky};
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
 use super::walks::Walks;
 use crate::base::caught::caught;
@@ -78,12 +81,12 @@ impl<'e> Rounds<'e> {
         // No strategy suits such programs, and the runs that plan one take as long as five seeds.
         let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
         let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
-            .and_then(|(nemesis, sim)| experiment.habits_of(&sim, seeds.start, nemesis.end() / 2, goes_on));
+            .and_then(|(nemesis, sim)| Habits::observe(experiment, &sim, nemesis.end() / 2, goes_on));
         let stalls = Stalls::new(experiment, seeds.start);
         let (events, in_sample) = match &habits {
             // Programs have no strategy whose effort is counted in events, so no seed runs twice for that.
-            Some(habits) if habits.has_programs => (FIRST_EVENTS / FIRST_SEEDS, None),
-            Some(_) => experiment.events_of(&seeds, goes_on),
+            Some(habits) if habits.is_costly => (FIRST_EVENTS / FIRST_SEEDS, None),
+            Some(_) => events_of(experiment, &seeds, goes_on),
             None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             None => (0, None),
         };
@@ -104,7 +107,7 @@ impl<'e> Rounds<'e> {
             events,
             walks,
             stalls,
-            spread: habits.and_then(|habits| Spread::new(experiment, habits)),
+            spread: habits.and_then(|habits| Spread::new(experiment, &habits)),
             spares_start_up,
             #[cfg(feature = "explorer")]
             exhaustive: Some(super::exhaustive::Exhaustive::new(experiment, states)),
@@ -161,7 +164,9 @@ impl<'e> Rounds<'e> {
         {
             return Some(found(Way::Search)(run));
         }
-        if let Some(run) = self.walk(goes_on, say) {
+        if let Some((walks, taken)) = &mut self.walks
+            && let Some(run) = walks.spend(self.earned, taken, threads, goes_on, say)
+        {
             return Some(found(Way::Walk)(run));
         }
         // `Way` is released, and stalls are a perturbation, too.
@@ -170,10 +175,20 @@ impl<'e> Rounds<'e> {
             return Some(found(Way::Spread)(run));
         }
         if let Some(spread) = &self.spread
-            && let Some(run) =
-                spread.until(Time::MAX).first_violation(spread.part_of(seeds), threads, goes_on, say)
+            && let Some(run) = spread.until(Time::MAX).first_violation(
+                spread.part_of(seeds.clone(), Goal::Safety),
+                threads,
+                goes_on,
+                say,
+            )
         {
             return Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)));
+        }
+        if let Some(spread) = &self.spread
+            && let Some(run) =
+                spread.whole().first_violation(spread.part_of(seeds, Goal::Liveness), threads, goes_on, say)
+        {
+            return Some(found(Way::Spread)(run));
         }
         self.found_in_planning(goes_on)
     }
@@ -189,7 +204,7 @@ impl<'e> Rounds<'e> {
         let others = run
             .into_iter()
             .flat_map(|run| run.checks)
-            .filter(|it| it.name != found.violated.name && self.experiment.is_unsafe(it));
+            .filter(|it| it.name != found.violated.name && is_unsafe(self.experiment, it));
         others.map(|violated| Found { case: found.case.clone(), violated, way: found.way }).collect()
     }
 
@@ -197,7 +212,7 @@ impl<'e> Rounds<'e> {
     fn found_in_planning(&mut self, goes_on: GoesOn<'_>) -> Option<Found> {
         let experiment = self.experiment;
         if let Some((case, violated)) = self.in_sample.take() {
-            let repeat = || Some(experiment.violation_of(case.seed, &Watchdog::new(goes_on))?.1);
+            let repeat = || Some(violation_of(experiment, case.seed, &Watchdog::new(goes_on))?.1);
             if is_flaky(&violated, goes_on, &repeat) {
                 return Some(Found { case, violated, way: Way::Seed });
             }
@@ -205,44 +220,26 @@ impl<'e> Rounds<'e> {
 
         // The profile is a walk without faults.
         let (seed, violated) = self.in_profile.take()?;
-        let (case, violated) = experiment.confirm_profile(seed, violated, goes_on)?;
+        let (case, violated) = confirm_profile(experiment, seed, violated, goes_on)?;
         Some(Found { case, violated, way: Way::Walk })
-    }
-
-    /// Takes walks until they have as many events as the seeds.
-    fn walk(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<(Case, Checked)> {
-        let (walks, taken) = self.walks.as_mut()?;
-        while walks.events() < self.earned && goes_on() {
-            // The walks so far tell how many more there is time for.
-            let (count, events) = (taken.end - taken.start, walks.events());
-            let more = (self.earned - events) / (events / count.max(1)).max(1);
-            let next = taken.end..taken.end + more.clamp(1, 8 * count + 4);
-            taken.end = next.end;
-            if let Some(run) = walks.first_violation(next, self.threads, goes_on, say) {
-                return Some(run);
-            }
-        }
-        None
     }
 }
 
-impl Experiment<'_> {
-    /// Estimates how many events a run of `seeds` has. Runs the first few, and also returns their first violation.
-    fn events_of(&self, seeds: &Range<u64>, goes_on: GoesOn<'_>) -> (u64, Option<Seen>) {
-        let samples = ((seeds.end - seeds.start) / 50).clamp(1, SAMPLES);
-        let watchdog = Watchdog::new(goes_on);
+/// Estimates how many events a run of `seeds` has. Runs the first few, and also returns their first violation.
+fn events_of(experiment: &Experiment<'_>, seeds: &Range<u64>, goes_on: GoesOn<'_>) -> (u64, Option<Seen>) {
+    let samples = ((seeds.end - seeds.start) / 50).clamp(1, SAMPLES);
+    let watchdog = Watchdog::new(goes_on);
 
-        let mut first = None;
-        for seed in (seeds.start..seeds.start + samples).take_while(|_| goes_on()) {
-            let seen = self.violation_of(seed, &watchdog);
-            first = first.or(seen);
-        }
-        (watchdog.events() / samples + 1, first)
+    let mut first = None;
+    for seed in (seeds.start..seeds.start + samples).take_while(|_| goes_on()) {
+        let seen = violation_of(experiment, seed, &watchdog);
+        first = first.or(seen);
     }
+    (watchdog.events() / samples + 1, first)
+}
 
-    fn violation_of(&self, seed: u64, watchdog: &Watchdog<'_>) -> Option<Seen> {
-        let run = watchdog.run(self, &Trial::of(seed), &mut Engine::detach_all)?;
-        let violated = run.violated()?.clone();
-        Some((Case::new(seed, &run.plan, &[]), violated))
-    }
+fn violation_of(experiment: &Experiment<'_>, seed: u64, watchdog: &Watchdog<'_>) -> Option<Seen> {
+    let run = watchdog.run(experiment, &Trial::of(seed), &mut Engine::detach_all)?;
+    let violated = run.violated()?.clone();
+    Some((Case::new(seed, &run.plan, &[]), violated))
 }

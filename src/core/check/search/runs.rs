@@ -6,7 +6,7 @@ use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use crate::check::seeds::first_failing;
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
-use crate::judging::property::When;
+use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -133,27 +133,43 @@ pub(super) fn is_about(check: &Checked, name: &str) -> bool {
     check.name == name || check.name == format!("{name}{PANICS}")
 }
 
-impl Experiment<'_> {
-    /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
-    pub(crate) fn is_unsafe(&self, check: &Checked) -> bool {
-        let mut properties = self.properties.iter().filter(|it| it.when != When::EventuallyAfterHeal);
-        !check.holds()
-            && (check.name == NO_PANIC
-                || check.must_hold(When::Always) && properties.any(|it| is_about(check, &it.name))
-                || self.promises.iter().any(|it| it.holds_before() && it.name() == check.name))
-    }
+/// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
+pub(crate) fn is_unsafe(experiment: &Experiment<'_>, check: &Checked) -> bool {
+    let mut properties = experiment.properties.iter().filter(|it| it.when != When::EventuallyAfterHeal);
+    !check.holds()
+        && (check.name == NO_PANIC
+            || check.must_hold(When::Always) && properties.any(|it| is_about(check, &it.name))
+            || experiment.promises.iter().any(|it| it.holds_before() && it.name() == check.name))
+}
 
-    /// Runs a case up to its first violation of a check that must hold at every moment.
-    pub(super) fn first_unsafe(&self, case: &Case, goes_on: GoesOn<'_>) -> Option<Checked> {
-        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-        let run = Watchdog::new(goes_on).run(self, &trial, &mut Engine::detach_all)?;
-        run.checks.into_iter().find(|check| self.is_unsafe(check))
-    }
+/// Runs a case up to its first violation of a check that must hold at every moment.
+pub(super) fn first_unsafe(experiment: &Experiment<'_>, case: &Case, goes_on: GoesOn<'_>) -> Option<Checked> {
+    let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
+    let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
+    run.checks.into_iter().find(|check| is_unsafe(experiment, check))
+}
 
-    /// Returns the verdict on the check called `name`, if a run of this case violates it.
-    pub(super) fn violated_by(&self, case: &Case, name: &str, goes_on: GoesOn<'_>) -> Option<Checked> {
-        let trial = Trial { stop: Stop::At(name), ..Trial::case(case) };
-        let run = Watchdog::new(goes_on).run(self, &trial, &mut Engine::detach_all)?;
-        run.checks.into_iter().find(|check| !check.holds() && check.name == name)
-    }
+/// Returns the verdict on the check called `name`, if a run of this case violates it.
+pub(super) fn violated_by(
+    experiment: &Experiment<'_>,
+    case: &Case,
+    name: &str,
+    goes_on: GoesOn<'_>,
+) -> Option<Checked> {
+    let trial = Trial { stop: Stop::At(name), ..Trial::case(case) };
+    let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
+    run.checks.into_iter().find(|check| !check.holds() && check.name == name)
+}
+
+/// Returns the properties that must hold in every state, without those that read the time.
+pub(super) fn timeless<'e>(experiment: &'e Experiment<'e>, sim: &Engine) -> Vec<&'e Property<'e>> {
+    let mut world = sim.world().clone();
+    world.forget_time();
+    let always = experiment.properties.iter().filter(|property| property.when == When::Always);
+    always.filter(|property| !property.reads_time(&world)).collect()
+}
+
+/// Returns whether a property is about liveness, and must hold however late messages are.
+pub(super) fn is_patient(property: &Property<'_>) -> bool {
+    property.liveness.is_some() && !property.is_at_end() && property.limit().is_none()
 }

@@ -1,15 +1,14 @@
 //! Runs of real programs with stalled threads, for sweeps without a nemesis. The seeds themselves stay undisturbed, with their figures.
 
 use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog};
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::check::experiment::{End, Experiment, Stop, Trial};
 use crate::check::shrink::Case;
-use crate::faults::nemesis::{self, Drawn};
-use crate::simulation::programs::Programs;
+use crate::faults::nemesis::{self, Drawn, table};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -31,8 +30,7 @@ impl<'e> Stalls<'e> {
             return None;
         }
         let sim = caught(|| (experiment.scenario)(seed)).ok()?;
-        let (world, programs) = (sim.world(), Programs::of(sim.world())?);
-        let may_stall = world.ids().any(|node| (programs.may_stall)(world, node));
+        let may_stall = sim.world().ids().any(|node| (sim.programs().may_stall)(sim.world(), node));
         may_stall.then(|| Stalls {
             experiment,
             has_effect: AtomicBool::new(false),
@@ -70,29 +68,27 @@ impl Sampler for Stalls<'_> {
         let mut run = watchdog.run(self.experiment, &trial, &mut |sim| {
             sim.detach_all();
             let world = sim.world();
-            let may_stall =
-                |node: &NodeId| Programs::of(world).is_some_and(|it| (it.may_stall)(world, *node));
+            let may_stall = |node: &NodeId| (sim.programs().may_stall)(world, *node);
             let nodes: Vec<NodeId> = world.ids().filter(may_stall).collect();
 
             let Drawn { plan, mut before_start, .. } =
                 nemesis::stalls().until(lasting).draw(&Random::new(seed), &nodes);
             match world.ready_at() {
-                None if sim.spares_start_up() || !nemesis::strikes_start_up(seed) => sim.postpone(&plan),
+                None if sim.spares_start_up() || !table::strikes_start_up(seed) => sim.postpone(&plan),
                 _ => before_start.extend(&plan),
             }
             sim.schedule_plan(&before_start);
             added = before_start;
         })?;
 
-        let world = run.sim.world();
-        self.has_effect
-            .fetch_or(Programs::of(world).is_some_and(|it| !(it.stalled)(world).is_zero()), Relaxed);
+        let stalled = (run.sim.programs().stalled)(run.sim.world());
+        self.has_effect.fetch_or(!stalled.is_zero(), Relaxed);
         self.events.fetch_add(watchdog.events(), Relaxed);
         run.plan.extend(&added);
         Some((Case::new(seed, &run.plan, &[]), run.violated()?.clone()))
     }
 
     fn confirm(&self, (case, violated): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
-        Some((case.clone(), self.experiment.violated_by(case, &violated.name, goes_on)?))
+        Some((case.clone(), violated_by(self.experiment, case, &violated.name, goes_on)?))
     }
 }

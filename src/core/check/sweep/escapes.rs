@@ -9,14 +9,17 @@ use crate::simulation::Engine;
 const SEEDS: u64 = 2;
 const SEEDS_WITH_MEMORY: u64 = 20;
 
+/// At most one of so many seeds is repeated, so a shorter sweep is not checked.
+pub(super) const SEEDS_PER_REPEAT: u64 = 5;
+
 const SURVIVES: &str = "its function captures something like an Arc<Mutex>, so crashes do not test it; create that inside the \
      function, or use node.state()";
 
 impl Sweep<'_> {
-    /// Repeats at most a fifth of the seeds that have `passed`.
+    /// Repeats some of the seeds that have `passed`.
     #[track_caller]
     pub(super) fn assert_no_escape(&self, passed: u64) {
-        if self.allows_escapes || passed < 5 {
+        if self.allows_escapes || passed < SEEDS_PER_REPEAT {
             return;
         }
         let sim = (self.experiment.scenario)(self.seeds.start);
@@ -24,7 +27,7 @@ impl Sweep<'_> {
             return;
         }
 
-        let seeds = |count: u64| self.seeds.start..self.seeds.start + count.min(passed / 5);
+        let seeds = |count: u64| self.seeds.start..self.seeds.start + count.min(passed / SEEDS_PER_REPEAT);
         let with_memory = if sim.world().servers_may_keep_memory() { SEEDS_WITH_MEMORY } else { 0 };
         let escape = seeds(SEEDS).find_map(|seed| self.nondeterminism(seed));
         if let Some(escape) =
@@ -54,7 +57,8 @@ impl Sweep<'_> {
             return Some(nondeterminism);
         }
 
-        let difference = self.experiment.first_difference(&trial, true, [&keeps, &forgets]).ok()??;
+        let difference =
+            twice::Difference::between(&self.experiment, &trial, true, [&keeps, &forgets]).ok()??;
         Some(format!(
             "a node keeps memory through a crash: seed {seed} runs differently if it is erased\n{}\n  {SURVIVES}",
             twice::locate(&difference)

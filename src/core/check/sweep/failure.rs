@@ -1,17 +1,16 @@
 //! Fails a test with its finding.
 
+use super::kept::{KEEP, Place};
 use super::replay;
 use crate::check::driver::TimeLimit;
 use crate::check::experiment::{Run, Stop, Trial};
 use crate::check::finding::Finding;
-use crate::check::regressions::{KEEP, Place};
 use crate::check::report::{Document, ProgressLog, terminal};
 use crate::check::shrink::{self, Case, Failure, Shrinking};
-use crate::check::tally::Extent;
+use crate::check::tally::{Extent, Tally};
 use crate::check::{Sweep, harness};
 use crate::observe::story::Story;
 use crate::simulation::Engine;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// By default, shrinking takes about this many events, but at least so many runs. One run of a retry storm has 100,000.
 const SHRINK_EVENTS: u64 = 5_000_000;
@@ -92,30 +91,21 @@ impl Sweep<'_> {
         if self.has_shrink_runs {
             return self.shrinking.runs;
         }
-
-        // A run asks after each event whether it is interrupted.
-        let events = AtomicU64::new(1);
-        let count = || {
-            events.fetch_add(1, Relaxed);
-            false
-        };
-        let trial = Trial { stop: Stop::At(finding.check()), interrupted: Some(&count), ..finding.trial() };
-        finding.memo.reuse(|| _ = self.experiment.run(&trial, &mut Engine::detach_all));
-        (SHRINK_EVENTS / events.into_inner()).clamp(MIN_SHRINK_RUNS, self.shrinking.runs)
+        (SHRINK_EVENTS / (finding.events + 1)).clamp(MIN_SHRINK_RUNS, self.shrinking.runs)
     }
 
     /// Runs a case of the environment in place of the sweep.
     #[track_caller]
     pub(super) fn replay_case(&self, case: Case, place: &Place) {
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
-        let run = self.experiment.count(&trial, &mut Engine::detach_all);
+        let run = Tally::of_trial(&self.experiment, &trial, &mut Engine::detach_all);
         let (run, tally) =
             run.unwrap_or_else(|check| panic!("{}: {}", replay::CASE, Failure::of(&check).how));
 
         if let Some(violated) = run.violated() {
             self.fail(Finding::new(&self.experiment, None, case, violated.clone()), place, None);
         }
-        self.assert_evidence(&tally, Extent::Sample);
+        self.assert_evidence(&tally, Extent::Sample, &|_| None);
         eprintln!("netsplit: the case of {} violates no check", replay::CASE);
     }
 

@@ -2,20 +2,24 @@
 
 mod escapes;
 mod failure;
+pub(super) mod kept;
 mod page;
 #[cfg(feature = "checker")]
 mod promises;
 pub(super) mod replay;
 mod seeds;
 mod summary;
+mod warnings;
 
+use crate::base::warning::warn;
 use crate::check::Sweep;
 use crate::check::driver::{Driver, FailFast, TimeLimit};
 use crate::check::experiment::Trial;
-use crate::check::regressions::Place;
 use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
-use crate::check::tally::{Allowed, Extent, Policy, SEEDS_FOR_ALL_KINDS, Tally, Verdicts};
+use crate::check::tally::{Allowed, Extent, Gap, Policy, Tally, Verdicts};
+use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
+use kept::Place;
 use replay::Replay;
 pub(super) use seeds::Swept;
 pub(super) use summary::describe_stuck;
@@ -68,21 +72,26 @@ impl Sweep<'_> {
             report.command("  replay  ", replay::line(&Trial::of(seed), place.number));
             terminal::fail(&report);
         }
-        self.assert_evidence(&tally, extent);
+        self.assert_evidence(&tally, extent, &|seed| Some(replay::line(&Trial::of(seed), place.number)));
         self.assert_no_escape(tally.seeds);
-        if !tally.unfinished.is_empty() && !replay::is_generated() {
-            terminal::warn(&summary::describe_unfinished(&tally));
+
+        // Under proptest, a test has hundreds of sweeps, and each has only a part of the evidence.
+        if !replay::is_generated() {
+            for warning in self.warnings(&tally, extent) {
+                warn(&warning);
+            }
         }
         if extent == Extent::Whole {
             terminal::say(&self.summary(&tally, &remarks));
         }
     }
 
+    /// `replay` returns the command that replays a seed.
     #[track_caller]
-    fn assert_evidence(&self, tally: &Tally, extent: Extent) {
+    fn assert_evidence(&self, tally: &Tally, extent: Extent, replay: &dyn Fn(u64) -> Option<String>) {
         let gaps = self.verdicts(tally, extent).gaps;
         if !gaps.is_empty() {
-            terminal::fail(&self.describe_gaps(&gaps));
+            terminal::fail(&self.describe_gaps(&gaps, replay));
         }
     }
 
@@ -92,13 +101,15 @@ impl Sweep<'_> {
         self.sweep(&Driver { fail_fast: FailFast::None, ..self.driver() }).tally
     }
 
+    /// Returns whether it has one seed with a plan, as under proptest.
+    fn is_one_given_run(&self) -> bool {
+        self.seeds.end.wrapping_sub(self.seeds.start) == 1 && !self.experiment.faults.plan.is_empty()
+    }
+
     /// Returns the budgets of the sweep, and starts its clock.
     pub(super) fn driver(&self) -> Driver<'static> {
-        // One seed with a plan is one given run, as under proptest.
-        let is_given =
-            self.seeds.end.wrapping_sub(self.seeds.start) == 1 && !self.experiment.faults.plan.is_empty();
         Driver {
-            search_states: if is_given { 0 } else { self.search_states },
+            search_states: if self.is_one_given_run() { 0 } else { self.search_states },
             time: self.time_limit.map(|limit| TimeLimit::start(limit, false)),
             ..Driver::new(self.threads, &|| false)
         }
@@ -106,9 +117,6 @@ impl Sweep<'_> {
 
     pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
         let mut allowed = self.allowed.clone();
-        if tally.seeds < SEEDS_FOR_ALL_KINDS {
-            allowed.push(Allowed::InertFaults);
-        }
         // The faults of a single run, such as a printed test or a case of proptest, may well cost all answers.
         let has_faults = || {
             !self.experiment.faults.plan.is_empty()
@@ -123,8 +131,25 @@ impl Sweep<'_> {
         let needs_operations = |name: &str| is_promise(name) || self.experiment.phase_of(name).is_some();
         let is_optional =
             |name: &str| self.experiment.properties.iter().any(|it| it.is_optional && it.name == name);
-        let is_required =
-            |name: &str| !(replay::is_generated() && needs_operations(name) || is_optional(name));
-        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+        let may_lack_operations =
+            |name: &str| replay::is_generated() && needs_operations(name) && !tally.may_hide_violation(name);
+        let is_required = |name: &str| !may_lack_operations(name) && !is_optional(name);
+        let mut verdicts = tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent);
+
+        if tally.seeds < SEEDS_FOR_ALL_KINDS {
+            // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless the sweep is one of many,
+            // or the printed test of a case, which allows inconclusive checks.
+            let nemesis = self.experiment.faults.nemesis.as_ref();
+            let may_miss = nemesis.is_some_and(|nemesis| nemesis.targets().next().is_some())
+                || replay::is_generated()
+                || self.is_one_given_run()
+                || allowed.contains(&Allowed::Inconclusive);
+            verdicts.gaps.retain(|gap| match gap {
+                Gap::InertFaults { .. } => false,
+                Gap::UnmatchedTarget { .. } => !may_miss,
+                _ => true,
+            });
+        }
+        verdicts
     }
 }

@@ -3,6 +3,7 @@
 use crate::check::experiment::{Run, Stop, Trial};
 use crate::check::finding::{Finding, Trace};
 use crate::check::shrink::Case;
+use crate::check::tally::Tally;
 use crate::check::{Sweep, harness};
 use crate::page::{self, Page, Recording};
 use std::fs;
@@ -34,7 +35,7 @@ impl Sweep<'_> {
 
     fn record(&self, name: &str, trial: &Trial<'_>) -> Option<page::Run> {
         let mut recording = None;
-        let run = self.experiment.count(trial, &mut |sim| {
+        let run = Tally::of_trial(&self.experiment, trial, &mut |sim| {
             sim.detach_all();
             recording = Some(sim.observe(Recording::default()));
         });

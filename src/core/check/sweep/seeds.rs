@@ -46,7 +46,10 @@ impl Sweep<'_> {
         let (log, seeds) = (ProgressLog::of_test(harness::test()), AtomicU64::new(0));
         let progress = |_| log.tick(|seconds| format!("{} seeds in {seconds}s", seeds.load(Relaxed)));
         let mut report = |_, event: Event<Counted>| {
-            if let Event::Remark(remark) = &event {
+            // The summary has the first line of each remark.
+            if let Event::Remark(remark) = &event
+                && !matches!(remark, Remark::Unsearchable { .. })
+            {
                 terminal::say(&format!("netsplit: {remark}").into());
             }
             outcome.add(event);
@@ -72,8 +75,8 @@ impl Sweep<'_> {
 
     pub(super) fn describe_nondeterminism(&self, seed: u64) -> String {
         let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
-        let has_programs = (self.experiment.scenario)(seed).world().has_programs();
-        let detail = twice::describe(difference.as_ref(), has_programs);
+        let programs = (self.experiment.scenario)(seed).programs();
+        let detail = twice::describe(difference.as_ref(), programs);
         format!("the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}")
     }
 
@@ -85,11 +88,16 @@ impl Sweep<'_> {
     fn assert_valid(&self) {
         assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
         let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
-        for target in nemesis.iter().flat_map(Nemesis::targets) {
-            // If the scenario panics, its runs report that.
-            let is_known = caught(|| (self.experiment.scenario)(0).target(target, targets).is_some());
+        let aimed = Vec::from_iter(nemesis.iter().flat_map(Nemesis::targets));
+        if aimed.is_empty() {
+            return;
+        }
+
+        // If the scenario panics, its runs report that.
+        let Ok(sim) = caught(|| (self.experiment.scenario)(0)) else { return };
+        for target in aimed {
             assert!(
-                is_known.unwrap_or(true),
+                sim.target(target, targets).is_some(),
                 "check: the nemesis is aimed at `{target}`: no target has this name; \
                  add one with `.target(\"{target}\", find)`"
             );
@@ -99,7 +107,7 @@ impl Sweep<'_> {
     fn count(&self, trial: &Trial<'_>, counts_faults: bool) -> Result<Counted, Differs> {
         let seed = trial.seed;
         let (mut impact, mut digest) = (None, None);
-        let mut counted = self.experiment.count(trial, &mut |sim| {
+        let mut counted = Tally::of_trial(&self.experiment, trial, &mut |sim| {
             sim.detach_all();
             impact = counts_faults.then(|| sim.observe(Impact::default()));
             digest = self.twice.then(|| sim.observe_digest());

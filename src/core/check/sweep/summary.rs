@@ -6,7 +6,8 @@ use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::driver::Remark;
 use crate::check::report::Document;
-use crate::check::tally::{Gap, Lack, SEEDS_FOR_ALL_KINDS, Tally, Unjudged, Verdict};
+use crate::check::tally::{Gap, Lack, Tally, Unjudged, Verdict};
+use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::world::World;
 
@@ -45,9 +46,16 @@ impl Observer for Invoked {
 
 impl Sweep<'_> {
     /// Says why a sweep without a violation fails all the same.
-    pub(super) fn describe_gaps(&self, gaps: &[Gap<'_>]) -> Document {
+    pub(super) fn describe_gaps(&self, gaps: &[Gap<'_>], replay: &dyn Fn(u64) -> Option<String>) -> Document {
         let mut report = Document::default();
-        gaps.iter().for_each(|gap| report.prose(format!("netsplit: {}", self.describe_gap(gap))));
+        for gap in gaps {
+            report.prose(format!("netsplit: {}", self.describe_gap(gap)));
+            if let Gap::Inconclusive { unjudged, .. } = gap
+                && let Some(line) = replay(unjudged.lowest).filter(|_| unjudged.lack.may_hide_violation())
+            {
+                report.command("  replay  ", line);
+            }
+        }
         report
     }
 
@@ -58,6 +66,11 @@ impl Sweep<'_> {
         match gap {
             Gap::Inconclusive { check, unjudged } if !unjudged.lack.may_hide_violation() => {
                 format!("no seed of {seeds:?} checks `{check}`{}", self.missing(check, unjudged, &allow))
+            }
+            Gap::Inconclusive { unjudged: Unjudged { lack: Lack::Time, .. }, .. } => {
+                format!(
+                    "undecided: {gap}. The system may be stuck. If it is only slow, call within(), or {allow}"
+                )
             }
             Gap::Unreached { check } => format!("no seed of {seeds:?} reaches `{check}`"),
             Gap::UnmatchedTarget { .. } => {
@@ -138,15 +151,6 @@ impl Sweep<'_> {
         );
         format!("netsplit: {}", parts.join("; ")).into()
     }
-}
-
-/// Names the async clients that a passing sweep has taken for load generators.
-#[track_caller]
-pub(super) fn describe_unfinished(tally: &Tally) -> Document {
-    let (at, clients) = (std::panic::Location::caller(), quoted(tally.unfinished.keys().map(String::as_str)));
-    let advice = "within() waits longer, and endless() declares a load generator";
-    format!("netsplit: warning: {at}: {clients} did not return, so later assertions never ran; {advice}")
-        .into()
 }
 
 pub(crate) fn describe_stuck(seed: u64) -> String {

@@ -10,35 +10,35 @@ use crate::judging::property::When;
 use crate::observe::impact::Impact;
 use crate::simulation::Engine;
 
-impl Experiment<'_> {
-    /// Like [`run`](Self::run), and also returns the tally of the run, whose checks are in the order of the verdicts. Faults count
+impl Tally {
+    /// Like [`Experiment::run`], and also returns the tally of the run, whose checks are in the order of the verdicts. Faults count
     /// only on [request](Tally::add_drawn), because observing them takes time.
     ///
     /// # Errors
     /// Returns a failed check if the run cannot be set up.
-    pub fn count(
-        &self,
+    pub fn of_trial(
+        experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Tally), Checked> {
-        self.count_reporting(trial, Reporting::AT_END, observe)
+        Tally::of_trial_reporting(experiment, trial, Reporting::AT_END, observe)
     }
 
-    /// Like [`count`](Self::count), for a caller that wants violations earlier, or not all of them.
-    pub fn count_reporting(
-        &self,
+    /// Like [`of_trial`](Self::of_trial), for a caller that wants violations earlier, or not all of them.
+    pub fn of_trial_reporting(
+        experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         reporting: Reporting<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Tally), Checked> {
         let mut requests = None;
-        let (run, evidence) = self.run_with_evidence(trial, reporting, &mut |sim| {
+        let (run, evidence) = experiment.run_with_evidence(trial, reporting, &mut |sim| {
             observe(sim);
             requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
         })?;
 
         let world = run.sim.world();
-        let has_waited = matches!(self.end, End::Settled { .. }) && run.violated().is_none();
+        let has_waited = matches!(experiment.end, End::Settled { .. }) && run.violated().is_none();
         let unfinished = world.ids().filter(|node| has_waited && world.unfinished_client(*node).is_some());
 
         let checks = run.checks.iter().zip(evidence.inconclusive);
@@ -46,15 +46,19 @@ impl Experiment<'_> {
             requests: requests.map(|it| run.sim.observer(it).requests(run.sim.world())).unwrap_or_default(),
             caveats: run.sim.final_caveats(),
             assertions: run.sim.assertions(),
+            ends_in_errors: run
+                .sim
+                .operations
+                .as_ref()
+                .is_some_and(|it| it.ends_in_errors())
+                .then_some(trial.seed),
             absent_types: evidence.absent_types,
-            unfinished: unfinished.map(|node| (world.name(node).to_string(), (1, trial.seed))).collect(),
+            unfinished: unfinished.map(|node| world.name(node).to_string()).collect(),
             ..Tally::of_run(trial.seed, checks)
         };
         Ok((run, tally))
     }
-}
 
-impl Tally {
     fn of_run<'c>(seed: u64, checks: impl Iterator<Item = (&'c Checked, Option<Inconclusive>)>) -> Tally {
         let checks: Vec<_> =
             checks.map(|(check, inconclusive)| CheckTally::of_run(seed, check, inconclusive)).collect();

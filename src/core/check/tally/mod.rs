@@ -8,7 +8,6 @@ mod verdicts;
 
 pub use crate::judging::inconclusive::Lack;
 pub use requests::Requests;
-pub(crate) use verdicts::SEEDS_FOR_ALL_KINDS;
 pub use verdicts::{Allowed, Extent, Gap, Policy, Status, Verdict, Verdicts};
 
 use crate::base::sorted::{Map, Set};
@@ -50,9 +49,12 @@ pub struct Tally {
     /// The targets of aimed faults in Rust, each with whether it has matched.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) targets: Map<String, bool>,
-    /// The async clients that were still active at the end of a run in Rust, each with the number of such seeds and the lowest.
+    /// The async clients that a run in Rust has taken for load generators.
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) unfinished: Map<String, (u64, u64)>,
+    pub(crate) unfinished: Set<String>,
+    /// The lowest seed whose last successes are all errors that nobody has classified.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) ends_in_errors: Option<u64>,
     /// The process types that properties have looked up in vain.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) absent_types: Set<&'static str>,
@@ -127,11 +129,9 @@ impl Tally {
         for (target, has_matched) in other.targets.iter() {
             *self.targets.entry(target.clone()).or_default() |= has_matched;
         }
-        for (client, (seeds, lowest)) in other.unfinished.iter() {
-            let known = self.unfinished.entry(client.clone()).or_insert((0, *lowest));
-            *known = (known.0 + seeds, known.1.min(*lowest));
-        }
+        self.unfinished.extend(other.unfinished.iter().cloned());
 
+        self.ends_in_errors = self.ends_in_errors.into_iter().chain(other.ends_in_errors).min();
         self.requests.merge(&other.requests);
         self.caveats.merge(&other.caveats);
         self.assertions.merge(&other.assertions);
@@ -151,6 +151,12 @@ impl Tally {
 
     pub fn lowest_failing(&self) -> Option<u64> {
         self.checks.iter().filter_map(|check| check.lowest_failing).min()
+    }
+
+    /// Returns whether some seed may have failed this check unseen.
+    pub(crate) fn may_hide_violation(&self, check: &str) -> bool {
+        let unjudged = self.checks.iter().filter(|it| it.name == check).filter_map(|it| it.unjudged.as_ref());
+        unjudged.map(|it| it.lack).any(Lack::may_hide_violation)
     }
 
     /// Returns the max number of seeds in which a check is not judged.

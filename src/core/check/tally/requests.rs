@@ -5,8 +5,8 @@ use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::Time;
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::protocol::effect::Outcome;
-use crate::protocol::process::{AnyValue, Style};
-use crate::simulation::programs::{Contact, Reach};
+use crate::protocol::process::AnyValue;
+use crate::simulation::programs::{Contact, Programs, Reach};
 use crate::world::World;
 use std::collections::BTreeMap;
 
@@ -79,7 +79,8 @@ impl Answers {
 /// Observes the requests of one run.
 #[derive(Default)]
 pub(super) struct RequestObserver {
-    has_programs: bool,
+    /// See [`Programs::report_contacts`].
+    by_contact: bool,
     /// For each node and each kind of its requests, whether one was answered.
     answered: LargeMap<NodeId, Map<String, bool>>,
     /// The kinds of the open operations.
@@ -91,9 +92,9 @@ pub(super) struct RequestObserver {
 impl RequestObserver {
     /// Returns `None` if all nodes are state machines. Their figures often show an outage on purpose.
     pub(super) fn of(world: &World) -> Option<RequestObserver> {
-        let has_programs = world.styles().any(Style::is_program);
-        let observer = RequestObserver { has_programs, ..RequestObserver::default() };
-        (has_programs || world.has_async_nodes()).then_some(observer)
+        let by_contact = Programs::of(world).report_contacts;
+        let observer = RequestObserver { by_contact, ..RequestObserver::default() };
+        (by_contact || world.has_async_nodes()).then_some(observer)
     }
 
     pub(super) fn requests(&self, world: &World) -> Requests {
@@ -129,7 +130,7 @@ impl Observer for RequestObserver {
         match record.what {
             What::Invoked { client, operation, value } => {
                 let kinds = self.answered.entry(client).or_default();
-                let mut kind = if self.has_programs { String::new() } else { kind_of(value) };
+                let mut kind = if self.by_contact { String::new() } else { kind_of(value) };
                 if kinds.len() >= MAX_KINDS && !kinds.contains_key(&kind) {
                     kind.clear();
                 }
@@ -139,7 +140,7 @@ impl Observer for RequestObserver {
             }
             What::Responded { client, operation, outcome, .. } => {
                 // The operation of a program also fails if nobody listens.
-                let is_answer = outcome == Outcome::Ok || outcome == Outcome::Failed && !self.has_programs;
+                let is_answer = outcome == Outcome::Ok || outcome == Outcome::Failed && !self.by_contact;
                 if let Some(kind) = self.open.remove(&(client, operation)).filter(|_| is_answer) {
                     self.answered.entry(client).or_default().insert(kind, true);
                 }

@@ -1,11 +1,9 @@
 //! From a tally to the verdicts of a sweep, for Rust and for every command.
 
 use super::{CheckTally, Lack, Tally, Unjudged};
+use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::judging::assertions;
 use std::fmt;
-
-/// Each seed uses a part of the kinds of fault, and so many seeds in succession use all of them.
-pub(crate) const SEEDS_FOR_ALL_KINDS: u64 = 3;
 
 /// The evidence that a pass needs.
 pub struct Policy<'p> {
@@ -73,10 +71,6 @@ pub enum Gap<'t> {
         kind: &'t str,
         why: Option<&'t str>,
     },
-    Unfinished {
-        client: &'t str,
-        seed: u64,
-    },
     Unreadable {
         record: String,
     },
@@ -142,10 +136,6 @@ impl Tally {
         gaps.extend(unanswered.map(|(role, kind, why)| Gap::Unanswered { role, kind, why }));
         gaps.extend(self.caveats.unreadable().map(|record| Gap::Unreadable { record }));
         gaps.extend(self.assertions.missed().map(|message| Gap::MissedAssertion { message }));
-
-        // A client that returns under no seed generates load.
-        let unfinished = self.unfinished.iter().filter(|(_, (seeds, _))| seeds + self.failing < self.seeds);
-        gaps.extend(unfinished.map(|(client, (_, seed))| Gap::Unfinished { client, seed: *seed }));
 
         let unmatched = self.targets.iter().filter(|(_, has_matched)| !**has_matched);
         gaps.extend(unmatched.map(|(target, _)| Gap::UnmatchedTarget { target }));
@@ -214,9 +204,7 @@ impl Gap<'_> {
     /// Returns the way to accept it, if there is one.
     pub fn allowed_by(&self) -> Option<Allowed> {
         match self {
-            Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } | Gap::Unfinished { .. } => {
-                Some(Allowed::Inconclusive)
-            }
+            Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } => Some(Allowed::Inconclusive),
             Gap::Unanswered { .. } => Some(Allowed::Unanswered),
             Gap::Unreadable { .. } => Some(Allowed::Unreadable),
             Gap::UnmatchedTarget { .. } | Gap::InertFaults { .. } => Some(Allowed::InertFaults),
@@ -252,10 +240,6 @@ impl fmt::Display for Gap<'_> {
             Gap::Unanswered { role, kind, .. } => {
                 write!(f, "`{role}` gets no answer to `{kind}` under any seed")
             }
-            Gap::Unfinished { client, seed } => write!(
-                f,
-                "`{client}` returns under other seeds, but still runs at the end of seed {seed}; within() gives it more time"
-            ),
             Gap::Unreadable { record } => write!(f, "a record is unreadable: {record}"),
             Gap::MissedAssertion { message } => write!(f, "the assertion `{message}` passes under no seed"),
             Gap::UnmatchedTarget { target } => write!(f, "{target} never matches under any seed"),

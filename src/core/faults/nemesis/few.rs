@@ -3,9 +3,10 @@
 use super::Victims;
 use super::ambush::{Ambush, Strike};
 use super::kind::{AnyKind, Kind, magnitude, one_of};
-use super::{Action, CHOICE, Drawn, Nemesis, SHORTEST};
+use super::table::{self, Use};
+use super::{Action, Drawn, Group, Nemesis, SHORTEST};
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind};
@@ -18,25 +19,6 @@ const LONGEST: u64 = 90 * SECOND;
 const DISTANCES: (u64, u64) = (2 * MILLISECOND, 64 * MILLISECOND);
 /// The max number of resets that a seed adds at reconnects.
 const SECOND_BREAKS: usize = 3;
-/// The address of the random numbers of ambushes.
-const AIMING: u64 = CHOICE - 16;
-
-/// The kinds, each with its weight, and whether it hits clients.
-const KINDS: [(AnyKind, u64, bool); 12] = [
-    (AnyKind::Listed(Kind::Kills), 3, false),
-    (AnyKind::Listed(Kind::Crashes), 3, false),
-    (AnyKind::Listed(Kind::Pauses), 3, true),
-    (AnyKind::Listed(Kind::Isolations), 2, true),
-    (AnyKind::Listed(Kind::Partitions), 1, true),
-    (AnyKind::Terminations, 1, false),
-    (AnyKind::Resets, 1, true),
-    (AnyKind::Listed(Kind::SlowLinks), 1, true),
-    (AnyKind::Throttles, 1, true),
-    (AnyKind::SlowDisks, 1, false),
-    (AnyKind::Stalls, 0, true),
-    // It takes no turn, and only accompanies kills and crashes.
-    (AnyKind::MissingNames, 0, false),
-];
 
 /// Generates two to six faults for each seed, from a millisecond to 90 seconds long. Start with this nemesis for real programs.
 ///
@@ -48,12 +30,7 @@ const KINDS: [(AnyKind, u64, bool); 12] = [
 /// Some faults are [aimed](crate::guide::faults#aimed-faults-of-programs) at reconnects, requests, renames and syncs, and a kind that
 /// cannot affect a node yields to another.
 pub fn programs() -> Nemesis {
-    let of = |(kind, weight, _): (AnyKind, u64, bool)| {
-        let mut nemesis = Nemesis::of_any(kind);
-        nemesis.actions[0].weight = Some(weight);
-        nemesis
-    };
-    KINDS.into_iter().map(of).reduce(Nemesis::and).expect("there are kinds")
+    Nemesis::of_group(table::PROGRAMS.map(|(kind, weight, _)| (kind, Group::Programs { weight })))
 }
 
 /// Like [`programs`], for these nodes only. [`programs`] takes the servers and clients of the simulation.
@@ -67,8 +44,9 @@ pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
 
 /// Gives the kinds of [`programs`] their nodes, unless they have some.
 pub(super) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
-    for action in actions.iter_mut().filter(|action| action.weight.is_some() && action.victims.is_none()) {
-        let hits_clients = KINDS.iter().any(|(kind, _, hits_clients)| *kind == action.kind && *hits_clients);
+    for action in actions.iter_mut().filter(|action| action.weight().is_some() && action.victims.is_none()) {
+        let hits_clients =
+            table::PROGRAMS.iter().any(|(kind, _, hits_clients)| *kind == action.kind && *hits_clients);
         let nodes = if hits_clients { all } else { servers };
         action.victims = Some(Victims { name: String::new(), nodes: nodes.to_vec(), all: all.to_vec() });
     }
@@ -76,7 +54,7 @@ pub(super) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
 
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
 pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
-    let weight = |action: &Action| action.weight.filter(|_| has_victims(action)).unwrap_or(0);
+    let weight = |action: &Action| action.weight().filter(|_| has_victims(action)).unwrap_or(0);
     // The heavier kinds come first, for short sweeps.
     let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);
     let turns: Vec<&Action> =
@@ -84,14 +62,14 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
     if turns.is_empty() || whole < SHORTEST {
         return;
     }
-    let stream = &mut Stream::new(random, Domain::Nemesis, CHOICE - 2);
-    let favourite = turns[(random.seed() % turns.len() as u64) as usize];
+    let stream = &mut Use::FewFaults.stream(random);
+    let favourite = table::favourite(random.seed(), &turns);
     let count = match favourite.every {
         Some(every) => (whole / nanoseconds_of(every)).clamp(1, 1_000),
         None => stream.between(2, 6),
     };
 
-    let aiming = &mut Stream::new(random, Domain::Nemesis, AIMING);
+    let aiming = &mut Use::Aims.stream(random);
     let reliable =
         Vec::from_iter(turns.iter().copied().filter(|it| it.kind.need().is_none() && it.target.is_none()));
     let reserve = (!reliable.is_empty()).then(|| one_of(&reliable, aiming));
@@ -112,7 +90,7 @@ pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut 
 
     let is_slow =
         |action: &&&Action| action.kind == AnyKind::Listed(Kind::SlowLinks) && action.lasting.is_none();
-    if let Some(action) = turns.iter().find(is_slow).filter(|_| !random.seed().is_multiple_of(3)) {
+    if let Some(action) = turns.iter().find(is_slow).filter(|_| !table::has_stalls(random.seed())) {
         add_distance(action, whole, stream, drawn);
     }
 }

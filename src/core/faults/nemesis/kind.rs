@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::faults::fault::{DiskFault, DnsFault, Fault, FaultKind, LinkFault};
 use crate::network::links::Links;
-use std::fmt::{self, Write};
+use std::fmt;
 use std::time::Duration;
 
 const MILLISECOND: u64 = 1_000_000;
@@ -16,7 +16,7 @@ pub(super) const DRIFTS: (u64, u64) = (100, (100 << 12) - 1);
 
 /// The kinds of faults that a nemesis draws. Each is described by the function of the same name, such as
 /// [`partitions`](super::partitions).
-// The discriminant is part of the address of a kind's random numbers. Users match on all variants, so new kinds go into `AnyKind`.
+// Users match on all variants, so new kinds go into `AnyKind`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Deserialize))]
 #[cfg_attr(feature = "data", serde(rename_all = "snake_case"))]
@@ -40,40 +40,14 @@ pub enum Kind {
 /// The name in a scenario: `majorities_ring`.
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (index, letter) in format!("{self:?}").chars().enumerate() {
-            if index > 0 && letter.is_uppercase() {
-                f.write_char('_')?;
-            }
-            f.write_char(letter.to_ascii_lowercase())?;
-        }
-        Ok(())
+        AnyKind::Listed(*self).fmt(f)
     }
 }
 
 impl Kind {
-    /// Returns the kind of the drawn faults.
-    pub(super) fn fault(self) -> FaultKind {
-        match self {
-            Kind::Crashes => FaultKind::Crash,
-            Kind::Kills => FaultKind::Kill,
-            Kind::Pauses => FaultKind::Pause,
-            Kind::ClockJumps | Kind::ClockDrifts => FaultKind::Clock,
-            Kind::SlowLinks => FaultKind::SlowLinks,
-            Kind::Partitions | Kind::Halves | Kind::Isolations | Kind::OneWayPartitions => {
-                FaultKind::Partition
-            }
-            Kind::MajoritiesRing | Kind::Bridges | Kind::Flapping => FaultKind::Partition,
-        }
-    }
-
     /// Returns true if each fault affects a single node, which is then the first node that it names.
     pub fn hits_one_node(self) -> bool {
-        match self {
-            Kind::Crashes | Kind::Kills | Kind::Pauses | Kind::Isolations => true,
-            Kind::ClockJumps | Kind::ClockDrifts | Kind::SlowLinks => true,
-            Kind::Partitions | Kind::Halves | Kind::OneWayPartitions => false,
-            Kind::MajoritiesRing | Kind::Bridges | Kind::Flapping => false,
-        }
+        AnyKind::Listed(self).hits_one_node()
     }
 
     /// Draws faults that happen at the same time. Returns none if there are too few nodes.
@@ -142,7 +116,7 @@ const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
 /// The percentages of messages that links lose or duplicate.
 const PERCENTAGES: [u32; 4] = [10, 25, 50, 90];
 
-/// A [`Kind`], or one that was added later.
+/// A [`Kind`], or one that was added later. Each has a row in the [table](super::table).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AnyKind {
     Listed(Kind),
@@ -166,73 +140,17 @@ pub(super) enum AnyKind {
 
 impl fmt::Display for AnyKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            AnyKind::Listed(kind) => return kind.fmt(f),
-            AnyKind::SlowDisks => "slow_disks",
-            AnyKind::WriteErrors => "write_errors",
-            AnyKind::SyncErrors => "sync_errors",
-            AnyKind::FullDisks => "full_disks",
-            AnyKind::Terminations => "terminations",
-            AnyKind::Resets => "resets",
-            AnyKind::Throttles => "throttles",
-            AnyKind::Losses => "losses",
-            AnyKind::Duplicates => "duplicates",
-            AnyKind::Wipes => "wipes",
-            AnyKind::MissingNames => "missing_names",
-            AnyKind::SlowLookups => "slow_lookups",
-            AnyKind::UnansweredLookups => "unanswered_lookups",
-            AnyKind::NewAddresses => "new_addresses",
-            AnyKind::Silences => "silences",
-            AnyKind::Stalls => "stalls",
-        })
+        f.write_str(self.row().name)
     }
 }
 
 impl AnyKind {
-    /// Returns its part of the address of its random numbers.
-    pub(super) fn number(self) -> u64 {
-        match self {
-            AnyKind::Listed(kind) => kind as u64,
-            AnyKind::SlowDisks => 13,
-            AnyKind::WriteErrors => 14,
-            AnyKind::SyncErrors => 15,
-            AnyKind::FullDisks => 16,
-            AnyKind::Terminations => 17,
-            AnyKind::Resets => 18,
-            AnyKind::Throttles => 19,
-            AnyKind::Losses => 20,
-            AnyKind::Duplicates => 21,
-            AnyKind::Wipes => 22,
-            AnyKind::Stalls => 23,
-            AnyKind::MissingNames => 30,
-            AnyKind::SlowLookups => 31,
-            AnyKind::UnansweredLookups => 32,
-            AnyKind::NewAddresses => 33,
-            AnyKind::Silences => 34,
-        }
-    }
-
     pub(super) fn fault(self) -> FaultKind {
-        match self {
-            AnyKind::Listed(kind) => kind.fault(),
-            AnyKind::SlowDisks | AnyKind::WriteErrors | AnyKind::SyncErrors | AnyKind::FullDisks => {
-                FaultKind::Disk
-            }
-            AnyKind::Terminations => FaultKind::Terminate,
-            AnyKind::Resets => FaultKind::Reset,
-            AnyKind::Throttles => FaultKind::Throttle,
-            AnyKind::Losses => FaultKind::Loss,
-            AnyKind::Duplicates => FaultKind::Duplication,
-            AnyKind::Wipes => FaultKind::Wipe,
-            AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => FaultKind::Dns,
-            AnyKind::NewAddresses => FaultKind::Readdress,
-            AnyKind::Silences => FaultKind::Silence,
-            AnyKind::Stalls => FaultKind::Threads,
-        }
+        self.row().fault
     }
 
     pub(super) fn hits_one_node(self) -> bool {
-        if let AnyKind::Listed(kind) = self { kind.hits_one_node() } else { true }
+        self.row().hits_one_node
     }
 
     pub(super) fn draw(self, stream: &mut Stream<'_>, nodes: &[NodeId], drifts: (u64, u64)) -> Vec<Fault> {

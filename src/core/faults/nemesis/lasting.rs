@@ -3,27 +3,22 @@
 //! A repair can rescue a protocol that is stuck, and so hides bugs of liveness. The idea is that of TigerBeetle's liveness mode.
 
 use super::kind::{AnyKind, Kind, one_of, shuffled};
-use super::{Action, CHOICE, Nemesis};
+use super::table::Use;
+use super::{Action, Nemesis};
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::{Random, Stream};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::quorum::Quorum;
 use crate::network::links::Links;
 
-/// One of this many seeds has such faults. The number is odd, so that they meet both subsets of the kinds.
-const SEEDS: u64 = 5;
-
 impl Nemesis {
     /// Generates the lasting faults of a seed. They begin in the second half of the nemesis.
     pub(crate) fn draw_lasting(&self, seed: u64, servers: &[NodeId], quorums: &[Quorum]) -> FaultPlan {
         let mut plan = FaultPlan::default();
-        if seed % SEEDS != SEEDS - 1 {
-            return plan;
-        }
-
-        let (random, whole) = (Random::new(seed), nanoseconds_of(self.until));
-        let stream = &mut Stream::new(&random, Domain::Nemesis, CHOICE - 2);
+        let random = Random::new(seed);
+        let stream = &mut Use::LastingFaults.stream(&random);
+        let whole = nanoseconds_of(self.until);
         for quorum in quorums {
             for &node in &shuffled(&quorum.nodes, stream)[quorum.size..] {
                 let mut choices = Vec::new();

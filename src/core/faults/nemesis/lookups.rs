@@ -4,9 +4,10 @@
 //! reconnect just then, so these faults also accompany kills and crashes.
 
 use super::kind::{AnyKind, one_of};
-use super::{Action, CHOICE, Drawn, Nemesis, Victims};
+use super::table::Use;
+use super::{Action, Drawn, Nemesis, Victims};
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{DnsFault, Fault, FaultKind};
 use std::borrow::Cow;
@@ -37,7 +38,7 @@ pub(super) struct Companion {
 /// Returns the actions of a seed. In half of the seeds, kills and crashes get one of the kinds of DNS faults as their companion.
 pub(super) fn with_companions<'a>(actions: &'a [Action], random: &Random) -> Cow<'a, [Action]> {
     let kinds = Vec::from_iter(actions.iter().filter(|it| it.kind.fault() == FaultKind::Dns));
-    let stream = &mut Stream::new(random, Domain::Nemesis, CHOICE - AnyKind::MissingNames.number());
+    let stream = &mut Use::Companions.stream(random);
     if kinds.is_empty() || stream.below(2) == 0 {
         return actions.into();
     }

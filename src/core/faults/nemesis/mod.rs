@@ -19,6 +19,7 @@ mod lookups;
 mod mishaps;
 mod reactive;
 mod stalls;
+pub(crate) mod table;
 
 pub(crate) use allowed::AllowedFaults;
 pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
@@ -31,7 +32,7 @@ pub(crate) use reactive::{Occasion, Reactive};
 pub use stalls::stalls;
 
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::{Random, Stream};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
 use kind::{AnyKind, DRIFTS, one_of};
@@ -40,14 +41,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
+use table::Use;
 
 /// A generator of random fault plans. Clients are spared, except by [`all`], [`losses`], [`duplicates`], [`programs`] and [`Nemesis::among`].
+///
+/// If servers send each other no messages, partitions and slow links hit the links of clients, too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
     actions: Vec<Action>,
     until: Duration,
     /// Whether [`until`](Self::until) was called.
     has_end: bool,
+    /// Whether servers send each other messages, so that faults of their links can have an effect.
+    has_server_traffic: bool,
 }
 
 /// A kind of fault.
@@ -62,10 +68,9 @@ struct Action {
     every: Option<Duration>,
     /// The smallest and the largest drift of a clock, in parts per million.
     drifts: (u64, u64),
-    /// If it is a part of [`all`], the longest timeout of the nodes. Zero until it is known.
-    timeout: Option<Duration>,
-    /// If it is a part of [`for_programs`], the number of its turns among the kinds.
-    weight: Option<u64>,
+    group: Group,
+    /// The longest timeout of the nodes, if its faults are fitted to that, or else zero.
+    timeout: Duration,
     /// The nodes that it hits, if they are not those other than clients.
     victims: Option<Victims>,
     /// The grace periods of the nodes that do not have [`Fault::GRACE`].
@@ -74,6 +79,17 @@ struct Action {
     stays: bool,
     /// The fault of DNS that comes with its kills or crashes in the current seed.
     companion: Option<lookups::Companion>,
+}
+
+/// How a kind of fault has come into a nemesis.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Group {
+    /// The user has named it.
+    Named,
+    /// It is a part of [`all`].
+    All,
+    /// It is a part of [`programs`], which chooses among its kinds by their weights.
+    Programs { weight: u64 },
 }
 
 /// The nodes to which a kind of fault is limited.
@@ -90,7 +106,7 @@ struct Victims {
 ///
 /// It has [`partitions`], [`bridges`], [`majorities_ring`], [`flapping`], [`slow_links`], [`losses`], [`duplicates`], [`crashes`],
 /// [`kills`], [`pauses`], [`clock_jumps`], [`clock_drifts`] and [`slow_disks`]. A sweep accepts that some of them have no effect.
-/// Delays, losses and duplicates also hit the links of clients, and so do partitions if there is only one other node.
+/// Delays, losses and duplicates also hit the links of clients, and so do partitions in every seventh seed.
 /// Errors of disks are left out, since a correct program may exit on them. [`Nemesis::without`] removes the faults that a protocol
 /// does not claim to tolerate.
 ///
@@ -99,12 +115,12 @@ struct Victims {
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
 /// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
 pub fn all() -> Nemesis {
-    let links =
-        [partitions(), bridges(), majorities_ring(), flapping(), slow_links(), losses(), duplicates()];
-    let nodes = [kills(), pauses(), clock_jumps(), clock_drifts(), slow_disks()];
-    let mut all = links.into_iter().chain(nodes).fold(crashes(), Nemesis::and);
-    all.actions.iter_mut().for_each(|action| action.timeout = Some(Duration::ZERO));
-    all
+    Nemesis::of_group(table::ALL.map(|kind| (kind, Group::All)))
+}
+
+/// Returns a nemesis for each kind of fault.
+pub fn each_kind() -> impl Iterator<Item = Nemesis> {
+    table::KINDS.iter().map(|row| Nemesis::of_any(row.kind))
 }
 
 /// The longest timer that [`all`] takes for a timeout.
@@ -112,8 +128,6 @@ pub(crate) const LONGEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Repeatedly partitions the nodes into two groups, or isolates a node, and heals them. Some partitions cut only
 /// one direction.
-///
-/// Has no effect on a single node, because it cuts the links to clients only as a part of [`all`].
 pub fn partitions() -> Nemesis {
     Nemesis::of(Kind::Partitions)
 }
@@ -314,6 +328,15 @@ impl Nemesis {
         Nemesis::of_any(AnyKind::Listed(kind))
     }
 
+    fn of_group(kinds: impl IntoIterator<Item = (AnyKind, Group)>) -> Self {
+        let of_kind = |(kind, group)| {
+            let mut nemesis = Nemesis::of_any(kind);
+            nemesis.actions[0].group = group;
+            nemesis
+        };
+        kinds.into_iter().map(of_kind).reduce(Nemesis::and).expect("a group has kinds")
+    }
+
     fn of_any(kind: AnyKind) -> Self {
         let action = Action {
             kind,
@@ -321,14 +344,14 @@ impl Nemesis {
             lasting: None,
             every: None,
             drifts: DRIFTS,
-            timeout: None,
-            weight: None,
+            group: Group::Named,
+            timeout: Duration::ZERO,
             victims: None,
             graces: BTreeMap::new(),
             stays: false,
             companion: None,
         };
-        Nemesis { actions: vec![action], until: seconds(10), has_end: false }
+        Nemesis { actions: vec![action], until: seconds(10), has_end: false, has_server_traffic: true }
     }
 
     /// Combines two nemeses, which then act at the same time. The end is the later of those that [`until`](Self::until) has set.
@@ -361,7 +384,7 @@ impl Nemesis {
         let covers = |unwanted: &Action, action: &Action| match unwanted.kind {
             AnyKind::Listed(Kind::Partitions) => {
                 action.kind.fault() == FaultKind::Partition
-                    || action.kind == AnyKind::Losses && action.timeout.is_some()
+                    || action.kind == AnyKind::Losses && action.group == Group::All
             }
             kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
         };
@@ -480,7 +503,7 @@ impl Nemesis {
     /// Returns those [`kinds`](Self::kinds) that it has only as a part of [`all`] or [`for_programs`]. They need not have an effect.
     #[doc(hidden)]
     pub fn optional_kinds(&self) -> BTreeSet<String> {
-        let named = self.actions.iter().filter(|action| action.timeout.is_none() && action.weight.is_none());
+        let named = self.actions.iter().filter(|action| action.group == Group::Named);
         &self.kinds() - &named.map(Action::to_string).collect()
     }
 
@@ -499,27 +522,47 @@ impl Nemesis {
 
     /// Returns whether it includes [`all`].
     pub(crate) fn has_all(&self) -> bool {
-        self.actions.iter().any(|action| action.timeout.is_some())
+        self.actions.iter().any(|action| action.group == Group::All)
     }
 
-    /// Extends the kinds that hit the links of clients to `all` nodes.
-    pub(crate) fn with_clients(&self, all: impl Iterator<Item = NodeId>, servers: &[NodeId]) -> Self {
+    /// Returns whether it has a kind that hits the links of clients only if servers send each other no messages.
+    pub(crate) fn needs_server_traffic(&self) -> bool {
+        let needs = |action: &Action| action.hits_clients(false, false) && !action.hits_clients(true, false);
+        self.actions.iter().filter(|action| action.victims.is_none() && action.weight().is_none()).any(needs)
+    }
+
+    pub(crate) fn expect_no_server_traffic(&mut self) {
+        self.has_server_traffic = false;
+    }
+
+    /// Extends the kinds that hit the links of clients to `all` nodes. `splits_clients` asks that of the partitions of [`all`], too.
+    pub(crate) fn with_clients(
+        &self,
+        all: impl Iterator<Item = NodeId>,
+        servers: &[NodeId],
+        splits_clients: bool,
+    ) -> Self {
         let all = LazyCell::new(|| Vec::from_iter(all));
         let mut nemesis = self.clone();
-        if nemesis.actions.iter().any(|action| action.weight.is_some()) {
+        if nemesis.actions.iter().any(|action| action.weight().is_some()) {
             few::aim(&mut nemesis.actions, servers, &all);
         }
-        for action in
-            nemesis.actions.iter_mut().filter(|it| it.victims.is_none() && it.hits_clients(servers.len()))
-        {
-            action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
+
+        let has_server_traffic = self.has_server_traffic && servers.len() > 1;
+        // Clients that need not tolerate losses need not tolerate partitions either.
+        let splits_clients =
+            splits_clients && self.actions.iter().any(|action| action.kind == AnyKind::Losses);
+        for action in &mut nemesis.actions {
+            if action.victims.is_none() && action.hits_clients(has_server_traffic, splits_clients) {
+                action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
+            }
         }
         nemesis
     }
 
     /// Limits the crashes, kills and pauses of [`all`] to these nodes, if there are any.
     pub(crate) fn focus(&mut self, nodes: &[NodeId]) {
-        for action in self.actions.iter_mut().filter(|it| it.timeout.is_some() && !nodes.is_empty()) {
+        for action in self.actions.iter_mut().filter(|it| it.group == Group::All && !nodes.is_empty()) {
             if matches!(action.kind.fault(), FaultKind::Crash | FaultKind::Kill | FaultKind::Pause) {
                 let victims = || Victims { name: String::new(), nodes: nodes.to_vec(), all: nodes.to_vec() };
                 action.victims.get_or_insert_with(victims);
@@ -536,7 +579,8 @@ impl Nemesis {
 
     /// Fits the faults of [`all`] to the longest timeout of the nodes.
     pub(crate) fn fit(&mut self, longest: Duration) {
-        self.actions.iter_mut().flat_map(|action| &mut action.timeout).for_each(|timeout| *timeout = longest);
+        let of_all = self.actions.iter_mut().filter(|action| action.group == Group::All);
+        of_all.for_each(|action| action.timeout = longest);
         if !self.has_end {
             self.until = self.until.max(8 * longest);
         }
@@ -549,22 +593,21 @@ impl Nemesis {
         let place = |index: usize| {
             let Action { kind, .. } = self.actions[index];
             let earlier = self.actions[..index].iter().filter(|other| other.kind == kind).count();
-            kind.number() << 32 | earlier as u64
+            table::place(kind, earlier)
         };
-        let (pair, half) = (Random::new(random.seed() / 2), random.seed() % 2);
-        let is_chosen = |index: &usize| pair.at(Domain::Nemesis, CHOICE | place(*index), 0)[0] % 2 == half;
+        let is_chosen = |index: &usize| table::is_in_subset(random.seed(), place(*index));
         let actions = lookups::with_companions(&self.actions, random);
         few::draw(&actions, random, whole, &mut drawn);
         for action in actions.iter().filter(|action| action.kind == AnyKind::Stalls) {
             stalls::draw(action, random, nodes, self.until, &mut drawn);
         }
 
-        let is_repeated = |action: &Action| action.weight.is_none() && action.kind != AnyKind::Stalls;
+        let is_repeated = |action: &Action| action.weight().is_none() && action.kind != AnyKind::Stalls;
         let all = (0..self.actions.len()).filter(|index| is_repeated(&self.actions[*index]));
         let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
         for index in if chosen.is_empty() { all.collect() } else { chosen } {
             let action @ Action { kind, .. } = &actions[index];
-            let mut stream = Stream::new(random, Domain::Nemesis, place(index));
+            let mut stream = Use::Faults(place(index)).stream(random);
             let mut time = 0;
             while whole >= SHORTEST && !action.nodes(nodes).is_empty() {
                 time += action.pause(&mut stream, whole);
@@ -588,23 +631,26 @@ impl Nemesis {
     }
 }
 
-/// Marks the address of the random number that decides whether a seed uses a kind.
-const CHOICE: u64 = 1 << 63;
 /// Plans that are shorter than this many nanoseconds have no faults.
 const SHORTEST: u64 = 1_000;
 /// The largest number of faults of one kind in a plan, on average.
 const MOST_FAULTS: u64 = 100_000;
 
 impl Action {
-    fn hits_clients(&self, servers: usize) -> bool {
-        let is_of_all = self.timeout.is_some();
+    fn hits_clients(&self, has_server_traffic: bool, splits_clients: bool) -> bool {
+        let is_of_all = self.group == Group::All;
         match self.kind.fault() {
             FaultKind::Loss | FaultKind::Duplication => true,
-            FaultKind::SlowLinks => is_of_all,
-            // With more servers, the shapes of partitions are about their quorums.
-            FaultKind::Partition => is_of_all && servers < 2,
+            FaultKind::SlowLinks => !has_server_traffic || is_of_all,
+            FaultKind::Partition => !has_server_traffic || is_of_all && splits_clients,
+            FaultKind::Throttle => !has_server_traffic,
             _ => false,
         }
+    }
+
+    /// Returns its weight, if it is a part of [`programs`].
+    fn weight(&self) -> Option<u64> {
+        if let Group::Programs { weight } = self.group { Some(weight) } else { None }
     }
 
     /// Draws the time to the next fault.
@@ -632,7 +678,7 @@ impl Action {
 
     /// Returns a duration in which every timeout expires, or zero if it is not known.
     fn beyond_timeout(&self) -> u64 {
-        3 * nanoseconds_of(self.timeout.unwrap_or_default())
+        3 * nanoseconds_of(self.timeout)
     }
 
     /// Draws faults that happen at the same time.
@@ -667,24 +713,17 @@ impl Action {
     }
 }
 
-/// In one of this many seeds, the faults do not wait for the end of the start-up.
-const STRIKES_START_UP: u64 = 8;
-
-pub(crate) fn strikes_start_up(seed: u64) -> bool {
-    seed % STRIKES_START_UP == STRIKES_START_UP - 1
-}
-
 impl Drawn {
     /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether this is such a seed.
     pub(crate) fn strike_start_up(&mut self, seed: u64) -> bool {
         let first = self.plan.iter().find(|planned| planned.fault.kind() != Some(FaultKind::Threads));
         let Some(first) =
-            first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| strikes_start_up(seed))
+            first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| table::strikes_start_up(seed))
         else {
             return false;
         };
         let random = Random::new(seed);
-        let at = magnitude(&mut Stream::new(&random, Domain::Nemesis, CHOICE - 1), 100_000, 2_000_000_000);
+        let at = magnitude(&mut Use::StartUp.stream(&random), 100_000, 2_000_000_000);
         let moved = |time: Time| time.min(Time::from_nanoseconds(at) + (time.max(first) - first));
         self.plan = self.plan.moved(moved);
         self.origins

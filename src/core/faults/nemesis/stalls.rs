@@ -1,14 +1,13 @@
 //! Random stalls of threads. A seed has them throughout or not at all, since nobody knows beforehand when a program is busy.
 
 use super::kind::AnyKind;
+use super::table::{self, Use};
 use super::{Action, Drawn, Nemesis};
 use crate::base::node::NodeId;
-use crate::base::random::{Domain, Random, Stream};
+use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, ThreadFault};
 
-/// One in so many seeds of [`for_programs`](super::for_programs) has stalls.
-const SEEDS: u64 = 3;
 /// The numbers of CPUs that seeds with stalls choose from.
 const CPUS: [u32; 4] = [1, 1, 2, 4];
 
@@ -25,11 +24,11 @@ pub(super) fn draw(
     lasting: Duration,
     drawn: &mut Drawn,
 ) {
-    if action.weight.is_some() && !random.seed().is_multiple_of(SEEDS) {
+    if action.weight().is_some() && !table::has_stalls(random.seed()) {
         return;
     }
 
-    let stream = &mut Stream::new(random, Domain::Nemesis, AnyKind::Stalls.number() << 32);
+    let stream = &mut Use::Faults(table::place(AnyKind::Stalls, 0)).stream(random);
     let cpus = super::one_of(&CPUS, stream);
     for &node in action.nodes(servers) {
         let fault = ThreadFault::RandomStalls { lasting, seed: stream.below(1_000_000) };

@@ -293,5 +293,5 @@ fn programs_get_few_faults_and_often_a_distant_node() {
 fn the_nemesis_for_programs_finds_the_servers_and_clients_itself() {
     let all = nodes(4);
     let (servers, clients) = all.split_at(3);
-    assert_eq!(programs().with_clients(all.iter().copied(), servers), for_programs(servers, clients));
+    assert_eq!(programs().with_clients(all.iter().copied(), servers, false), for_programs(servers, clients));
 }

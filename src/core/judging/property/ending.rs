@@ -46,6 +46,6 @@ impl<'a> Property<'a> {
     }
 
     pub(crate) fn is_at_end(&self) -> bool {
-        self.liveness.as_ref().is_some_and(|it| matches!(it.kind, Kind::AtEnd(_)))
+        matches!(self.kind(), Some(Kind::AtEnd(_)))
     }
 }

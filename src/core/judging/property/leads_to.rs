@@ -2,6 +2,7 @@
 
 use super::liveness::{Kind, LeadsTo, Outstanding};
 use super::{Memory, Property, When};
+use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
@@ -18,6 +19,8 @@ struct Items<K> {
     /// The items that have not ended, each with the time at which it was first seen.
     outstanding: LargeMap<K, Time>,
     has_any: bool,
+    /// For each node that is down, the items that have ended since its crash, with the times at which they began.
+    unconfirmed: LargeMap<NodeId, Vec<(K, Time)>>,
 }
 
 impl<K: Value + Ord> Items<K> {
@@ -37,6 +40,37 @@ impl<K: Value + Ord> Items<K> {
         self.listed = listed;
     }
 
+    /// Ends the items that are done.
+    fn end(&mut self, world: &World, is_done: impl Fn(&World, &K) -> bool) {
+        self.reopen(world, &is_done);
+
+        let unconfirmed = &mut self.unconfirmed;
+        self.outstanding.retain(|item, begun| {
+            if !is_done(world, item) {
+                return true;
+            }
+            for node in world.crashed() {
+                unconfirmed.entry(node).or_default().push((item.clone(), *begun));
+            }
+            false
+        });
+    }
+
+    /// Reopens the items that were only done because a node was down: it has returned, and they are done without it but not with it.
+    fn reopen(&mut self, world: &World, is_done: &dyn Fn(&World, &K) -> bool) {
+        let returned = Vec::from_iter(self.unconfirmed.keys().copied().filter(|node| world.is_up(*node)));
+        let mut before = None;
+        for node in &returned {
+            for (item, begun) in self.unconfirmed.remove(node).unwrap_or_default() {
+                if !is_done(world, &item)
+                    && is_done(before.get_or_insert_with(|| world.while_down(&returned)), &item)
+                {
+                    self.outstanding.insert(item, begun);
+                }
+            }
+        }
+    }
+
     fn outstanding(memory: &mut Memory, until: Time) -> Option<Outstanding> {
         let items: &Self = memory.value();
         let times = || items.outstanding.values().copied().filter(|begun| *begun <= until);
@@ -48,7 +82,8 @@ impl<'a> Property<'a> {
     /// Creates a property that each item of `items` is followed by a state in which `is_done` holds for it. See
     /// [`liveness`](crate::guide::liveness).
     ///
-    /// Both are asked after every event. So an item counts even if a crash erases it, and counts again if it reappears.
+    /// Both are asked after every event. So an item counts even if a crash erases it, and counts again if it reappears. An item
+    /// that is done only because a node is down is outstanding again when that node returns.
     pub fn leads_to<K: Value + Ord>(
         name: &str,
         items: impl Fn(&World) -> Vec<K> + Send + Sync + 'a,
@@ -57,7 +92,7 @@ impl<'a> Property<'a> {
         let paths = [type_name_of_val(&items), type_name_of_val(&is_done)];
         Property::of_items(name, paths, false, move |known: &mut Items<K>, world| {
             known.begin(items(world), world);
-            known.outstanding.retain(|item, _| !is_done(world, item));
+            known.end(world, &is_done);
         })
     }
 
@@ -88,7 +123,12 @@ impl<'a> Property<'a> {
         let update = Arc::new(update);
         let shared = update.clone();
 
-        let start = Items { listed: Vec::new(), outstanding: LargeMap::new(), has_any: false };
+        let start = Items {
+            listed: Vec::new(),
+            outstanding: LargeMap::new(),
+            has_any: false,
+            unconfirmed: LargeMap::new(),
+        };
         let mut property =
             Property::remembering(When::EventuallyAfterHeal, name, start, move |items, world| {
                 shared(items, world);

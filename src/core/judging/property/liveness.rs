@@ -1,9 +1,11 @@
-//! The three kinds of liveness. They are decided in `check/overtime`.
+//! The three kinds of liveness. They are decided in `check/liveness`.
 
 use super::{Answer, Memory, Property, When};
+use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::judging::inconclusive::Inconclusive;
 use crate::world::World;
+use std::sync::OnceLock;
 
 /// The conditions under which a liveness property must hold. See [`liveness`](crate::guide::liveness).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +37,15 @@ pub(crate) enum Kind<'a> {
     Grows(Box<Count<'a>>),
     /// See [`Property::at_end`].
     AtEnd(Box<Decide<'a>>),
+    ClientsFinish(ClientsFinish),
+}
+
+/// The settings of the property that the functions of async clients return.
+pub(crate) struct ClientsFinish {
+    /// Whether a client must be served in order to count as a load generator.
+    pub(crate) needs_answers: bool,
+    /// The names of the clients that return in a run without faults, once a run has needed them.
+    pub(crate) finite: OnceLock<Set<String>>,
 }
 
 /// The part of a run that follows its faults.
@@ -80,10 +91,21 @@ pub(crate) enum Decision {
     Inconclusive(Inconclusive),
 }
 
+impl Decision {
+    /// Returns whether the run has failed, or may have. No other phase or seed makes up for that.
+    pub(crate) fn is_bad(&self) -> bool {
+        match self {
+            Decision::Holds => false,
+            Decision::Violated(_) => true,
+            Decision::Inconclusive(inconclusive) => inconclusive.kind.may_hide_violation(),
+        }
+    }
+}
+
 impl Kind<'_> {
     pub(crate) fn default_phase(&self) -> Phase {
         match self {
-            Kind::Converges | Kind::LeadsTo(_) => Phase::Drain,
+            Kind::Converges | Kind::LeadsTo(_) | Kind::ClientsFinish(_) => Phase::Drain,
             Kind::Progress | Kind::Grows(_) => Phase::Faults,
             Kind::AtEnd(_) => Phase::Load,
         }
@@ -108,6 +130,14 @@ impl<'a> Property<'a> {
         let mut property = Property::progress(name);
         property.condition = std::any::type_name_of_val(&count);
         property.of_kind(Kind::Grows(Box::new(count)))
+    }
+
+    /// Creates the property that the function of each async client returns, unless the client is a load generator.
+    pub(crate) fn clients_finish() -> Self {
+        let have_returned = |world: &World| world.ids().all(|node| world.unfinished_client(node).is_none());
+        let property =
+            Property::eventually_after_heal("all clients finish", have_returned).allow_absent_types();
+        property.of_kind(Kind::ClientsFinish(ClientsFinish { needs_answers: true, finite: OnceLock::new() }))
     }
 
     /// Sets the conditions under which a liveness property must hold. The default is [`Phase::Faults`] for progress, and
@@ -139,9 +169,27 @@ impl<'a> Property<'a> {
         self.liveness.as_ref().map(|liveness| liveness.phase)
     }
 
+    pub(crate) fn kind(&self) -> Option<&Kind<'a>> {
+        self.liveness.as_ref().map(|liveness| &liveness.kind)
+    }
+
+    /// Returns the limit of a liveness property, if the user has set one.
+    pub(crate) fn limit(&self) -> Option<Duration> {
+        self.liveness.as_ref().and_then(|liveness| liveness.within.or(liveness.default_within))
+    }
+
     /// Returns whether it is about progress, which no single state shows.
     pub(crate) fn is_progress(&self) -> bool {
-        self.liveness.as_ref().is_some_and(|it| matches!(it.kind, Kind::Progress | Kind::Grows(_)))
+        matches!(self.kind(), Some(Kind::Progress | Kind::Grows(_)))
+    }
+
+    pub(crate) fn awaits_clients(&self) -> bool {
+        matches!(self.kind(), Some(Kind::ClientsFinish(_)))
+    }
+
+    /// Returns whether it is one of the three kinds, which a run that ends before its first event does not exercise.
+    pub(crate) fn needs_activity(&self) -> bool {
+        self.is_progress() || matches!(self.kind(), Some(Kind::Converges | Kind::LeadsTo(_)))
     }
 
     pub(super) fn of_kind(mut self, kind: Kind<'a>) -> Self {

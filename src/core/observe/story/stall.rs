@@ -224,7 +224,8 @@ impl<'s> Stall<'s> {
 
     /// Returns the last row, for so many events that are not drawn.
     fn left_out(&self, events: usize) -> Option<String> {
-        let kinds: Set<&str> = self.repeating.keys().map(|(_, _, kind, _)| &**kind).collect();
+        let kinds: Set<&str> =
+            self.repeating.keys().map(|(_, _, kind, _)| &**kind).filter(|kind| !kind.is_empty()).collect();
         let more = (kinds.len() > NAMED_KINDS).then_some("...");
         let kinds: Vec<&str> = kinds.into_iter().take(NAMED_KINDS).chain(more).collect();
         let end = if kinds.is_empty() {

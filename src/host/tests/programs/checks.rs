@@ -69,7 +69,7 @@ fn account(script: &str, property: Property<'static>) -> Vec<String> {
         promises: Vec::new(),
         end: End::At(Time::ZERO + seconds(2)),
     };
-    let entries = experiment.account(&Trial::of(0), &name);
+    let entries = netsplit::check::finding::account(&experiment, &Trial::of(0), &name);
     entries.iter().map(|entry| format!("{} {}", entry.node, entry.text)).collect()
 }
 

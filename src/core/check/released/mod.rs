@@ -1,19 +1,19 @@
 //! The released results of a sweep, built from its tally and its finding.
 
-use super::driver::Driver;
-use super::experiment::{Experiment, Trial};
+use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
+mod methods;
+
+use super::experiment::Trial;
 use super::finding::Finding;
 use super::harness::is_test;
-use super::search::rounds::Found;
 use super::shrink::{Case, Failure, Shrinking, Shrunk};
-use super::sweep::{Swept, describe_stuck, replay};
-use super::tally::{Extent, Gap, SEEDS_FOR_ALL_KINDS};
-use super::{Scene, Sweep, regressions};
+use super::sweep::{Swept, describe_stuck, kept, replay};
+use super::tally::{Extent, Gap};
+use super::{Scene, Sweep};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
 use crate::simulation::Engine;
 use std::fmt;
-use std::ops::Range;
 use std::path::PathBuf;
 
 /// The result of a sweep.
@@ -170,38 +170,6 @@ impl Sweep<'_> {
     }
 }
 
-impl Experiment<'_> {
-    /// Like [`beside_seeds`](Self::beside_seeds), and prints the remarks to stderr.
-    #[deprecated(note = "use `beside_seeds`")]
-    pub fn before_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<Found> {
-        self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
-    }
-
-    /// Searches with each strategy for about as long as these seeds take, without running them. Returns a run that violates a
-    /// property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns false.
-    pub fn beside_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(&str),
-    ) -> Option<Found> {
-        let is_cancelled = || !goes_on();
-        let driver =
-            Driver { turns: Driver::NO_TURNS, search_states: states, ..Driver::new(threads, &is_cancelled) };
-        let outcome = driver.find_in(self, seeds.clone());
-        outcome.remarks.iter().for_each(|remark| say(&remark.to_string()));
-        outcome.found
-    }
-}
-
 impl fmt::Display for Small {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Shrunk { case, before, after, runs, is_minimal, .. } = &self.shrunk;
@@ -247,7 +215,7 @@ impl fmt::Display for Violation {
             writeln!(
                 f,
                 "  keep    {}=1 saves it in `regressions/` beside the test, to be run first",
-                regressions::KEEP
+                kept::KEEP
             )?;
         }
         // `report` replays no case, but its search finds the same one.

@@ -50,10 +50,12 @@ impl Memo {
         CURRENT.with_borrow(Clone::clone).filter(|memo| !memo.is_spoiled())
     }
 
+    /// Returns a number that no other memo of this process has.
     pub fn id(&self) -> u64 {
         self.id
     }
 
+    /// Returns whether the run is one of [`confirm`](Self::confirm).
     pub fn confirms(&self) -> bool {
         self.confirms
     }
@@ -63,6 +65,7 @@ impl Memo {
         self.is_spoiled.store(true, SeqCst);
     }
 
+    /// Returns whether it was [spoiled](Self::spoil).
     pub fn is_spoiled(&self) -> bool {
         self.is_spoiled.load(SeqCst)
     }

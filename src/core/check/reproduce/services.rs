@@ -4,13 +4,16 @@
 //! correct system at the same line. So each candidate is a run that the sweep could have, and calls are removed by making the
 //! violation happen earlier.
 
-use super::experiment::{End, Experiment, Stop, Trial};
-use super::regressions::{Bounds, EARLIER};
-use super::shrink::{
-    Base, Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Size, Spell, Subject, shrink,
-};
+use super::Reproduction;
 use crate::base::caught::caught;
 use crate::base::time::{Duration, Time};
+use crate::check::experiment::{End, Experiment, Stop, Trial};
+use crate::check::regressions::{Bounds, EARLIER, Kept};
+use crate::check::search::is_unsafe;
+use crate::check::shrink::{
+    Base, Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Size, Spell, Subject,
+    shrink as minimize,
+};
 use crate::judging::judge::Checked;
 use crate::judging::promise::Promise;
 use crate::judging::property::Phase;
@@ -23,63 +26,59 @@ const MAX_RUNS: u64 = 400;
 /// The number of samples that show the range of delays.
 const DELAYS: u64 = 1_000;
 
-impl Experiment<'_> {
-    /// Shrinks a case of a scenario that sets up `sim`. Returns `None` if it does not fail.
-    pub(super) fn shrink_service(
-        &self,
-        subject: Subject<'_>,
-        case: &Case,
-        violated: &Checked,
-        sim: &Engine,
-        shrinking: &Shrinking<'_>,
-    ) -> Option<Shrunk> {
-        let world = sim.world();
-        let (target, heard) = (subject.run)(case, true);
-        let (target, bounds) = (target?, Bounds::of(self, case, world));
-        let delays = delays(sim, &heard);
-        let run = |candidate: &Case, listens| {
-            if !is_possible(candidate, case, &bounds, &delays) {
-                return Default::default();
-            }
-            let (failure, heard) = (subject.run)(candidate, listens);
-            (failure.filter(|failure| failure.is_like(&target)), heard)
-        };
-
-        // An async client may wait for the operations of others, so all keep them.
-        let has_clients = world.ids().any(|node| world.is_client(node) && world.is_async(node));
-        let phase = if has_clients { Some(Phase::Load) } else { subject.phase };
-        let subject = Subject { run: &run, phase, ..subject };
-
-        let before = calls(&heard, &target);
-        let best = Best { case: case.clone(), failure: target.clone(), calls: before };
-        let mut search = Search { experiment: self, subject, violated, world, shrinking, best, runs: 0 };
-        let budget = shrinking.options.runs;
-        let may_shorten = has_clients && self.is_unsafe(violated);
-
-        let first = search.minimize(if may_shorten { budget.div_ceil(2) } else { budget }, Time::MAX)?;
-        let mut last = first.clone();
-        if may_shorten {
-            search.shorten(&bounds, search.runs + MAX_RUNS.min(budget * 2 / 5));
-            if search.best.case != first.case || !first.is_minimal {
-                // It has no result if it is cancelled.
-                last =
-                    search.minimize(budget, search.limit()).unwrap_or(Shrunk { is_minimal: false, ..last });
-            }
-            last.after.clients -= search.remove_clients();
+/// Shrinks a case of a scenario that sets up `sim`. Returns `None` if it does not fail.
+pub(super) fn shrink(
+    reproduction: Reproduction<'_>,
+    subject: Subject<'_>,
+    case: &Case,
+    sim: &Engine,
+    shrinking: &Shrinking<'_>,
+) -> Option<Shrunk> {
+    let Reproduction { experiment, violated } = reproduction;
+    let world = sim.world();
+    let (target, heard) = (subject.run)(case, true);
+    let (target, bounds) = (target?, Bounds::of(experiment, case, world));
+    let delays = delays(sim, &heard);
+    let run = |candidate: &Case, listens| {
+        if !is_possible(candidate, case, &bounds, &delays) {
+            return Default::default();
         }
+        let (failure, heard) = (subject.run)(candidate, listens);
+        (failure.filter(|failure| failure.is_like(&target)), heard)
+    };
 
-        let Best { case, failure, calls } = search.best;
-        let after =
-            Size { faults: case.faults.len(), edits: case.edits.len(), operations: calls, ..last.after };
-        Some(Shrunk {
-            case,
-            failure,
-            before: Size { operations: before, ..first.before },
-            after,
-            runs: search.runs,
-            is_minimal: last.is_minimal,
-        })
+    // An async client may wait for the operations of others, so all keep them.
+    let has_clients = world.ids().any(|node| world.is_client(node) && world.is_async(node));
+    let phase = if has_clients { Some(Phase::Load) } else { subject.phase };
+    let subject = Subject { run: &run, phase, ..subject };
+
+    let before = calls(&heard, &target);
+    let best = Best { case: case.clone(), failure: target.clone(), calls: before };
+    let mut search = Search { experiment, subject, violated, world, shrinking, best, runs: 0 };
+    let budget = shrinking.options.runs;
+    let may_shorten = has_clients && is_unsafe(experiment, violated);
+
+    let first = search.minimize(if may_shorten { budget.div_ceil(2) } else { budget }, Time::MAX)?;
+    let mut last = first.clone();
+    if may_shorten {
+        search.shorten(&bounds, search.runs + MAX_RUNS.min(budget * 2 / 5));
+        if search.best.case != first.case || !first.is_minimal {
+            // It has no result if it is cancelled.
+            last = search.minimize(budget, search.limit()).unwrap_or(Shrunk { is_minimal: false, ..last });
+        }
+        last.after.clients -= search.remove_clients();
     }
+
+    let Best { case, failure, calls } = search.best;
+    let after = Size { faults: case.faults.len(), edits: case.edits.len(), operations: calls, ..last.after };
+    Some(Shrunk {
+        case,
+        failure,
+        before: Size { operations: before, ..first.before },
+        after,
+        runs: search.runs,
+        is_minimal: last.is_minimal,
+    })
 }
 
 /// Returns whether the sweep of the `original` case could have a run like `case`. Its network has these `delays`.
@@ -137,11 +136,11 @@ impl Search<'_> {
     fn minimize(&mut self, budget: u64, limit: Time) -> Option<Shrunk> {
         let Search { experiment, subject, violated, runs: spent, .. } = *self;
         let &Shrinking { options, progress, is_stopped, is_cancelled } = self.shrinking;
+        let reproduction = Reproduction::new(experiment, violated);
         let run = |case: &Case, listens: bool| {
             // A history is checked at the end of its run, so a short run rules out most candidates faster.
-            let short =
-                Trial { limit, interrupted: Some(is_cancelled), ..experiment.trial_of(case, violated) };
-            if limit < Time::MAX && !listens && experiment.repeat_trial(&short, violated, false).0.is_none() {
+            let short = Trial { limit, interrupted: Some(is_cancelled), ..reproduction.trial(case) };
+            if limit < Time::MAX && !listens && reproduction.repeat_trial(&short, false).0.is_none() {
                 return Default::default();
             }
 
@@ -152,7 +151,7 @@ impl Search<'_> {
         let progress = |own: Progress| progress(Progress { runs: spent + own.runs, ..own });
 
         let shrunk =
-            shrink(&Subject { run: &run, ..subject }, &self.best.case, options, &progress, is_stopped)?;
+            minimize(&Subject { run: &run, ..subject }, &self.best.case, options, &progress, is_stopped)?;
         let calls = calls(&(subject.run)(&shrunk.case, true).1, &shrunk.failure);
         self.best = Best { case: shrunk.case.clone(), failure: shrunk.failure.clone(), calls };
         self.runs += shrunk.runs;
@@ -168,7 +167,7 @@ impl Search<'_> {
     /// Tries the faults at earlier events, under the same seed and then under others, up to run number `budget`.
     fn shorten(&mut self, bounds: &Bounds, budget: u64) {
         let (experiment, name) = (self.experiment, &self.violated.name);
-        let Ok(kept) = experiment.keep(&self.best.case, name) else { return };
+        let Ok(kept) = Kept::new(experiment, &self.best.case, name) else { return };
 
         // At another time, a target may be another node, and a planned fault is not the user's any more.
         let allowed = experiment.faults.allowed(self.world);
@@ -190,7 +189,7 @@ impl Search<'_> {
 
             let interrupted = Some(self.shrinking.is_cancelled);
             let trial = Trial { stop: Stop::At(name), limit: self.limit(), interrupted, ..Trial::of(seed) };
-            if let Some(case) = experiment.run_earlier(&kept, bounds, percent, &trial, &mut self.runs) {
+            if let Some(case) = kept.run_earlier(experiment, bounds, percent, &trial, &mut self.runs) {
                 let run = (self.subject.run)(&case, true);
                 self.offer(case, run, self.best.calls - 1);
             }
@@ -224,7 +223,7 @@ impl Search<'_> {
             let run = experiment.run_with_ids(&Trial::case(&case), &mut Engine::detach_all);
             self.runs += 1;
             if run.is_ok_and(|(_, checks)| checks.iter().all(|it| it.holds() || it.name == violated.name)) {
-                let run = experiment.repeat(&case, violated, true);
+                let run = Reproduction::new(experiment, violated).repeat(&case, true);
                 self.offer(case, run, self.best.calls);
             }
         }

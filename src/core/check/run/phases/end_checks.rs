@@ -1,11 +1,9 @@
-//! The stage for [`Property::at_end`].
+//! The phase for [`Property::at_end`].
 //!
-//! Programs cannot be copied, and their events are too expensive for the limits in `patience.rs`. So the run itself goes on, with its
+//! Programs cannot be copied, and their events are too expensive for the limits of liveness. So the run itself goes on, with its
 //! observers and its other checks, and each property sets its own limit.
 
-use super::IsOver;
-use super::stage::await_repairs;
-use super::view::inconclusive;
+use super::{Cut, Runner};
 use crate::base::time::{Duration, Time};
 use crate::judging::inconclusive::Lack;
 use crate::judging::judge::Judge;
@@ -17,33 +15,28 @@ use crate::simulation::Engine;
 /// The time between two evaluations. They do not follow events, since a system that hangs has none.
 const STEP: Duration = Duration::from_millis(100);
 
-/// Runs on until no property is pending, or to `limit`. Returns `false` if the run ends early.
-pub(crate) fn run(sim: &mut Engine, judge: &mut Judge<'_>, limit: Time, is_over: &mut IsOver<'_>) -> bool {
-    if judge.undecided_among(|it| it.is_at_end()).is_empty() {
-        return true;
+/// Runs on until no property is pending.
+pub(super) fn run(runner: &mut Runner<'_, '_>) -> Result<(), Cut> {
+    if runner.judge.undecided_among(|it| it.is_at_end()).is_empty() {
+        return Ok(());
     }
-    sim.close_cues();
-    if !await_repairs(sim, judge, &mut |sim, judge| is_over(sim, judge) || sim.now() > limit) {
-        return false;
-    }
+    runner.sim.close_cues();
+    runner.await_repairs()?;
 
-    let end = sim.now();
+    let end = runner.sim.now();
     loop {
-        let is_decided = evaluate(sim, judge, end);
-        if is_over(sim, judge) {
-            return false;
-        }
-        let next = sim.now() + STEP;
-        if is_decided || next > limit {
-            return is_decided;
+        let is_decided = evaluate(runner.sim, runner.judge, end);
+        runner.ask()?;
+        if is_decided {
+            return Ok(());
         }
 
-        while sim.step_before(next) {
-            if is_over(sim, judge) {
-                return false;
-            }
+        let next = runner.sim.now() + STEP;
+        if next > runner.trial.limit {
+            return Err(Cut);
         }
-        sim.run_for(next - sim.now());
+        while runner.step(next)? {}
+        runner.sim.run_for(next - runner.sim.now());
     }
 }
 
@@ -57,7 +50,7 @@ fn evaluate(sim: &Engine, judge: &mut Judge<'_>, end: Time) -> bool {
         let Property { liveness, .. } = judge.property(index);
         let Some(Liveness { kind: Kind::AtEnd(decide), within, .. }) = liveness else { continue };
         let decision = match world.lasting_faults() {
-            Some(faults) => Some(inconclusive(Lack::Repair, faults)),
+            Some(faults) => Some(Decision::Inconclusive(Lack::Repair.because(faults))),
             None => judge.with_memory(index, |it| decide(it, world, Quiet { since, end, within: *within })),
         };
         match decision {

@@ -50,6 +50,10 @@ impl Engine {
         self.random.are_clients_stopped = true;
     }
 
+    pub(crate) fn are_clients_stopped(&self) -> bool {
+        self.random.are_clients_stopped
+    }
+
     /// Returns the time of the next event.
     pub(crate) fn next_time(&mut self) -> Option<Time> {
         if self.backlogs.due() > 0 { Some(self.now) } else { self.scheduler.next_time() }

@@ -1,8 +1,8 @@
 //! Shrinks the faults of threads. A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
 
-use super::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk, Spell, Subject};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk, Spell, Subject};
 use crate::faults::fault::{Fault, Stall, ThreadFault};
 use crate::judging::blame::record_blame;
 

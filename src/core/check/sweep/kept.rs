@@ -1,17 +1,17 @@
-//! The files of [kept failures](super): in a directory `regressions` next to a test, and run before its seeds.
+//! The files of [kept failures](crate::check::regressions): in a directory `regressions` next to a test, and run before its seeds.
 //!
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
 //! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they are only reported if they do not fit.
 
-use super::{Again, Kept, Misfit, lines, one_line};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::check::Sweep;
-use crate::check::experiment::{Experiment, Trial};
+use crate::check::experiment::Experiment;
 use crate::check::finding::Finding;
 use crate::check::harness::test;
+use crate::check::regressions::{Again, Kept, Misfit, lines, one_line};
 use crate::check::report::{Document, terminal};
 use crate::check::shrink::{Case, Failure, Shrunk};
 use crate::check::tally::Extent;
@@ -85,10 +85,8 @@ fn locate(text: &str, Misfit { name, problem }: Misfit) -> (usize, String) {
     (found.map_or(1, |(line, ..)| line), problem)
 }
 
-impl Experiment<'_> {
-    fn set_up(&self, seed: u64) -> Result<Engine, String> {
-        caught(|| (self.scenario)(seed)).map_err(|panic| format!("the scenario panicked: {panic}"))
-    }
+fn set_up(experiment: &Experiment<'_>, seed: u64) -> Result<Engine, String> {
+    caught(|| (experiment.scenario)(seed)).map_err(|panic| format!("the scenario panicked: {panic}"))
 }
 
 impl Sweep<'_> {
@@ -102,7 +100,7 @@ impl Sweep<'_> {
 
     fn save(&self, path: &Path, place: &Place, case: &Case, property: &str, how: &str) {
         let write = || -> Result<(), String> {
-            let kept = self.experiment.keep(case, property).map_err(|misfit| misfit.problem)?;
+            let kept = Kept::new(&self.experiment, case, property).map_err(|misfit| misfit.problem)?;
             let text = format!(
                 "test {}\nsweep {} in {}\nengine {}\nhow {}\n{}",
                 test().unwrap_or_default(),
@@ -110,7 +108,7 @@ impl Sweep<'_> {
                 place.source.file_name().unwrap_or_default().display(),
                 crate::ENGINE,
                 one_line(how),
-                kept.text(self.experiment.set_up(case.seed)?.world())
+                kept.text(set_up(&self.experiment, case.seed)?.world())
             );
             fs::create_dir_all(place.directory())
                 .and_then(|()| fs::write(path, text))
@@ -180,14 +178,15 @@ impl Sweep<'_> {
             );
         }
         let seed = field(text, "seed").and_then(|seed| seed.parse().ok()).unwrap_or_default();
-        let sim = self.experiment.set_up(seed).map_err(|problem| (1, problem))?;
+        let sim = set_up(&self.experiment, seed).map_err(|problem| (1, problem))?;
         let mut kept = Kept::read(text, sim.world()).map_err(|error| (error.line, error.problem))?;
         if field(text, "engine").and_then(|it| it.parse().ok()).is_some_and(|it: u32| it < NESTS_FROM_ENGINE)
         {
             kept.case = kept.case.unnested();
         }
         if is_old(text) {
-            kept = self.experiment.keep(&kept.case, &kept.property).map_err(|misfit| locate(text, misfit))?;
+            kept = Kept::new(&self.experiment, &kept.case, &kept.property)
+                .map_err(|misfit| locate(text, misfit))?;
         }
         let events = match is_own {
             Some(false) => 0,
@@ -195,10 +194,10 @@ impl Sweep<'_> {
             None if place.number > 1 => self.regression_events.min(1),
             _ => self.regression_events,
         };
-        let again = self.experiment.rerun(&kept, events).map_err(|misfit| locate(text, misfit))?;
+        let (again, tally) =
+            kept.rerun_with_tally(&self.experiment, events).map_err(|misfit| locate(text, misfit))?;
         if again.is_none()
             && is_own != Some(false)
-            && let Ok((_, tally)) = self.experiment.count(&Trial::case(&kept.case), &mut Engine::detach_all)
             && let Some(gap) = self.verdicts(&tally, Extent::Sample).gaps.first()
         {
             return Ok(Some(format!("is {}", self.describe_gap(gap)).into()));

@@ -1,6 +1,6 @@
 //! Decides whether each item that has begun also ends.
 
-use super::patience::Moment;
+use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
@@ -9,6 +9,7 @@ use crate::judging::property::liveness::{Decision, LeadsTo, Outstanding};
 
 pub(super) struct Following<'p> {
     leads_to: &'p LeadsTo<'p>,
+    start: Moment,
     /// Items that begin later do not count: under load, there always are new ones.
     cutoff: Option<Time>,
     /// When an operation of the run itself has last ended. A backlog of them may still begin items.
@@ -23,26 +24,35 @@ pub(super) struct Following<'p> {
 
 impl<'p> Following<'p> {
     pub(super) fn new(leads_to: &'p LeadsTo<'p>, start: Moment) -> Self {
-        Following { leads_to, cutoff: None, backlog: start, count: 0, since: start, next_read: 0 }
+        Following { leads_to, start, cutoff: None, backlog: start, count: 0, since: start, next_read: 0 }
     }
 }
 
 impl Watcher for Following<'_> {
-    fn watch(&mut self, view: &View<'_>, memory: &mut Memory) -> Option<Decision> {
-        let (now, start) = (view.patience.now, view.patience.start);
-        if view.clients.news.iter().any(|(_, operation)| operation.invoked <= start.time) {
+    fn is_due(&mut self, view: &View<'_>) -> bool {
+        let now = view.clock.now;
+        if view.clients.news.iter().any(|(_, operation)| operation.invoked <= self.start.time) {
             self.backlog = now;
         }
-        let is_cutoff = self.cutoff.is_none() && view.patience.is_stable(self.backlog);
+
+        // All items count that begin while the run goes on for another reason.
+        let is_cutoff = self.cutoff.is_none() && !view.awaits_others && view.clock.is_stable(self.backlog);
         if is_cutoff {
             self.cutoff = Some(now.time);
         }
 
-        let is_due = is_cutoff || now.events >= self.next_read || view.is_overdue(self.since);
-        if self.leads_to.is_recorded && !is_due {
-            return None;
+        // Records in which all items are done need no further reading.
+        let is_overdue = || (self.count > 0 || self.cutoff.is_none()) && view.is_overdue(self.since);
+        !self.leads_to.is_recorded || is_cutoff || now.events >= self.next_read || is_overdue()
+    }
+
+    fn look(&mut self, view: &View<'_>, memory: &mut Memory) -> Option<Decision> {
+        let now = view.clock.now;
+        if view.clock.is_at_rest() {
+            self.cutoff.get_or_insert(now.time);
         }
-        self.next_read = self.cutoff.map_or(usize::MAX, |_| now.events + now.events / 2);
+        self.next_read =
+            self.cutoff.map_or(usize::MAX, |_| now.events + (now.events - self.start.events) / 2);
 
         (self.leads_to.update)(memory, view.sim.world());
         let Some(Outstanding { count, oldest }) =
@@ -57,12 +67,13 @@ impl Watcher for Following<'_> {
         // A backlog that shrinks is slow, and not stuck.
         let has_changed = std::mem::replace(&mut self.count, count) != count;
         if view.within().is_some() {
-            self.since.time = oldest.unwrap_or(now.time).max(start.time);
+            self.since.time = oldest.unwrap_or(now.time).max(self.start.time);
         } else if has_changed {
             self.since = now;
         }
 
         if count == 0 {
+            self.since = now;
             return self.cutoff.map(|_| Decision::Holds);
         }
         view.is_overdue(self.since).then(|| {

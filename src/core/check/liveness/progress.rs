@@ -1,24 +1,20 @@
 //! Decides whether operations keep succeeding, or a number keeps growing.
 //!
-//! Only progress after the stage has become stable counts: a system that is stuck may still finish what it had begun.
+//! Only progress after the phase has become stable counts: a system that is stuck may still finish what it had begun.
 
-use super::patience::Moment;
+use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
-use crate::base::node::Names;
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
 use crate::judging::judge::is_sampled;
 use crate::judging::property::Memory;
 use crate::judging::property::liveness::{Count, Decision};
-use crate::observe::record::text_up_to;
 use crate::simulation::operations::{Operation, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The max length of an operation in a reason.
-const LONGEST_OPERATION: usize = 60;
-
 /// Watches each kind of operation, so that reads cannot make up for writes.
 pub(super) struct Serving {
+    start: Moment,
     /// The kinds that clients wait for.
     kinds: BTreeMap<String, Demand>,
     is_stable: bool,
@@ -46,10 +42,16 @@ impl Demand {
         Demand { since, open, failed: 0, timed_out: 0, last_refusal: None, has_late: false, last }
     }
 
+    /// Returns whether it has failed so often and for so long that neither a faulty server nor a failover explains that.
+    fn keeps_failing(&self, view: &View<'_>) -> bool {
+        let duration = self.last.invoked.since(self.since.time);
+        self.failed + self.timed_out > view.sim.world().count() && view.clock.is_long(duration)
+    }
+
     /// Returns the verdict on a kind that is overdue, unless no client wants it any more or it is correctly refused.
     fn verdict(&self, kind: &str, view: &View<'_>) -> Option<Decision> {
         let Demand { since, open, failed, timed_out, .. } = *self;
-        let is_recent = |time| view.patience.is_recent(time, since);
+        let is_recent = |time| view.clock.is_recent(time, since);
         let misses_limit =
             view.within().is_some() && failed + timed_out > 0 && !view.clients.are_idle(view.sim);
         let is_wanted = open > 0 || is_recent(self.last.invoked) || misses_limit;
@@ -65,24 +67,22 @@ impl Demand {
             return Some(inconclusive(Lack::Time, why));
         }
 
-        let world = view.sim.world();
         let waiting = view.clients.open(view.sim).filter(|operation| operation.kind() == kind);
         let example = waiting.min_by_key(|operation| operation.invoked).unwrap_or(&self.last);
-        let (client, operation) = (
-            world.name(example.client),
-            Names::of(world).scope(|| text_up_to(&example.value, LONGEST_OPERATION)),
-        );
+        let client = view.sim.world().name(example.client);
+        let operation = view.describe(example);
         let details = match failed + timed_out {
             0 => format!("{client} waits for {operation} since {}", example.invoked),
             _ => format!("{timed_out} timed out and {failed} failed, and {client} last tries {operation}"),
         };
-        Some(view.violation(&format!("no {name} succeeds: {details}"), since))
+        Some(view.violation(&format!("no {name} succeeds: {details}{}", view.about_errors()), since))
     }
 }
 
 impl Serving {
     pub(super) fn new<'o>(open: impl Iterator<Item = &'o Operation>, start: Moment) -> Self {
         let mut serving = Serving {
+            start,
             kinds: BTreeMap::new(),
             is_stable: false,
             served: BTreeSet::new(),
@@ -94,7 +94,7 @@ impl Serving {
 
     fn count(&mut self, step: Step, operation: &Operation, now: Moment) {
         let kind = operation.kind();
-        if step == Step::Invoked && !self.served.contains(&kind) && !self.excused.contains(&kind) {
+        if step == Step::Invoked && !self.excused.contains(&kind) {
             self.kinds.entry(kind.clone()).or_insert_with(|| Demand::new(now, 0, operation));
         }
         let Some(demand) = self.kinds.get_mut(&kind) else { return };
@@ -106,7 +106,7 @@ impl Serving {
         };
         match step {
             Step::Invoked => demand.last = operation.clone(),
-            Step::Failed => demand.failed += 1,
+            Step::Failed | Step::Erred => demand.failed += 1,
             Step::TimedOut => demand.timed_out += 1,
             Step::Late => demand.has_late = true,
             Step::Refused if demand.open == 0 && demand.failed + demand.timed_out == 0 => {
@@ -122,14 +122,48 @@ impl Serving {
             }
         }
     }
+
+    /// Returns the verdict if clients have given up on a kind after a long series of failures.
+    fn after_long_series(&self, view: &View<'_>) -> Option<Decision> {
+        let (kind, demand) =
+            self.kinds.iter().find(|(_, it)| it.last_refusal.is_none() && it.keeps_failing(view))?;
+        if !view.clients.are_idle(view.sim) {
+            return None;
+        }
+
+        let failures = demand.failed + demand.timed_out;
+        let mut how = format!("no {} succeeds: clients give up after {failures} failures", name_of(kind));
+        how += &format!(" since {}{}", demand.since.time, view.about_errors());
+        how.extend(view.lasting_faults().map(|faults| format!("; {faults}")));
+        Some(view.ends_badly(how))
+    }
+
+    /// Returns whether clients wait for a kind that has not succeeded yet, or that has since ceased to.
+    fn is_waiting(&self, view: &View<'_>) -> bool {
+        self.kinds.iter().any(|(kind, demand)| {
+            !self.served.contains(kind)
+                || demand.failed + demand.timed_out > 0
+                || view.clock.is_stable(demand.since)
+        })
+    }
 }
 
 impl Watcher for Serving {
-    fn watch(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
-        let (clients, patience) = (view.clients, view.patience);
-        clients.news.iter().for_each(|(step, operation)| self.count(*step, operation, patience.now));
+    fn is_due(&mut self, view: &View<'_>) -> bool {
+        let clock = view.clock;
+        view.clients.news.iter().for_each(|(step, operation)| self.count(*step, operation, clock.now));
+
         let was_stable = self.is_stable;
-        self.is_stable |= patience.is_stable(patience.start);
+        self.is_stable |= clock.is_stable(self.start);
+        let is_overdue = self.kinds.values().any(|demand| view.is_overdue(demand.since));
+        is_overdue || self.is_stable && (!was_stable || clock.polls())
+    }
+
+    fn look(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
+        let View { sim, clients, clock, .. } = view;
+        if let Some(verdict) = self.after_long_series(view) {
+            return Some(verdict);
+        }
 
         for (kind, demand) in self.kinds.extract_if(.., |_, demand| view.is_overdue(demand.since)) {
             match demand.verdict(&kind, view) {
@@ -138,24 +172,48 @@ impl Watcher for Serving {
                 None => self.excused.extend(demand.last_refusal.map(|_| kind)),
             }
         }
-
-        let failing = clients.failing(view.sim).find(|kind| !self.served.contains(*kind));
-        if self.kinds.is_empty() && failing.is_none() && !self.served.is_empty() {
-            return Some(Decision::Holds);
+        if !self.is_stable {
+            return None;
         }
 
-        // Looking for idle clients reads all pending events.
-        let has_waited = self.kinds.is_empty() && patience.has_waited(patience.start);
-        let looks = has_waited || self.is_stable && (!was_stable || patience.now.events.is_power_of_two());
-        let are_idle = looks && clients.are_idle(view.sim);
-        (are_idle || has_waited).then(|| match failing.map(name_of) {
-            Some(name) => inconclusive(
-                Lack::Operations,
-                format!("the last {name} does not succeed, and no client tries again"),
-            ),
-            None => without_load(view, are_idle),
-        })
+        let has_waited = self.kinds.is_empty() && clock.has_waited(self.start);
+        let failing = clients.failing(sim).find(|kind| !self.served.contains(*kind));
+        if !self.is_waiting(view) && failing.is_none() && !self.served.is_empty() {
+            return while_others_are_served(view);
+        }
+
+        let are_idle = clients.are_idle(sim);
+        if !are_idle && !has_waited {
+            return None;
+        }
+        let without_retry = |kind| {
+            let why = format!("the last {} does not succeed, and no client tries again", name_of(kind));
+            inconclusive(Lack::Operations, why + view.about_errors())
+        };
+        let verdict = view.gave_up(&|_| true).or_else(|| failing.map(without_retry));
+        verdict.or_else(|| Some(without_load(view, are_idle, self.start)))
     }
+}
+
+/// Returns the verdict if each kind succeeds for some client. Once all faults are repaired, no other client may be left out.
+fn while_others_are_served(view: &View<'_>) -> Option<Decision> {
+    let View { sim, clients, clock, .. } = view;
+    if let Some(verdict) = view.gave_up(&|client| clients.is_idle(client, sim)) {
+        return Some(verdict);
+    }
+
+    let mut waits = clients.long_waits(sim, clock).filter(|_| sim.world().is_whole()).peekable();
+    if waits.peek().is_none() {
+        return Some(Decision::Holds);
+    }
+    waits.find(|wait| wait.is_endless(sim, clock)).map(|wait| {
+        let client = sim.world().name(wait.last.client);
+        let operation = view.describe(&wait.last);
+        let waited = view.waited(wait.since);
+        view.ends_badly(format!(
+            "{client} is never served, although others are: it last tries {operation}; {waited}"
+        ))
+    })
 }
 
 fn name_of(kind: &str) -> String {
@@ -163,7 +221,7 @@ fn name_of(kind: &str) -> String {
 }
 
 /// Returns the verdict if no client waits for a success. A workload that has ended is evidence if it has ended well.
-fn without_load(view: &View<'_>, are_idle: bool) -> Decision {
+fn without_load(view: &View<'_>, are_idle: bool, start: Moment) -> Decision {
     let world = view.sim.world();
     let why = match view.clients.last_outcome(view.sim) {
         None if !world.is_whole() => "no client with operations reaches the quorum",
@@ -173,7 +231,7 @@ fn without_load(view: &View<'_>, are_idle: bool) -> Decision {
         Some(_) if !are_idle => {
             let what = "clients still run, but invoke no more operations";
             return match view.within() {
-                Some(_) => view.violation(what, view.patience.start),
+                Some(_) => view.violation(what, start),
                 None => inconclusive(Lack::Time, format!("{what}; `within` makes that a violation")),
             };
         }
@@ -187,34 +245,41 @@ fn without_load(view: &View<'_>, are_idle: bool) -> Decision {
 /// Watches a number.
 pub(super) struct Growing<'p> {
     count: &'p Count<'p>,
+    start: Moment,
     highest: Option<u64>,
+    /// When it has last grown.
     since: Moment,
     is_stable: bool,
+    /// Whether it has grown since the phase became stable.
+    has_grown: bool,
 }
 
 impl<'p> Growing<'p> {
     pub(super) fn new(count: &'p Count<'p>, start: Moment) -> Self {
-        Growing { count, highest: None, since: start, is_stable: false }
+        Growing { count, start, highest: None, since: start, is_stable: false, has_grown: false }
     }
 }
 
 impl Watcher for Growing<'_> {
-    fn watch(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
-        let (world, patience) = (view.sim.world(), view.patience);
-        if !is_sampled(patience.now.events, world) && !patience.is_at_rest() {
-            return None;
-        }
+    fn is_due(&mut self, view: &View<'_>) -> bool {
+        is_sampled(view.clock.now.events, view.sim.world())
+    }
 
-        let count = (self.count)(world);
+    fn look(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
+        let clock = view.clock;
+        let count = (self.count)(view.sim.world());
         let highest = self.highest.get_or_insert(count);
-        if count > *highest {
-            if self.is_stable {
-                return Some(Decision::Holds);
-            }
-            (*highest, self.since) = (count, patience.now);
+        let grows = count > *highest;
+        if grows {
+            *highest = count;
+            self.since = clock.now;
+            self.has_grown |= self.is_stable;
         }
-        self.is_stable |= patience.is_stable(patience.start);
+        self.is_stable |= clock.is_stable(self.start);
 
+        if self.has_grown && (grows || !clock.is_stable(self.since) || view.clients.have_ended(view.sim)) {
+            return Some(Decision::Holds);
+        }
         view.is_overdue(self.since).then(|| {
             let what = format!("the count does not grow beyond {highest}");
             view.lacks_load().unwrap_or_else(|| view.violation(&what, self.since))

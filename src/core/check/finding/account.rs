@@ -1,0 +1,48 @@
+//! The account of a failure of real programs: their actions and their output.
+
+use crate::base::caught::caught;
+use crate::base::node::NodeId;
+use crate::check::experiment::{Experiment, Run, Stop, Trial};
+use crate::judging::blame::record_blame;
+use crate::judging::involved::needed;
+use crate::judging::judge::Checked;
+use crate::page::Entry;
+use crate::simulation::programs::Violated;
+use crate::world::World;
+
+/// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,
+/// beside async nodes, which only a diagram shows, and if the check holds this time.
+pub fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+    try_account(experiment, trial, check).unwrap_or_default()
+}
+
+fn try_account(experiment: &Experiment<'_>, trial: &Trial<'_>, name: &str) -> Option<Vec<Entry>> {
+    let unstarted = caught(|| (experiment.scenario)(trial.seed)).ok()?;
+    if unstarted.world().has_async_nodes() {
+        return None;
+    }
+    let programs = unstarted.programs();
+    let mut observer = Some((programs.observer)(unstarted.world())?);
+
+    let mut attached = None;
+    let (run, blamed) = record_blame(name, || {
+        experiment.run(&Trial { stop: Stop::At(name), ..*trial }, &mut |sim| {
+            sim.detach_all();
+            attached = observer.take().map(|observer| sim.observe_any(observer));
+        })
+    });
+    let Run { sim, checks, .. } = run.ok()?;
+
+    let check = checks.iter().find(|check| check.name == name && !check.holds())?;
+    let (world, observer) = (sim.world(), sim.observer_at(attached?));
+    let subject = blamed.or_else(|| subject(experiment, check, world));
+    Some((programs.account)(&Violated { world, observer, check, subject }))
+}
+
+/// Returns the subject of a check that blames no node: one without which it holds, or the last client in its witness.
+fn subject(experiment: &Experiment<'_>, check: &Checked, world: &World) -> Option<NodeId> {
+    match experiment.properties.iter().find(|property| property.name == check.name) {
+        Some(property) => needed(property, &property.start(), world).into_iter().next(),
+        None => check.breach.as_ref()?.moments.iter().max_by_key(|(_, at)| *at).map(|(client, _)| *client),
+    }
+}

@@ -1,0 +1,150 @@
+//! The state of a liveness phase as one check sees it, and the wording of verdicts.
+
+use super::clients::Clients;
+use super::clock::{Clock, Moment};
+use crate::base::node::{Names, NodeId};
+use crate::base::sorted::Set;
+use crate::base::time::{Duration, format_span};
+use crate::judging::inconclusive::Lack;
+use crate::judging::involved::Reason;
+use crate::judging::property::liveness::{Decision, Phase};
+use crate::judging::property::{Memory, Property};
+use crate::observe::record::text_up_to;
+use crate::simulation::Engine;
+use crate::simulation::operations::{Ended, Operation, Step};
+
+/// The max length of an operation in a reason.
+const LONGEST_OPERATION: usize = 60;
+
+/// Follows one check.
+pub(super) trait Watcher {
+    /// Notes the first state of a phase, or that after an event. Returns whether it is worth a [`look`](Self::look).
+    fn is_due(&mut self, view: &View<'_>) -> bool;
+
+    /// Returns the verdict if the run ended now, or `None` if it must go on. A system at rest must get a verdict.
+    fn look(&mut self, view: &View<'_>, memory: &mut Memory) -> Option<Decision>;
+
+    /// Returns whether it needs clients to stop from now on.
+    fn stops_clients(&self) -> bool {
+        false
+    }
+}
+
+/// Makes a run without faults, and returns the names of the clients that return in it. `None` in that run itself.
+pub(in crate::check) type Reference<'r> = Option<&'r dyn Fn() -> Set<String>>;
+
+/// One state of a phase, for one check.
+pub(super) struct View<'v> {
+    pub(super) sim: &'v Engine,
+    pub(super) clock: &'v Clock,
+    pub(super) clients: &'v Clients,
+    pub(super) property: &'v Property<'v>,
+    /// Whether the run waits for async clients to return.
+    pub(super) awaits_clients: bool,
+    /// Whether it waits for those, or for any check that follows no items.
+    pub(super) awaits_others: bool,
+    pub(super) reference: Reference<'v>,
+}
+
+pub(super) fn inconclusive(lack: Lack, why: impl Into<String>) -> Decision {
+    Decision::Inconclusive(lack.because(why))
+}
+
+impl View<'_> {
+    /// Returns the limit that the user has set.
+    pub(super) fn within(&self) -> Option<Duration> {
+        self.property.limit()
+    }
+
+    pub(super) fn is_draining(&self) -> bool {
+        self.property.phase() == Some(Phase::Drain)
+    }
+
+    /// Returns whether something that has been awaited `since` then is not going to happen in time.
+    pub(super) fn is_overdue(&self, since: Moment) -> bool {
+        match self.within() {
+            _ if self.clock.is_at_rest() => true,
+            Some(within) => self.clock.next.since(since.time) > within,
+            None => self.clock.has_waited(since) && !(self.is_draining() && self.sim.overload().is_some()),
+        }
+    }
+
+    /// Returns the verdict on a property that needs load, if there is none.
+    pub(super) fn lacks_load(&self) -> Option<Decision> {
+        let needs_load = self.property.phase() == Some(Phase::Load) || self.property.is_progress();
+        if !needs_load || !self.clients.have_ended(self.sim) {
+            return None;
+        }
+        let gave_up = self.property.is_progress().then(|| self.gave_up(&|_| true)).flatten();
+        gave_up.or_else(|| {
+            Some(inconclusive(Lack::Operations, "it needs load, and no client has operations left"))
+        })
+    }
+
+    /// Returns the verdict if a client that `has_stopped` has given up, although no fault or loss touched its last operation.
+    pub(super) fn gave_up(&self, has_stopped: &dyn Fn(NodeId) -> bool) -> Option<Decision> {
+        let mut failures = self.clients.unexplained_failures(self.sim);
+        let Ended { operation, step, .. } = failures.find(|it| has_stopped(it.operation.client))?;
+
+        let client = self.sim.world().name(operation.client);
+        let outcome = if *step == Step::TimedOut { "times out" } else { "fails" };
+        Some(self.ends_badly(format!(
+            "{client} gives up: {} of {} {outcome}, although no fault or loss touches it{}; if that is correct, let it retry, or call allow_inconclusive() on the `Property`",
+            self.describe(operation),
+            operation.invoked,
+            self.about_errors(),
+        )))
+    }
+
+    /// Returns the verdict on a run in which one client fares badly. A model under overload does so, and is only inconclusive.
+    pub(super) fn ends_badly(&self, how: String) -> Decision {
+        if self.property.is_optional { inconclusive(Lack::Time, how) } else { Decision::Violated(how) }
+    }
+
+    /// Returns the property's own reason, with the names of nodes.
+    pub(super) fn reason(&self, memory: &Memory) -> String {
+        Reason::of(self.property, memory, self.sim.world()).unwrap_or_default().with_names
+    }
+
+    pub(super) fn describe(&self, operation: &Operation) -> String {
+        Names::of(self.sim.world()).scope(|| text_up_to(&operation.value, LONGEST_OPERATION))
+    }
+
+    /// Returns a clause that says why responses have not counted as successes, or an empty string.
+    pub(super) fn about_errors(&self) -> &'static str {
+        match self.clients.get_only_errors(self.sim) {
+            true => "; every response is an `Err`, and `Request::is_refusal` marks those that are correct",
+            false => "",
+        }
+    }
+
+    pub(super) fn lasting_faults(&self) -> Option<String> {
+        self.sim.world().lasting_faults().map(|faults| faults + ", but a quorum is left")
+    }
+
+    /// Says how long something was awaited.
+    pub(super) fn waited(&self, since: Moment) -> String {
+        match self.clock.is_at_rest() {
+            true => format!("nothing is pending at {}", self.sim.now()),
+            false => format!("waited from {} to {}", since.time, self.sim.now()),
+        }
+    }
+
+    /// Returns a violation: what is wrong, how long it was awaited, and the circumstances.
+    pub(super) fn violation(&self, what: &str, since: Moment) -> Decision {
+        let waited = match self.within().filter(|_| !self.clock.is_at_rest()) {
+            Some(within) => format!("waited {} from {}", format_span(within), since.time),
+            None => self.waited(since),
+        };
+
+        let clauses =
+            [Some(what.to_string()), Some(waited), self.lasting_faults().or_else(|| self.sim.overload())];
+        Decision::Violated(Vec::from_iter(clauses.into_iter().flatten()).join("; "))
+    }
+
+    pub(super) fn out_of_time(&self) -> Decision {
+        let Moment { time, events } = self.clock.now;
+        let why = format!("undecided at {time}, after {events} more events; `within` sets a shorter limit");
+        inconclusive(Lack::Time, why)
+    }
+}

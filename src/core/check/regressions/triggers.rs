@@ -1,0 +1,24 @@
+//! Gives a shrunk case its triggers back, such as those of `schedule_when`.
+
+use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::shrink::{Case, Redraw};
+use crate::simulation::Engine;
+
+/// Returns a case with active triggers in place of their faults, for a regression test. After a fix, the conditions may hold at
+/// other times, and a fault at the old time could fail a correct system.
+pub(in crate::check) fn with_triggers(experiment: &Experiment<'_>, listed: &Case, check: &str) -> Case {
+    let mut case = listed.clone();
+    case.redraws.retain(|redraw| *redraw != Redraw::NO_TRIGGERS);
+    if case == *listed {
+        return case;
+    }
+
+    let fails = |case: &Case| {
+        let run = experiment
+            .run_with_ids(&Trial { stop: Stop::At(check), ..Trial::case(case) }, &mut Engine::detach_all);
+        run.is_ok_and(|(_, checks)| checks.iter().any(|it| it.name == check && !it.holds()))
+    };
+    // The triggered faults are listed last.
+    let prefix = |count: usize| Case { faults: case.faults[..count].to_vec(), ..case.clone() };
+    (0..=case.faults.len()).map(prefix).find(fails).unwrap_or_else(|| listed.clone())
+}

@@ -1,0 +1,171 @@
+//! The released methods of an experiment. Each passes the call on to the part that does the work.
+
+use crate::base::time::Time;
+use crate::check::Scene;
+use crate::check::driver::Driver;
+use crate::check::experiment::{Experiment, Trial};
+use crate::check::explain::{
+    Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
+};
+use crate::check::memo::Memo;
+use crate::check::report::Cause;
+use crate::check::reproduce::Reproduction;
+use crate::check::search::perturbation::Spread;
+use crate::check::search::rounds::Found;
+use crate::check::search::{Habits, Walks};
+use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk};
+use crate::check::twice::Difference;
+#[cfg(feature = "explorer")]
+use crate::check::{search::exhaustive, timed::Obstacle};
+#[cfg(feature = "explorer")]
+use crate::explorer::Counterexample;
+use crate::judging::judge::Checked;
+use crate::simulation::Engine;
+use std::ops::Range;
+
+impl Experiment<'_> {
+    /// Like [`beside_seeds`](Self::beside_seeds), and prints the remarks to stderr.
+    #[deprecated(note = "use `beside_seeds`")]
+    pub fn before_seeds(
+        &self,
+        states: usize,
+        seeds: &Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Found> {
+        self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
+    }
+
+    /// Searches with each strategy for about as long as these seeds take, without running them. Returns a run that violates a
+    /// property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns false.
+    pub fn beside_seeds(
+        &self,
+        states: usize,
+        seeds: &Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+        say: &dyn Fn(&str),
+    ) -> Option<Found> {
+        let is_cancelled = || !goes_on();
+        let driver =
+            Driver { turns: Driver::NO_TURNS, search_states: states, ..Driver::new(threads, &is_cancelled) };
+        let outcome = driver.find_in(self, seeds.clone());
+        outcome.remarks.iter().for_each(|remark| say(&remark.to_string()));
+        outcome.found
+    }
+
+    /// Takes the random walks with these numbers, while `goes_on` returns true. Returns a run that violates a property and that could
+    /// have been one of the sweep.
+    pub fn walk(
+        &self,
+        walks: Range<u64>,
+        threads: usize,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Option<(Case, Checked)> {
+        let habits = Habits::of_seed(self, walks.start, goes_on)?;
+        Walks::new(self, &habits)?.search(walks, threads, goes_on)
+    }
+
+    /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
+    pub fn spread(&self, seed: u64) -> Option<Spread<'_>> {
+        Spread::new(self, &Habits::of_seed(self, seed, &|| true)?)
+    }
+
+    /// Searches at most `states` states, and returns a run that violates a property and that could have been one of the sweep.
+    /// Returns `None` if there is none, or if the scenario cannot be searched: because it has scheduled faults, or because a
+    /// process reads its clock.
+    #[cfg(feature = "explorer")]
+    pub fn opening(&self, states: usize, threads: usize) -> Option<(Case, Checked)> {
+        (states > 0)
+            .then(|| exhaustive::Exhaustive::new(self, states).search(0, threads, &|| true, &|_| {}))?
+    }
+
+    /// Returns a timed run that takes the steps of `path` and violates the same property.
+    ///
+    /// # Errors
+    /// Returns the last obstacle if there is no such run.
+    #[cfg(feature = "explorer")]
+    pub fn timed_run(&self, path: &Counterexample) -> Result<(Case, Checked), Obstacle> {
+        exhaustive::timed_run(self, path, &|| true)
+    }
+
+    /// Runs a trial twice, up to a violation, and returns the first difference.
+    ///
+    /// # Errors
+    /// Returns a failed check if the scenario cannot be set up.
+    pub fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
+        Difference::find(self, trial)
+    }
+
+    /// Shrinks a case that violates `violated`. Returns `None` if the violation does not occur again.
+    pub fn shrink(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        options: Options,
+        progress: &(dyn Fn(Progress) + Sync),
+        interrupted: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Shrunk> {
+        let shrinking = Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) };
+        Reproduction::new(self, violated).shrink(case, &shrinking, &Memo::default())
+    }
+
+    /// Repeats a run that violates `violated`, and describes the moment.
+    pub fn scene(&self, trial: &Trial<'_>, violated: &Checked) -> Scene {
+        Scene::from(&Cause::of_trial(self, trial, violated))
+    }
+
+    /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
+    pub fn scene_of(&self, sim: Engine, healed: Time, violated: &Checked) -> Scene {
+        Scene::from(&Cause::of_run(self, sim, healed, violated))
+    }
+
+    /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller
+    /// case, whose causes are easier to see; without runs, the case is explained as it is.
+    pub fn explain(
+        &self,
+        case: &Case,
+        violated: &Checked,
+        shrinking: Options,
+        effort: &Effort<'_>,
+    ) -> Option<Explained> {
+        Explained::in_steps(self, case, violated, shrinking, effort, &|_| {})
+    }
+
+    /// Returns the faults, messages and random choices without which a case does not violate `violated`, or `None` if it holds anyway.
+    pub fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
+        Explainer { experiment: self, effort: *effort }.causes(case, violated)
+    }
+
+    /// Returns when the violation of a case was decided, or `None` if the case does not have it.
+    pub fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
+        Explainer { experiment: self, effort: *effort }.decided(case, violated)
+    }
+
+    /// Returns the single faults of messages before `end` that a case does not survive.
+    ///
+    /// # Errors
+    /// Returns the failure if the case fails without them.
+    pub fn single_faults(
+        &self,
+        case: &Case,
+        faults: &[SingleFault],
+        end: Time,
+        effort: &Effort<'_>,
+    ) -> Result<SingleFaults, Failure> {
+        Explainer { experiment: self, effort: *effort }.single_faults(case, faults, end)
+    }
+
+    /// Runs a case, and another one of another experiment, which may be this one. Returns their difference until the first
+    /// violation in the first run.
+    ///
+    /// # Errors
+    /// Returns a failed check if a case does not fit its scenario.
+    pub fn compare(
+        &self,
+        one: &Case,
+        (others, other): (&Experiment<'_>, &Case),
+    ) -> Result<Comparison, Checked> {
+        Comparison::of_cases([(self, one), (others, other)])
+    }
+}

@@ -1,0 +1,85 @@
+//! One run of an experiment: its set-up, its phases and its verdicts.
+
+mod judgement;
+mod naming;
+mod phases;
+mod start;
+mod trace;
+
+pub(super) use judgement::{Judgement, observe_promises};
+pub(super) use phases::{Purpose, Runner};
+pub(super) use start::{Started, healed};
+pub(super) use trace::run_to_violation;
+
+use super::experiment::{Experiment, Reporting, Run, Trial};
+use crate::base::time::Time;
+use crate::judging::inconclusive::Lack;
+use crate::judging::judge::{Checked, Judge};
+use crate::simulation::Engine;
+use judgement::{Evidence, unrepaired};
+use naming::Naming;
+
+impl Experiment<'_> {
+    /// Runs the scenario and judges it. `observe` can attach observers before anything is scheduled.
+    ///
+    /// # Errors
+    /// Returns a failed check if setting up the scenario panics or the case does not fit the scenario.
+    pub fn run(&self, trial: &Trial<'_>, observe: &mut dyn FnMut(&mut Engine)) -> Result<Run, Checked> {
+        self.run_with_evidence(trial, Reporting::AT_END, observe).map(|(run, _)| run)
+    }
+
+    pub(super) fn run_with_evidence(
+        &self,
+        trial: &Trial<'_>,
+        reporting: Reporting<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Run, Evidence), Checked> {
+        let Started { mut sim, mut plan, mut drawn, healed } = Started::new(self, trial, observe)?;
+        let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
+        let Judgement { mut checks, story, mut evidence } =
+            Judgement::named(self, &mut sim, trial, healed, reporting);
+        Naming { experiment: self, reporting }.by_repeating(trial, sim.world(), &mut checks);
+
+        for ((property, unmet), inconclusive) in
+            self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
+        {
+            if let Some(why) = unmet.filter(|_| property.unmet_precondition(sim.world()).is_some()) {
+                *inconclusive = Some(Lack::Precondition.because(why));
+            }
+        }
+
+        plan.extend(&sim.resolved());
+        drawn.count_from(sim.world().ready_at().unwrap_or(Time::ZERO));
+        drawn.origins.extend(sim.sampled_failures());
+        drawn.origins.extend_from_slice(&sim.ambushed().origins);
+        Ok((Run { sim, plan, drawn, checks, story }, evidence))
+    }
+
+    /// Like [`run`](Self::run), but saves the work of wording reasons with names.
+    pub(super) fn run_with_ids(
+        &self,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Engine, Vec<Checked>), Checked> {
+        let Started { mut sim, healed, .. } = Started::new(self, trial, observe)?;
+        let seen = observe_promises(self, &mut sim);
+        let judge = Judge::new(&self.properties, healed);
+        let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen);
+        Ok((sim, checks))
+    }
+
+    /// Runs a simulation to its end and judges it. Everything is repaired at `healed`.
+    pub fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
+        let Judgement { checks, story, .. } = Judgement::named(self, sim, trial, healed, Reporting::AT_END);
+        (checks, story)
+    }
+}
+
+impl Run {
+    /// Returns why some checks are not [judged](Checked::is_judged), such as `crash of replica-2 lasts to the end`.
+    /// Returns `None` if all are.
+    pub fn unjudged(&self) -> Option<String> {
+        let is_partly = !self.checks.iter().all(Checked::is_judged);
+        is_partly.then(|| unrepaired(&self.sim).why)
+    }
+}

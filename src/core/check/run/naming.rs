@@ -1,0 +1,100 @@
+//! Words the reasons of violations with the names of nodes.
+//!
+//! Verdicts are reached with ids, so that names cannot change one. A violated check is then asked again, only for its reason.
+
+use super::start::Started;
+use super::trace::run_to_violation;
+use crate::base::caught::caught;
+use crate::base::node::Names;
+use crate::base::time::Time;
+use crate::check::experiment::{Experiment, Reporting, Trial};
+use crate::judging::involved::{Reason, unnamed};
+use crate::judging::judge::{Breach, Checked};
+use crate::judging::promise::{Ended, Promise};
+use crate::judging::property::Property;
+use crate::simulation::Engine;
+use crate::world::World;
+
+pub(in crate::check) struct Naming<'n> {
+    pub(in crate::check) experiment: &'n Experiment<'n>,
+    pub(in crate::check) reporting: Reporting<'n>,
+}
+
+impl Naming<'_> {
+    /// Rewords the reason of a property, if this state shows it.
+    pub(super) fn in_state(&self, world: &World, check: &mut Checked) {
+        if let Some(property) = self.lacking_names(check, world)
+            && let Some(reason) = Reason::of(property, &property.start(), world)
+            && let Some(breach) = reworded(check, &reason)
+            && unnamed(&breach.how, world).is_empty()
+        {
+            check.breach = Some(breach);
+        }
+    }
+
+    /// Rewords the reasons that the end of a run still shows. `seen` are the observers of the promises.
+    pub(super) fn at_end(&self, sim: &Engine, healed: Time, seen: &[usize], checks: &mut [Checked]) {
+        let (world, now) = (sim.world(), sim.now());
+        wanted(checks, self.reporting).for_each(|check| self.in_state(world, check));
+
+        let healed = if world.ready_at().is_some() { sim.quiet_from(healed) } else { now };
+        let healed = self.experiment.end.for_promises(sim, healed);
+        let of_promises = checks.iter_mut().filter(|check| check.when == Promise::WHEN);
+        for ((promise, seen), check) in self.experiment.promises.iter().zip(seen).zip(of_promises) {
+            let Some(breach) = check.breach.as_mut().filter(|_| (self.reporting.is_wanted)(&check.name))
+            else {
+                continue;
+            };
+            if breach.moments.is_empty() && unnamed(&breach.how, world).is_empty() {
+                continue;
+            }
+
+            let ask = || promise.judge(sim.observer_at(*seen), &Ended { world, now, healed });
+            if let Ok(Ok(Some(named))) = caught(|| Names::of(world).scope(ask))
+                && (named.at, &named.moments) == (breach.at, &breach.moments)
+            {
+                *breach = named;
+            }
+        }
+    }
+
+    /// Rewords the other reasons, by repeating the trial up to their moments.
+    pub(in crate::check) fn by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
+        for check in wanted(checks, self.reporting) {
+            let Some(property) = self.lacking_names(check, world) else { continue };
+            let Ok(Started { mut sim, healed, .. }) =
+                Started::new(self.experiment, trial, &mut Engine::detach_all)
+            else {
+                continue;
+            };
+
+            let memory =
+                run_to_violation(self.experiment, &mut sim, healed, check, &mut |_| trial.is_interrupted());
+            if let Some(reason) = Reason::of(property, &memory, sim.world())
+                && let Some(breach) = reworded(check, &reason)
+            {
+                check.breach = Some(breach);
+            }
+        }
+    }
+
+    /// Returns the property of a check whose reason may have ids. Other checks are not worth asking again.
+    fn lacking_names(&self, check: &Checked, world: &World) -> Option<&Property<'_>> {
+        check.breach.as_ref().filter(|breach| !unnamed(&breach.how, world).is_empty())?;
+        self.experiment
+            .properties
+            .iter()
+            .find(|property| property.name == check.name && property.liveness.is_none())
+    }
+}
+
+fn wanted<'c>(checks: &'c mut [Checked], reporting: Reporting<'_>) -> impl Iterator<Item = &'c mut Checked> {
+    checks.iter_mut().filter(move |check| !check.holds() && (reporting.is_wanted)(&check.name))
+}
+
+/// Returns the breach of a check with names, unless it was violated for another reason.
+fn reworded(check: &Checked, reason: &Reason) -> Option<Breach> {
+    let breach = check.breach.clone()?;
+    let (before, after) = breach.how.rsplit_once(&reason.with_ids)?;
+    Some(Breach { how: format!("{before}{}{after}", reason.with_names), ..breach })
+}

@@ -1,0 +1,115 @@
+//! The set-up of a run, and the times at which its faults end.
+
+use crate::base::caught::caught;
+use crate::base::time::Time;
+use crate::check::experiment::{CASE_FITS, End, Experiment, Faults, Trial};
+use crate::check::faults::Aimed;
+use crate::faults::fault::FaultPlan;
+use crate::faults::nemesis::{Drawn, table};
+use crate::judging::judge::Checked;
+use crate::judging::property::{Phase, When};
+use crate::simulation::Engine;
+
+/// A run before its first event.
+pub(in crate::check) struct Started {
+    pub(in crate::check) sim: Engine,
+    /// The faults, without aimed ones.
+    pub(in crate::check) plan: FaultPlan,
+    /// The faults that the nemesis has generated.
+    pub(in crate::check) drawn: Drawn,
+    /// When everything is repaired.
+    pub(in crate::check) healed: Time,
+}
+
+impl Started {
+    /// Sets up a run and schedules its faults. `observe` can attach observers before that.
+    pub(in crate::check) fn new(
+        experiment: &Experiment<'_>,
+        trial: &Trial<'_>,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<Started, Checked> {
+        let failed = |name, how| Checked::violated(name, When::Always.word(), how, Time::ZERO);
+        let mut sim = caught(|| (experiment.scenario)(trial.seed))
+            .map_err(|panic| failed("the scenario can be set up", format!("it panicked: {panic}")))?;
+        let actual = sim.seed();
+        assert!(
+            actual == trial.seed,
+            "check: given seed {}, the scenario made a simulation with seed {actual}; pass the seed on \
+             to Simulation::new",
+            trial.seed
+        );
+
+        observe(&mut sim);
+        experiment.follow_operations(&mut sim);
+
+        let is_repaired = matches!(experiment.end, End::Settled { .. });
+        let lasts =
+            |seed| experiment.has_phase(Phase::Faults) && table::has_lasting_faults(seed, is_repaired);
+        let (plan, drawn) = match trial.faults {
+            Faults::Scheduled => {
+                experiment.faults.schedule(&mut sim, Time::ZERO, trial.seed, lasts(trial.seed))
+            }
+            Faults::Plan(plan) => {
+                sim.schedule_plan(plan);
+                (plan.clone(), Drawn::default())
+            }
+            Faults::Case(case) => {
+                case.apply(&mut sim).map_err(|problem| failed(CASE_FITS, problem))?;
+                let later = case
+                    .redrawn_from()
+                    .map(|(from, seed)| experiment.faults.schedule(&mut sim, from, seed, lasts(seed)));
+                let (mut plan, drawn) = later.unwrap_or_default();
+                plan.extend(&case.plan());
+                (plan, drawn)
+            }
+        };
+        let healed = self::healed(experiment, &plan, &drawn, trial);
+        Ok(Started { sim, plan, drawn, healed })
+    }
+}
+
+impl End {
+    /// Returns when the last fault has really ended. In Rust, `healed` is the end of the first phase, which may be long after the
+    /// last operation.
+    pub(in crate::check) fn for_promises(self, sim: &Engine, healed: Time) -> Time {
+        match (self, sim.world().ready_at()) {
+            (End::Settled { .. }, Some(ready)) if sim.now() >= healed => {
+                sim.last_fault_change.max(ready).max(sim.last_cued().unwrap_or(ready).min(sim.now()))
+            }
+            _ => healed,
+        }
+    }
+
+    /// Returns the last fault or repair at an event so far, unless everything is repaired at a fixed time.
+    #[inline]
+    pub(super) fn last_cued(self, sim: &Engine) -> Option<Time> {
+        sim.last_cued().filter(|_| matches!(self, End::At(_)))
+    }
+
+    /// Returns when the run ends, or when everything is repaired if it goes on after that.
+    pub(in crate::check) fn of_faults(self, sim: &Engine, healed: Time) -> Time {
+        match self {
+            End::At(end) => end + (sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO),
+            End::Settled { .. } => healed,
+        }
+    }
+}
+
+/// Returns when the last fault or repair happens. Eventual properties are evaluated from then on.
+pub(in crate::check) fn healed(
+    experiment: &Experiment<'_>,
+    plan: &FaultPlan,
+    drawn: &Drawn,
+    trial: &Trial<'_>,
+) -> Time {
+    let last = |plan: &FaultPlan| plan.iter().map(|planned| planned.at).max().unwrap_or(Time::ZERO);
+    if let End::Settled { heal, .. } = experiment.end {
+        return heal.max(last(&experiment.faults.plan));
+    }
+    if matches!(trial.faults, Faults::Case(case) if case.redrawn_from().is_none()) {
+        return last(plan);
+    }
+    let written = experiment.faults.aimed.iter().map(|Aimed { at, until, .. }| until.unwrap_or(*at));
+    let drawn = drawn.aimed.iter().map(|fault| fault.until);
+    written.chain(drawn).max().unwrap_or(Time::ZERO).max(last(plan))
+}

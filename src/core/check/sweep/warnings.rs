@@ -1,0 +1,143 @@
+//! What a sweep that passes has not tested, although its author may think so.
+
+use super::escapes::SEEDS_PER_REPEAT;
+use crate::base::caught::caught;
+use crate::base::names::quoted;
+use crate::base::sorted::Set;
+use crate::check::Sweep;
+use crate::check::faults::servers;
+use crate::check::tally::{Allowed, Extent, Tally, Verdict};
+use crate::faults::nemesis::table::{self, SEEDS_FOR_ALL_KINDS};
+use crate::judging::property::liveness::{Kind, Phase};
+use crate::simulation::Engine;
+
+/// A check gets a warning if less than one of so many seeds exercises it.
+const FEW_SEEDS: u64 = 10;
+
+impl Sweep<'_> {
+    pub(super) fn warnings(&self, tally: &Tally, extent: Extent) -> Vec<String> {
+        let mut warnings = Vec::from_iter(load_generators(tally));
+        warnings.extend(self.unclassified_errors(tally));
+        if extent != Extent::Whole {
+            warnings.extend(without_verdict(tally));
+            return warnings;
+        }
+
+        warnings.extend(self.rare_evidence(tally));
+        warnings.extend(self.absent_types(tally));
+        warnings.extend(self.missed_faults(tally));
+        warnings.extend(self.unchecked_escapes(tally));
+        if self.experiment.properties.iter().any(|property| property.needs_activity())
+            && let Ok(sim) = caught(|| (self.experiment.scenario)(self.seeds.start))
+        {
+            warnings.extend(self.no_lasting_faults(&sim, tally));
+            let total_loss = sim.describe_total_loss();
+            warnings.extend(total_loss.map(|loss| format!("{loss}, also while liveness is checked")));
+        }
+        warnings
+    }
+
+    /// Names the checks that have passed on the evidence of few seeds, or of none.
+    fn rare_evidence(&self, tally: &Tally) -> impl Iterator<Item = String> {
+        let is_optional =
+            |name: &str| self.experiment.properties.iter().any(|it| it.is_optional && it.name == name);
+        tally.checks.iter().filter_map(move |check| {
+            let why = &check.unjudged.as_ref()?.why;
+            let is_rare = check.verdict() == Verdict::Holds && check.exercised * FEW_SEEDS < tally.seeds;
+            (is_rare && !is_optional(&check.name)).then(|| {
+                format!(
+                    "`{}` has a verdict under only {} of {} seeds; otherwise, {why}",
+                    check.name, check.exercised, tally.seeds
+                )
+            })
+        })
+    }
+
+    fn unclassified_errors(&self, tally: &Tally) -> Option<String> {
+        let check =
+            &self.experiment.properties.iter().find(|it| matches!(it.kind(), Some(Kind::Progress)))?.name;
+        let seed = tally.ends_in_errors?;
+        Some(format!(
+            "seed {seed} ends with a series of `Err`, which `{check}` counts as successes unless `Request::is_failure` says otherwise"
+        ))
+    }
+
+    fn absent_types(&self, tally: &Tally) -> Option<String> {
+        let types = quoted(tally.absent_types.iter().copied());
+        let advice = "if this is intended, call allow_absent_types() on the `Property`";
+        (!tally.absent_types.is_empty())
+            .then(|| format!("a property reads {types}, which no node runs; {advice}"))
+    }
+
+    /// Names the faults without an effect, in a sweep that is too short to fail for them.
+    fn missed_faults(&self, tally: &Tally) -> Option<String> {
+        let kinds =
+            tally.faults.iter().filter(|(_, (_, effects))| *effects == 0).map(|(kind, _)| kind.as_str());
+        let targets =
+            tally.targets.iter().filter(|(_, has_matched)| !**has_matched).map(|(target, _)| target.as_str());
+        let missed = Vec::from_iter(kinds.chain(targets));
+
+        let is_allowed = self.allowed.contains(&Allowed::InertFaults);
+        (tally.seeds < SEEDS_FOR_ALL_KINDS && !missed.is_empty() && !is_allowed).then(|| {
+            format!(
+                "seeds {:?} do not test {}; it takes {SEEDS_FOR_ALL_KINDS} seeds to use all faults",
+                self.seeds,
+                missed.join(", ")
+            )
+        })
+    }
+
+    fn unchecked_escapes(&self, tally: &Tally) -> Option<String> {
+        let is_unchecked = tally.seeds < SEEDS_PER_REPEAT
+            && !self.allows_escapes
+            && self.experiment.faults.nemesis.is_some();
+        let may_escape = || {
+            caught(|| (self.experiment.scenario)(self.seeds.start).world().servers_may_keep_memory())
+                == Ok(true)
+        };
+        (is_unchecked && may_escape()).then(|| {
+            format!(
+                "it takes {SEEDS_PER_REPEAT} seeds to check that no async node keeps memory through a crash"
+            )
+        })
+    }
+
+    /// Says why no fault lasts, if a check would have to tolerate that.
+    fn no_lasting_faults(&self, sim: &Engine, tally: &Tally) -> Option<String> {
+        self.experiment.faults.nemesis.as_ref()?;
+        let check = &self
+            .experiment
+            .properties
+            .iter()
+            .find(|it| it.phase() == Some(Phase::Faults) && !it.is_optional)?
+            .name;
+
+        let servers = servers(sim.world());
+        let roles: Set<&str> = servers.iter().map(|node| sim.world().role_of(*node)).collect();
+        let mut seeds = self.seeds.clone().take(tally.seeds as usize);
+        let why = if sim.quorums.is_empty() && roles.len() < servers.len() {
+            "`sim.add_quorum` says how many servers the system needs"
+        } else if !sim.quorums.is_empty() && !seeds.any(|seed| table::has_lasting_faults(seed, true)) {
+            "five seeds in succession have one that does"
+        } else {
+            return None;
+        };
+        Some(format!("no fault lasts, so `{check}` is only checked after all repairs; {why}"))
+    }
+}
+
+/// Names the async clients that the sweep has taken for load generators.
+fn load_generators(tally: &Tally) -> Option<String> {
+    let clients = quoted(tally.unfinished.iter().map(String::as_str));
+    let advice = "within() waits longer, and endless() declares a load generator";
+    (!tally.unfinished.is_empty())
+        .then(|| format!("{clients} did not return, so later assertions never ran; {advice}"))
+}
+
+/// Names the checks that a replay or a part of a sweep has not exercised. Only the whole sweep fails for them.
+fn without_verdict(tally: &Tally) -> impl Iterator<Item = String> {
+    tally.checks.iter().filter_map(|check| match check.verdict() {
+        Verdict::Inconclusive(unjudged) => Some(format!("`{}` has no verdict: {}", check.name, unjudged.why)),
+        _ => None,
+    })
+}

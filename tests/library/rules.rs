@@ -1,0 +1,420 @@
+//! The rules of liveness on single systems, and the searches for it. `defects.rs` tries them on generated ones.
+
+use netsplit::check::{Property, Sweep, Way};
+use netsplit::explorer::Verdict;
+use netsplit::fault::{Fault, FaultPlan};
+use netsplit::process::Outcome;
+use netsplit::time::Time;
+use netsplit::{nemesis, prelude::*, service::*};
+use std::collections::BTreeSet;
+use std::process::Command;
+
+fn violation(sweep: Sweep<'_>) -> String {
+    let report = sweep.report();
+    assert!(report.unreached.is_empty(), "{report:?}");
+    report.violation.map(|it| format!("{}: {}", it.property, it.how)).unwrap_or_default()
+}
+
+// ---- Replicas ----
+
+#[derive(Clone, Debug, Default, Hash)]
+struct Replica {
+    stored: BTreeSet<u64>,
+    is_volatile: bool,
+}
+
+impl Process for Replica {
+    type Message = u64;
+    type Timer = ();
+
+    fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        self.stored = ctx.log().flatten().filter(|_| !self.is_volatile).collect();
+    }
+
+    fn on_message(&mut self, from: NodeId, number: u64, ctx: &mut Context<Self>) {
+        self.stored.insert(number);
+        ctx.append(&number);
+        ctx.sync();
+        ctx.send(from, number);
+    }
+}
+
+/// Writes five numbers to three replicas, one each second.
+#[derive(Clone, Debug, Default, Hash)]
+struct Writer {
+    repeats: bool,
+    last: u64,
+    missing: BTreeSet<(u64, NodeId)>,
+}
+
+impl Process for Writer {
+    type Message = u64;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.set_timer((), seconds(1));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        self.missing.retain(|_| self.repeats);
+        if self.last < 5 {
+            self.last += 1;
+            self.missing.extend(ctx.nodes().take(3).map(|replica| (self.last, replica)));
+            ctx.invoke(self.last, "write");
+            ctx.respond(self.last, Outcome::Ok, ());
+        }
+        self.missing.iter().for_each(|(number, replica)| ctx.send(*replica, *number));
+        self.on_start(ctx);
+    }
+
+    fn on_message(&mut self, from: NodeId, number: u64, _: &mut Context<Self>) {
+        self.missing.remove(&(number, from));
+    }
+}
+
+fn replicas(seed: u64, repeats: bool, is_volatile: bool) -> Simulation<u64> {
+    let mut sim = Simulation::new(seed);
+    sim.add_group("replica", 3, |_, _| Replica { is_volatile, ..Replica::default() });
+    sim.add_client_running("writer", Writer { repeats, ..Writer::default() });
+    sim
+}
+
+fn written(world: &World) -> Vec<u64> {
+    world.each::<Writer>().flat_map(|writer| 1..=writer.last).collect()
+}
+
+fn is_everywhere(world: &World, number: &u64) -> bool {
+    world.each::<Replica>().all(|replica| replica.stored.contains(number))
+}
+
+/// Returns a plan of crashes, each with its node and its times in milliseconds.
+fn outages(outages: &[(usize, u64, u64)]) -> FaultPlan {
+    let mut plan = FaultPlan::default();
+    for &(node, from, to) in outages {
+        plan.add(Time::ZERO + milliseconds(from), Fault::Crash(NodeId::new(node)));
+        plan.add(Time::ZERO + milliseconds(to), Fault::Restart(NodeId::new(node)));
+    }
+    plan
+}
+
+#[test]
+fn an_item_is_not_done_because_a_node_is_down() {
+    let verdict = |repeats| {
+        let sweep = netsplit::check(move |seed| replicas(seed, repeats, false)).seeds(0..1);
+        violation(sweep.plan(&outages(&[(0, 1_500, 2_500)])).leads_to("it spreads", written, is_everywhere))
+    };
+    assert!(verdict(false).starts_with("it spreads: item 2 is outstanding"));
+    assert_eq!(verdict(true), "");
+}
+
+#[test]
+fn an_item_stays_done_if_the_node_that_is_down_has_no_say() {
+    // The other replicas forget the number before the first returns.
+    let plan = outages(&[(0, 1_500, 8_000), (1, 6_000, 6_100), (2, 6_000, 6_100)]);
+    let is_anywhere =
+        |world: &World, number: &u64| world.each::<Replica>().any(|it| it.stored.contains(number));
+    let sweep = netsplit::check(|seed| replicas(seed, false, true)).seeds(0..1).plan(&plan);
+    assert_eq!(violation(sweep.leads_to("it arrives", written, is_anywhere)), "");
+}
+
+#[test]
+fn partitions_use_the_links_of_clients_if_servers_send_each_other_nothing() {
+    let sweep = netsplit::check(|seed| replicas(seed, false, false)).seeds(0..20).search_states(0);
+    let sweep = sweep.faults(nemesis::halves()).leads_to("it spreads", written, is_everywhere);
+    assert!(violation(sweep).starts_with("it spreads"));
+}
+
+#[test]
+fn a_kept_server_stays_in_the_shrunk_case() {
+    let shrunk = |keeps: bool| {
+        let scenario = move |seed| {
+            let mut sim = replicas(seed, false, false);
+            if keeps {
+                sim.keep_in_shrinking([0, 1, 2].map(NodeId::new));
+            }
+            sim
+        };
+        let sweep = netsplit::check(scenario).always("few", |world| written(world).len() < 3);
+        sweep.shrink(0).expect("it fails").shrunk.case.absent.len()
+    };
+    assert_eq!([shrunk(false), shrunk(true)], [3, 0]);
+}
+
+#[test]
+#[should_panic(expected = "the event \"writer receives Stord\" never matches")]
+fn an_event_that_never_comes_fails_a_single_seed() {
+    let scenario = |seed| {
+        let mut sim = replicas(seed, true, false);
+        sim.schedule_at_event("writer receives Stord", Some(seconds(1)), Fault::Crash(NodeId::new(0)));
+        sim
+    };
+    netsplit::check(scenario).seeds(0..1).run();
+}
+
+// ---- Relapses ----
+
+/// Counts seconds.
+fn clock(seed: u64) -> Simulation {
+    let mut sim = Simulation::new(seed);
+    let tick = async |node: Node<u64>| loop {
+        node.sleep(seconds(1)).await;
+        node.state(|ticks| *ticks += 1);
+    };
+    sim.add("clock", Async::with_state(0, tick));
+    sim
+}
+
+fn ticks(world: &World) -> u64 {
+    world.each::<Async<u64>>().map(|ticks| **ticks).sum()
+}
+
+#[test]
+fn a_condition_and_its_negation_do_not_both_converge() {
+    for half in [5, 12, 15, 40, 200] {
+        let is_first = move |world: &World| ticks(world) % (2 * half) < half;
+        let sweep = netsplit::check(clock).seeds(0..1).converges_to("first", is_first);
+        let verdict = violation(sweep.converges_to("second", move |world| !is_first(world)));
+        assert!(verdict.contains("it does not stay true"), "{half}: {verdict}");
+    }
+}
+
+#[test]
+fn a_relapse_before_the_liveness_phase_lengthens_the_wait() {
+    let verdict = |relapses: fn(u64) -> bool| {
+        let sweep = netsplit::check(clock).seeds(0..1).duration(seconds(35));
+        violation(sweep.converges_to("calm", move |world| !relapses(ticks(world))))
+    };
+    assert!(verdict(|ticks| ticks % 30 == 29).starts_with("calm: it does not stay true"));
+    assert_eq!(verdict(|ticks| ticks == 29), "");
+}
+
+// ---- Clients ----
+
+#[derive(Clone, Debug, Hash)]
+struct Ask(u32);
+
+impl Request for Ask {
+    type Response = Result<(), ()>;
+}
+
+/// A server that answers as `answer` says, and an endless client for each of `asks`.
+fn asking(asks: &'static [u32], answer: fn(u32) -> Option<Result<(), ()>>) -> Sweep<'static> {
+    let scenario = move |seed| {
+        let mut sim = Simulation::new(seed);
+        let serve = async move |node: Node| loop {
+            let (_, call) = node.recv::<Call<Ask>>().await;
+            answer(call.request.0).into_iter().for_each(|response| node.reply(&call, response));
+        };
+        let server = sim.add("server", Async::new(serve));
+        for &ask in asks {
+            let client = Async::new(async move |node| {
+                loop {
+                    _ = node.call(server, Ask(ask)).await;
+                    node.sleep(milliseconds(300)).await;
+                }
+            });
+            sim.add_client_running("client", client.endless());
+        }
+        sim
+    };
+    netsplit::check(scenario).seeds(0..1).search_states(0).progress("served")
+}
+
+/// A server that answers as `answer` says, after as many milliseconds as the request has, and a client.
+fn calling<F: Future<Output = ()> + Send + 'static>(
+    client: impl FnOnce(Node, NodeId) -> F + Copy + Send + Sync + 'static,
+    answer: fn(u32) -> Option<Result<(), ()>>,
+) -> Sweep<'static> {
+    let scenario = move |seed| {
+        let mut sim = clock(seed);
+        let serve = move |node: Node| {
+            node.server(async move |Ask(ask)| {
+                node.sleep(milliseconds(ask.into())).await;
+                let Some(response) = answer(ask) else { return std::future::pending().await };
+                response
+            })
+        };
+        let server = sim.add("server", Async::new(serve)).id();
+        sim.add_client_running("client", Async::new(move |node| client(node, server)));
+        sim
+    };
+    netsplit::check(scenario).seeds(0..1).search_states(0).progress("served")
+}
+
+#[test]
+fn a_client_has_not_given_up_if_its_answer_is_late_or_not_needed() {
+    let slow_at_last = async |node: Node, server| {
+        _ = node.call(server, Ask(0)).await;
+        _ = node.call(server, Ask(5_000)).await;
+    };
+    let only_quick = |ask| (ask == 0).then_some(Ok(()));
+    assert!(violation(calling(slow_at_last, only_quick)).starts_with("served: client gives up: Ask(5000)"));
+    assert_eq!(calling(slow_at_last, |_| Some(Ok(()))).report().violation, None);
+
+    let hedging =
+        async |node: Node, server| _ = select(node.call(server, Ask(1)), node.call(server, Ask(0))).await;
+    assert_eq!(violation(calling(hedging, only_quick)), "");
+}
+
+#[test]
+fn a_client_that_seldom_asks_is_not_blamed_for_its_pauses() {
+    let seldom = async |node: Node, server| {
+        for ask in [0, 7, 900] {
+            _ = node.call(server, Ask(ask)).await;
+            let ticker = node.spawn(async move {
+                loop {
+                    node.sleep(milliseconds(10)).await
+                }
+            });
+            node.sleep(seconds(55)).await;
+            drop(ticker);
+        }
+    };
+    assert_eq!(calling(seldom, |ask| (ask != 7).then_some(Ok(()))).report().violation, None);
+}
+
+#[test]
+fn other_clients_do_not_make_up_for_one_that_is_never_served() {
+    let verdict = violation(asking(&[0, 1], |ask| (ask == 0).then_some(Ok(()))));
+    assert!(verdict.starts_with("served: client-1 is never served, although others are"), "{verdict}");
+}
+
+#[test]
+fn an_error_is_an_ordinary_result_only_beside_other_responses() {
+    let answer = |ask| Some(if ask == 0 { Ok(()) } else { Err(()) });
+    assert_eq!(violation(asking(&[1, 0], answer)), "");
+    assert!(violation(asking(&[1], answer)).contains("every response is an `Err`"));
+}
+
+// ---- Searches ----
+
+/// Opens and closes a session at the server, 50 ms apart. The session stays open if the second message overtakes the first.
+#[derive(Clone, Debug, Default, Hash)]
+struct Session {
+    is_open: bool,
+    is_client: bool,
+}
+
+impl Process for Session {
+    type Message = bool;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        if self.is_client {
+            ctx.send(NodeId::new(0), true);
+            ctx.set_timer((), milliseconds(50));
+        }
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        ctx.send(NodeId::new(0), false);
+    }
+
+    fn on_message(&mut self, _: NodeId, opens: bool, _: &mut Context<Self>) {
+        self.is_open = opens;
+    }
+}
+
+fn session(seed: u64) -> Simulation<bool> {
+    let mut sim = Simulation::new(seed);
+    sim.add("server", Session::default());
+    sim.add_client_running("client", Session { is_client: true, ..Session::default() });
+    sim
+}
+
+fn is_closed(world: &World) -> bool {
+    world.each::<Session>().all(|session| !session.is_open)
+}
+
+#[test]
+fn searches_find_a_liveness_bug_that_the_seeds_miss() {
+    // No random fault begins early enough to delay the first message.
+    let way = |states| {
+        let faults = nemesis::slow_links().until(seconds(1));
+        let sweep = netsplit::check(session).faults(faults).allow_inert_faults().search_states(states);
+        sweep.converges_to("it closes", is_closed).report().violation.map(|violation| violation.way)
+    };
+    assert_eq!(way(0), None);
+    assert_eq!(way(10_000), Some(Way::Search));
+    assert_eq!(way(1), Some(Way::Spread));
+
+    // Only walks lose single messages.
+    let way = |states| {
+        let sweep = netsplit::check(session).seeds(0..200).faults(nemesis::losses().every(seconds(100)));
+        let sweep = sweep.allow_inert_faults().search_states(states).converges_to("it closes", is_closed);
+        sweep.report().violation.map(|violation| violation.way)
+    };
+    assert_eq!([way(0), way(1)], [None, Some(Way::Walk)]);
+}
+
+#[test]
+fn a_budget_of_timers_does_not_hide_that_something_never_happens() {
+    let search = |timers| netsplit::explore(|seed| replicas(seed, false, false)).timers(timers);
+    let has_written = |world: &World| !written(world).is_empty();
+    assert_eq!(search(0).eventually("written", has_written).run().verdict, Verdict::Unknown);
+    search(1).eventually("written", has_written).assert_holds();
+}
+
+#[test]
+#[should_panic(expected = "`closed` is violated")]
+fn a_search_fails_a_test_in_one_call() {
+    netsplit::explore(session).always("closed", is_closed).assert_holds();
+}
+
+// ---- Warnings ----
+
+/// Prints its warnings for the next test.
+#[test]
+fn sweeps_pass_with_gaps() {
+    let lossy = |seed| {
+        let mut sim = replicas(seed, true, false);
+        sim.add_quorum([0, 1, 2].map(NodeId::new), 2);
+        sim.set_loss(1.0);
+        sim
+    };
+    let sweep = netsplit::check(lossy).search_states(0).faults(nemesis::crashes());
+    let pauses_or_clocks = nemesis::pauses().and(nemesis::clock_jumps()).until(milliseconds(100));
+    sweep.faults(pauses_or_clocks).seeds(1..2).progress("served").allow_inconclusive().run();
+
+    let scenario = |seed| replicas(seed, true, false);
+    let sweep = netsplit::check(scenario).seeds(0..5).faults(nemesis::crashes().until(seconds(2)));
+    sweep.search_states(0).progress("served").allow_inconclusive().run();
+
+    let search = netsplit::explore(session).reachable("closed", is_closed);
+    search.properties([Property::converges("it closes", is_closed)]).assert_holds();
+
+    let once = |ask| Some(if ask == 0 { Ok(()) } else { Err(()) });
+    calling(
+        async |node: Node, server| {
+            for ask in 0..20 {
+                _ = node.call(server, Ask(ask)).await;
+            }
+        },
+        once,
+    )
+    .run();
+}
+
+#[test]
+fn a_test_that_passes_says_what_it_has_not_tested() {
+    let mut test = Command::new(std::env::current_exe().expect("the path of this test"));
+    let output = test.args(["--exact", "rules::sweeps_pass_with_gaps"]).output().expect("it runs");
+    assert!(output.status.success());
+
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    for warning in [
+        "`faults` replaces the nemesis of the earlier call",
+        "seeds 1..2 do not test clock_jumps",
+        "no fault lasts, so `served` is only checked after all repairs; five seeds",
+        "no fault lasts, so `served` is only checked after all repairs; `sim.add_quorum`",
+        "the network loses 100 % of messages",
+        "leaves out `it closes`",
+        "seed 0 ends with a series of `Err`",
+    ] {
+        assert!(stderr.contains(warning), "{warning}\n{stderr}");
+    }
+    assert!(
+        stderr.lines().all(|line| line.starts_with("netsplit: warning: tests/library/rules.rs:")),
+        "{stderr}"
+    );
+}
