@@ -53,7 +53,7 @@ fn gdb_shows_the_fatal_signal_or_a_chosen_moment() {
         ("node -- -batch -ex bt", ["node dies of SIGSEGV at 2.0", "in store (to=0x0) at node.c:3"]),
         ("node --at 1.25s -- -batch -ex print(count)", ["node at 1.25s", "$1 = 12"]),
         ("node --at 3s", ["error", "has exited with status 139"]),
-        ("nose", ["unknown node", "did you mean \"node\""]),
+        ("nose", ["unknown node", "expected \"node\""]),
     ] {
         let (_, said) = place.netsplit(&format!("replay {file} --gdb {flags}"));
         assert!(expected.iter().all(|text| said.contains(text)), "{said}");
