@@ -137,7 +137,7 @@ fn what_never_happens_after_healing_is_a_violation_and_the_reason_is_said() {
         .report();
     let violation = report.violation.expect("it counts to a hundred");
     assert_eq!(violation.seed, 0);
-    assert_eq!(violation.how, "it does not hold, and nothing is pending");
+    assert_eq!(violation.how, "the condition does not hold, and nothing is pending");
 }
 
 #[test]
@@ -256,11 +256,11 @@ fn netsplit_seed_runs_one_seed_alone_and_prints_its_story() {
     };
     let (passed, text) = replay("12");
     assert!(passed, "{text}");
-    assert!(text.contains("netsplit: seed 12 alone"), "{text}");
+    assert!(text.contains("netsplit: a replay of seed 12 begins"), "{text}");
     let (passed, text) = replay("4711");
     assert!(!passed);
-    assert!(text.contains("seed    4711, the lowest that fails"), "{text}");
-    assert!(text.contains("n1>n0#99 Increment"), "{text}");
+    assert!(text.contains("seed    4711 (engine"), "{text}");
+    assert!(text.contains("server gets Increment from user-0"), "{text}");
     let (passed, text) = replay("many");
     assert!(!passed && text.contains("NETSPLIT_SEED=many: expected a number"), "{text}");
 }

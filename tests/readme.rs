@@ -48,13 +48,10 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     for program in programs {
         assert!(source.contains(&program), "tests/readme.rs does not have this program:\n{program}");
     }
-    let check = netsplit::check(cluster)
-        .faults(nemesis::all())
-        .always_of_each("the total is at most 1", |counter: &Async<Counter>| counter.total <= 1);
-    let mut violation = check.report().violation.expect("it fails");
-    violation.small = check.shrink(violation.seed);
-    let printed = violation
-        .to_string()
+    let panic = std::panic::catch_unwind(a_request_is_counted_once).expect_err("it fails");
+    let printed = panic
+        .downcast_ref::<String>()
+        .expect("a message")
         .replace("the_readme_shows_these_programs_and_what_they_print", "a_request_is_counted_once")
         .replace("-p netsplit-tests", "-p counter")
         .replace("nextest run", "test");

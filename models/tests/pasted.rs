@@ -220,7 +220,7 @@ fn an_answer_is_remembered_seed_4() {
     .run();
 }
 
-/// it does not hold, and nothing is pending.
+/// the condition does not hold, and nothing is pending.
 #[test]
 #[should_panic(expected = "is violated")]
 fn all_is_counted_seed_0() {

@@ -3,7 +3,7 @@
 
 #![cfg_attr(rustfmt, rustfmt_skip)]
 
-/// the holder of token 1 has written after that of token 3, at 2.014395035s.
+/// the holder of token 1 has written after that of token 3, at 2.014s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn lock_no_fencing_seed_7() {
@@ -93,7 +93,7 @@ until = "8s"
     });
 }
 
-/// client-0 read key 0 as op3.42 at 1.006s, but op3.44 had overwritten that by 0.404s.
+/// client-2 read key 0 as op5.2 at 3.06s, but op5.3 had overwritten that by 2.64s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
@@ -136,17 +136,19 @@ until = "8s"
 "##;
     netsplit_command::expect(&netsplit_models::store::abd::Abd, scenario, 0, "no read is stale", |sim| {
         *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(1));
-        sim.schedule(nanoseconds(0), Fault::JumpClock { node: NodeId::new(0), by: Offset::ahead(nanoseconds(2884679648)) });
-        sim.schedule(milliseconds(300), Fault::SetClock(NodeId::new(0)));
-        sim.only_operations(NodeId::new(3), &[(42, milliseconds(200)), (44, milliseconds(400)), (45, seconds(1))]);
+        sim.set_delay(milliseconds(10));
+        sim.schedule(milliseconds(30), Fault::Crash(NodeId::new(2)));
+        sim.schedule(milliseconds(40), Fault::Restart(NodeId::new(2)));
+        sim.schedule(milliseconds(2600), Fault::JumpClock { node: NodeId::new(0), by: Offset::behind(nanoseconds(195467938)) });
+        sim.schedule(seconds(3), Fault::SetClock(NodeId::new(0)));
+        sim.only_operations(NodeId::new(3), &[]);
         sim.only_operations(NodeId::new(4), &[]);
-        sim.only_operations(NodeId::new(5), &[]);
-        milliseconds(300) // The time of the last fault, from which liveness checks count.
+        sim.only_operations(NodeId::new(5), &[(1, nanoseconds(0)), (2, milliseconds(2500)), (3, milliseconds(2600)), (4, seconds(3))]);
+        seconds(3) // The time of the last fault, from which liveness checks count.
     });
 }
 
-/// op4.6: Commit at coordinator, Abort at participant-2, at 0.960764731s.
+/// op4.6: Commit at coordinator, Abort at participant-2, at 0.96s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {

@@ -300,3 +300,66 @@ fn printed_tests_are_those_that_are_compiled_and_run() {
         "models/tests/printed.rs is out of date: set NETSPLIT_REGENERATE=1 to regenerate it\n{file}"
     );
 }
+
+/// Returns each bug with the seed that `reports/zoo/cases.md` shows.
+fn reported_seeds() -> Vec<(String, String)> {
+    let cases = fs::read_to_string(root().join("reports/zoo/cases.md")).expect("the report");
+    let of_section = |section: &str| {
+        let seed = section.lines().find_map(|line| line.strip_prefix("    seed "))?;
+        Some((section.lines().next()?.to_string(), seed.to_string()))
+    };
+    format!("\n{cases}").split("\n## ").filter_map(of_section).collect()
+}
+
+#[test]
+fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_each_fault() {
+    let bugs = reported_seeds();
+    assert_eq!(bugs.len(), KNOWN_BUGS.len());
+    let is_sampled =
+        |name: &str| ["commit_presumed", "store_no_write_back", "swim_keeps_incarnation"].contains(&name);
+    for (name, seed) in bugs.iter().filter(|(name, _)| netsplit_tests::is_full() || is_sampled(name)) {
+        let out = folder(&format!("page-{name}"));
+        let report = netsplit(root(), &["run", &format!("zoo/{name}"), "--seed", seed, "--out", &out]).text();
+        let html = fs::read_to_string(format!("{out}/index.html")).expect(&report);
+        fs::remove_dir_all(&out).expect("its directory");
+
+        let data = html.split_once("id=\"data\">").and_then(|(_, rest)| rest.split_once("</script>"));
+        let run = &serde_json::from_str::<Json>(data.expect("a page").0).expect("JSON")["runs"][0];
+        let texts = |list: &Json, field: &str| {
+            let text = |item: &Json| item.get(field).unwrap_or(item).as_str().expect("a text").to_string();
+            Vec::from_iter(list.as_array().expect(name).iter().map(text))
+        };
+        let cause = &run["cause"];
+        let (lanes, rows) = (texts(&cause["lanes"], ""), texts(&cause["rows"], "text"));
+        assert_eq!(run["name"], "Shrunk", "{name}");
+        for row in rows.iter().chain(&texts(&cause["rows"], "changes")) {
+            assert!(report.contains(row), "{name}: only the page has {row}\n{report}");
+        }
+
+        let checks = run["checks"].as_array().expect("checks");
+        let how = checks.iter().find(|check| check["name"] == cause["check"]).expect(name)["how"].to_string();
+        let words = Vec::from_iter(how.split(|letter: char| !letter.is_alphanumeric() && letter != '-'));
+        let names = texts(&run["recording"]["nodes"], "name");
+        for node in names.iter().filter(|node| words.contains(&node.as_str())) {
+            assert!(lanes.contains(node), "{name}: no lane for {node}\n{report}");
+        }
+
+        let case: Case = run["case"].as_str().expect("a case").parse().expect("a case");
+        let node = |node: netsplit::node::NodeId| &names[node.index()];
+        for spell in &case.faults {
+            let text = spell.fault.to_string();
+            let kind = text.split(' ').next().expect("a word");
+            let is_it = |row: &String| {
+                (row.starts_with(kind) || row.ends_with("is down from the start"))
+                    && spell.fault.nodes().into_iter().all(|it| row.contains(node(it)))
+            };
+            assert!(rows.iter().any(is_it), "{name}: no row for {spell}\n{report}");
+        }
+        for edit in &case.edits {
+            let kind = edit.kind.clone().unwrap_or_default();
+            let parts = [node(edit.address.from), node(edit.address.to), &kind];
+            let is_it = |row: &String| parts.iter().all(|part| row.contains(*part));
+            assert!(rows.iter().any(is_it), "{name}: no row for {edit}\n{report}");
+        }
+    }
+}

@@ -13,15 +13,16 @@ use anyhow::{Result, anyhow, bail};
 use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
+use netsplit::check::finding::Trace;
+use netsplit::check::search;
 use netsplit::check::shrink::{Case, Heard, Listener};
 use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, Verdict, Verdicts};
-use netsplit::check::{finding, search};
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::{Band, Metrics};
 use netsplit::node::{Names, NodeId};
-use netsplit::page::{Entry, Recording};
+use netsplit::page::Recording;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::programs::NO_CRASH_LOOP;
@@ -387,9 +388,9 @@ impl Runner {
         Ok(finished)
     }
 
-    /// Returns the [account](finding::account) of a trial that violates `check`.
-    pub fn account(&self, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-        finding::account(&self.experiment, trial, check)
+    /// Repeats a trial that violates `check`, and adds to its recording what led to that.
+    pub fn explain(&self, trial: &Trial<'_>, check: &str, is_shrunk: bool, recording: &mut Recording) {
+        Trace::of(&self.experiment, trial, check, is_shrunk).inspect(|trace| trace.add_to(recording));
     }
 
     /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.

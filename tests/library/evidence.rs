@@ -217,7 +217,7 @@ fn only_a_wanted_violation_is_worded_with_names() {
     }));
 
     let reasons = [true, false].map(|is_wanted| {
-        let reporting = Reporting { is_wanted: &|_| is_wanted, at_once: None };
+        let reporting = Reporting { is_wanted: &|_| is_wanted, ..Reporting::AT_END };
         let (mut run, _) =
             Tally::of_trial_reporting(&experiment, &Trial::of(0), reporting, &mut |_| {}).expect("a run");
         run.checks.remove(0).breach.expect("it is violated").how
@@ -260,7 +260,7 @@ fn retries_twice() {
 }
 
 #[test]
-fn the_finding_of_a_search_replays_without_the_search_before_and_after_shrinking() {
+fn the_finding_of_a_search_replays_without_the_search() {
     let run = |case: Option<&str>| {
         let mut test = Command::new(std::env::current_exe().unwrap());
         test.args(["--exact", "evidence::retries_twice", "--ignored"])
@@ -271,7 +271,7 @@ fn the_finding_of_a_search_replays_without_the_search_before_and_after_shrinking
     let found = run(None);
     let cases =
         Vec::from_iter(found.split("NETSPLIT_CASE='").skip(1).filter_map(|rest| rest.split('\'').next()));
-    assert_eq!(cases.len(), 2, "{found}");
+    assert_eq!(cases.len(), 1, "{found}");
     for case in cases {
         let again = run(Some(case));
         assert!(

@@ -188,7 +188,7 @@ fn nothing_holds_in_a_system_that_does_nothing_or_has_no_time() {
 fn the_report_follows_the_item_that_is_not_done() {
     for property in leads_to() {
         let report = Shop { skips: 7, ..SHOP }.verdict(property);
-        assert_says(&report, "is violated: item 7 is outstanding; nothing is pending");
+        assert_says(&report, "netsplit: item 7 is outstanding; nothing is pending");
         assert_says(&report, "Put(7)");
         assert_says(&report, "Property::leads_to");
     }
@@ -218,7 +218,7 @@ fn a_condition_must_stay_true() {
     };
     let sweep = netsplit::check(blinker).seeds(0..1).duration(seconds(41));
     let is_on = |world: &World| world.each::<Async<bool>>().all(|is_on| **is_on);
-    assert_says(&verdict(sweep.converges_to("it is on", is_on)), "it does not stay true");
+    assert_says(&verdict(sweep.converges_to("it is on", is_on)), "the condition does not stay true");
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn a_limit_does_not_excuse_a_kind_that_is_seldom_tried() {
 fn the_liveness_phases_do_not_extend_the_deadline_of_eventually_after_heal() {
     let sweep = SHOP.sweep().within(seconds(1)).progress("clients are served");
     let sweep = sweep.eventually_after_heal("30 jobs are done", |world| done(world).len() >= 30);
-    assert_says(&verdict(sweep), "it does not hold within 1s of healing");
+    assert_says(&verdict(sweep), "the condition does not hold within 1s of healing");
 }
 
 #[test]
@@ -274,7 +274,7 @@ fn other_seeds_do_not_make_up_for_a_client_that_stops_asking() {
     };
     let sweep = || netsplit::check(scenario).seeds(0..3).progress("clients are served");
     assert_says(&verdict(sweep()), "has no verdict under seed 1: clients still run");
-    assert_says(&verdict(sweep().within(seconds(5))), "is violated: clients still run");
+    assert_says(&verdict(sweep().within(seconds(5))), "netsplit: clients still run");
 }
 
 #[test]

@@ -31,6 +31,8 @@ mod processing_time;
 mod properties;
 mod recorded_histories;
 mod released;
+#[cfg(unix)]
+mod replays;
 mod rules;
 mod scene;
 mod search;

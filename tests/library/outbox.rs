@@ -53,16 +53,17 @@ fn a_restart_shows_the_one_key_that_is_lost() {
 }
 
 #[test]
-fn an_order_that_is_never_charged_is_followed_and_the_idle_end_is_left_out() {
+fn an_order_that_is_never_charged_is_followed_and_the_idle_end_is_one_round() {
     let faults = usual_faults().and(nemesis::pauses()).and(nemesis::slow_links());
     let Violation { how, scene, .. } = violation(&sweep(Bug::StaleAnswer, 1, 414, faults));
-    let order = how.rsplit(' ').nth(3).expect("an order");
+    let order = how.split(' ').nth(1).expect("an order");
     assert_has_row(&scene.story, &["drops Publish {", &format!("order: {order} }}")]);
     assert_has_row(&scene.story, &["Published {", &format!("publishing: {order} -> None")]);
     assert_has_row(&scene.story, &[&format!("Mark {{ order: {order} }}")]);
-    let times = scene.story.lines().filter_map(|row| row.trim().split_once("s ")?.0.parse::<f64>().ok());
+    let (before, round) = scene.story.split_once("one round of what repeats").expect(&scene.story);
+    let times = before.lines().filter_map(|row| row.trim().split_once("s ")?.0.parse::<f64>().ok());
     assert!(times.reduce(f64::max).is_some_and(|last| last < 8.0), "{scene}");
-    assert_has_row(&scene.story, &["the run ends with Fetch, Fetched, timer Poll"]);
+    assert!(["timer Poll", "gets Fetch {", "order: None"].iter().all(|it| round.contains(it)), "{scene}");
 }
 
 #[test]

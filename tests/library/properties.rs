@@ -67,7 +67,7 @@ fn what_must_happen_eventually_says_why_it_has_not() {
     let report =
         netsplit::check(counter).seeds(0..1).eventually_after_heal("it counts to four", to_four).report();
     let how = report.violation.expect("it counts to three").how;
-    assert_eq!(how, "it does not hold, and nothing is pending: the highest count is Some(3)");
+    assert_eq!(how, "the highest count is Some(3); the condition does not hold, and nothing is pending");
 }
 
 /// The crash leads back to the first state of the node. Only what the property remembers is different.

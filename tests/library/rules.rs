@@ -174,7 +174,7 @@ fn a_condition_and_its_negation_do_not_both_converge() {
         let is_first = move |world: &World| ticks(world) % (2 * half) < half;
         let sweep = netsplit::check(clock).seeds(0..1).converges_to("first", is_first);
         let verdict = violation(sweep.converges_to("second", move |world| !is_first(world)));
-        assert!(verdict.contains("it does not stay true"), "{half}: {verdict}");
+        assert!(verdict.contains("the condition does not stay true"), "{half}: {verdict}");
     }
 }
 
@@ -184,7 +184,7 @@ fn a_relapse_before_the_liveness_phase_lengthens_the_wait() {
         let sweep = netsplit::check(clock).seeds(0..1).duration(seconds(35));
         violation(sweep.converges_to("calm", move |world| !relapses(ticks(world))))
     };
-    assert!(verdict(|ticks| ticks % 30 == 29).starts_with("calm: it does not stay true"));
+    assert!(verdict(|ticks| ticks % 30 == 29).starts_with("calm: the condition does not stay true"));
     assert_eq!(verdict(|ticks| ticks == 29), "");
 }
 

@@ -183,10 +183,27 @@ const OF_A_CHANGE = {
 
 /** What all pages have in common. @type {Tests} */
 const OF_A_PAGE = {
-  async "a failure opens with only its causes, and one click shows the rest"(page) {
+  async "a failure opens with the rows, nodes and fields of its report, and a row leads to its event"(page) {
+    if (!(await page.locator("#cause").isVisible())) return;
+    const { cause } = await page.evaluate(() => JSON.parse(document.getElementById("data")?.textContent ?? "").runs[0]);
+    assert.deepEqual(await page.locator("#cause .name").allInnerTexts(), cause.lanes);
+    const text = (await page.locator("#cause").textContent()) ?? "";
+    for (const row of cause.rows) assert.ok(text.includes(row.text) && text.includes(row.changes), row.text);
+    for (const [, fields] of cause.fields) assert.ok(text.includes(fields), fields);
+    await assertAccessible(page);
+
+    await page.locator("#cause .message button").first().click();
+    await showDetails(page);
+    const [, receiver] = /^(?:each of )?([\w-]+)/.exec(cause.rows.find(({ kind }) => kind === "message").text) ?? [];
+    assert.match((await page.locator(".what").textContent()) ?? "", new RegExp(receiver));
+    await page.getByRole("button", { name: "Cause", exact: true }).click();
+    await page.locator("#cause").waitFor();
+  },
+
+  async "the diagram of a failure has only its causes, and one click shows the rest"(page) {
+    await showDetails(page);
     const trace = page.getByRole("button", { name: "Only what led to the violation" });
     if (!(await trace.count())) return;
-    await showDetails(page);
     const { all } = await place(page);
     await trace.click();
     assert.ok((await place(page)).all > all);
@@ -309,6 +326,7 @@ function hostile(file, folder) {
       text.includes("{") || text.includes("(") ? text + HOSTILE : text,
     );
     run.outcome = [HOSTILE];
+    for (const row of run.cause?.rows ?? []) row.changes = row.text += HOSTILE;
     for (const node of run.recording.nodes) node.name += HOSTILE;
     for (const check of run.checks) check.how = check.name += HOSTILE;
     for (const figure of run.figures)

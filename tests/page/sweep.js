@@ -241,6 +241,8 @@ const tests = {
     shell(`${netsplit} sweep ${SMALL} --set 'checks=["no read is stale"]' --shrink-runs 20 --plot availability --out bad`, 1);
     for (const file of ["index.html", "index-2.html"]) assert.ok(!read(`bad/${file}`).includes(netsplit), "a local path");
     const page = await open("bad");
+    await page.frameLocator("iframe").locator("#cause").waitFor();
+    await page.getByRole("button", { name: "Close", exact: true }).click();
     assert.match(await page.locator("main").innerText(), /^✕ Violated: no read is stale/);
     await assertAccessible(page);
     shell(await page.locator("#failures code").textContent());
@@ -249,6 +251,8 @@ const tests = {
 
     shell(`${netsplit} sweep store_stale_read --seeds 33..34 --set 'checks=["no read is stale"]' --plot availability --out short`, 1);
     const short = await open("short");
+    await short.getByRole("heading", { name: /^Shrunk/ }).waitFor();
+    await short.keyboard.press("Escape");
     await short.getByRole("button", { name: /^Shrunk/ }).first().click();
     await short.frameLocator("iframe").locator("#verdict.bad").waitFor();
   },

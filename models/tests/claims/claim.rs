@@ -106,6 +106,6 @@ pub fn runner(scenario: &Table) -> Result<Runner, String> {
 }
 
 pub fn run(runner: &Runner, seed: u64, change: &dyn Fn(&mut Engine)) -> Finished {
-    let reporting = Reporting { is_wanted: &|_| false, at_once: None };
+    let reporting = Reporting { is_wanted: &|_| false, ..Reporting::AT_END };
     runner.run_with(&Trial::of(seed), &Observe::METRICS, reporting, change).expect("the scenario is valid")
 }

@@ -574,7 +574,7 @@ fn a_flood_is_the_only_violation_and_is_not_shrunk() {
     let test = ["maelstrom", "test", "-w", "broadcast", "--time-limit", "2", "--max-message-rate", "100"];
     let said =
         netsplit(&empty_directory("flood"), &[&test[..], &["--bin", &program, "again"]].concat()).stdout;
-    assert!(said.contains("`no node floods the network` is violated: n"), "{said}");
+    assert!(said.contains("\n  `no node floods the network` is violated\n"), "{said}");
     assert!(
         said.matches("violated  ").count() == 1 && said.contains("not shrunk: each run with a flood"),
         "{said}"

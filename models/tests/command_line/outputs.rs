@@ -74,7 +74,7 @@ fn an_explanation_logs_its_progress_and_an_interrupt_leaves_the_violation() {
     let child = command(&folder, &["explain", "doubt.toml", "--no-shrink", "--jobs", "1"]).spawn_piped();
 
     let (rest, status) = interrupt_after("explaining seed 1: ", child);
-    assert!(rest.contains("` is violated: ") && rest.ends_with(" run doubt.toml --seed 1\n"), "{rest}");
+    assert!(rest.contains("` is violated\n") && rest.ends_with(" run doubt.toml --seed 1\n"), "{rest}");
     assert_eq!(status, Some(130));
 }
 

@@ -12,7 +12,7 @@ use crate::system::progress;
 use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
 use anyhow::{Result, bail};
 use netsplit::check::experiment::{Reporting, Stop, Trial};
-use netsplit::check::finding::Finding;
+use netsplit::check::finding::{self, Finding};
 use netsplit::shrink::Failure;
 use netsplit_scenario::failure::file::Saved;
 use netsplit_scenario::models::Models;
@@ -77,6 +77,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         say_logs(runner, &saved.trial())?;
     }
     say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
+    let mut told = None;
     if let Some(violated) = saved.violated(&finished) {
         let mut finding = Finding::new(&runner.experiment, None, saved.case(), violated.clone());
         tell(runner, &mut finding, options.verbose);
@@ -86,6 +87,7 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
             .for_each(|_| say_fitted(&format!("\n  the saved case:\n{}", finding.describe_case())));
         outcome::print_in_failure(&finished);
         say("");
+        told = finding.trace;
     }
     let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
     let same_digest = *digest == finished.digest;
@@ -117,15 +119,16 @@ pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
         report(written.map(|files| say_written(&files)));
     }
     if let Some(trace) = trace {
-        report(write_trace(&saved, trace));
+        report(write_trace(&saved, trace, told));
     }
     Ok(if reproduced { Exit::Success } else { Exit::Violated })
 }
 
 /// Runs the failure again for its trace. A shrunk case ends with its violation, as in the trace viewer.
-fn write_trace(saved: &Saved, trace: Trace<'_>) -> Result<()> {
+fn write_trace(saved: &Saved, trace: Trace<'_>, told: Option<finding::Trace>) -> Result<()> {
     let trial = Trial { stop: saved.check().map_or(Stop::Never, Stop::At), ..saved.trial() };
-    let finished =
+    let mut finished =
         saved.runner.run_with(&trial, &trace.observe(), Reporting::AT_END, &|sim| trace.attach(sim))?;
+    told.inspect(|told| told.add_to(&mut finished.recording));
     trace.finish(&finished.recording, saved.violated(&finished))
 }

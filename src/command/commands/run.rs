@@ -36,6 +36,7 @@ use netsplit_scenario::models::Models;
 use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde_json::json;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -178,7 +179,12 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         }
     }
     if let Some(trace) = trace {
-        report(trace.finish(&finished.recording, violated));
+        let mut recording = Cow::Borrowed(&finished.recording);
+        if let Some(Counterexample { finding, .. }) = found.as_mut().filter(|_| trace.is_figure()) {
+            finding.describe(&runner.experiment);
+            finding.trace.iter().for_each(|told| told.add_to(recording.to_mut()));
+        }
+        report(trace.finish(&recording, violated));
     }
     if !options.json {
         say(&format!("\ndigest {}", finished.digest));

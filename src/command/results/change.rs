@@ -65,7 +65,8 @@ impl Change {
         let trial = if self.case.is_some() { Trial::case(&case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
         add_task_controls(&runner.scenario, &mut finished.recording);
-        let recording = std::mem::take(&mut finished.recording);
+        let mut recording = std::mem::take(&mut finished.recording);
+        finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut recording));
         let changed = Run { test: test.unwrap_or_default(), tasks, recording, ..run("", &case, &finished) };
         Ok(changed.to_json())
     }

@@ -5,7 +5,7 @@ use crate::system::terminal::{program, quoted, report, report_lost, say_aside, s
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result};
 use netsplit::check::experiment::{Reporting, Trial};
-use netsplit::check::finding::Finding;
+use netsplit::check::finding::{Finding, headline};
 use netsplit::check::report::{Document, ProgressLog};
 use netsplit::check::shrink::{Failure, Options as Search, Progress, Shrinking};
 use netsplit::judge::Checked;
@@ -58,8 +58,8 @@ pub(crate) fn watch_seed(
 }
 
 /// Makes a failure the [best result](interrupt::set_best) so far.
-pub(crate) fn set_best(Failure { property, how, .. }: &Failure, replay: Option<&str>) {
-    interrupt::set_best(&format!("`{property}` is violated: {how}"), replay);
+pub(crate) fn set_best(failure: &Failure, replay: Option<&str>) {
+    interrupt::set_best(&headline(failure).render(None), replay);
 }
 
 /// Saves a failure, says how to replay it, shrinks it, and saves it again. So an interrupt loses nothing. Returns the path that
@@ -100,7 +100,8 @@ pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Searc
 
     let shrinking = Shrinking {
         options,
-        progress: &|progress| *latest() = Some(progress),
+        events: u64::MAX,
+        progress: &|progress, _| *latest() = Some(progress),
         is_stopped: &interrupt::stops_shrinking,
         is_cancelled: &interrupt::is_cancelled,
     };

@@ -20,6 +20,7 @@ static ABORT_CATCHERS: AtomicUsize = AtomicUsize::new(0);
 
 thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
+    static SHOWS_PANICS: Cell<bool> = const { Cell::new(false) };
     static IS_ABORTING: Cell<bool> = const { Cell::new(false) };
     static CAUGHT: RefCell<String> = const { RefCell::new(String::new()) };
     static LIMIT: Cell<Option<Limit>> = const { Cell::new(None) };
@@ -121,12 +122,23 @@ fn install_hook() {
             if !is_catching() {
                 return previous(info);
             }
+            if SHOWS_PANICS.get() {
+                previous(info);
+            }
             let text = info.payload_as_str().unwrap_or("panic without a message");
             let location =
                 info.location().map(|at| format!(" at {}:{}:{}", at.file(), at.line(), at.column()));
             CAUGHT.set(format!("{text}{}", location.unwrap_or_default()));
         }));
     });
+}
+
+/// Runs `body`, in which panics that are [`caught`] are also printed, with their backtrace.
+pub(crate) fn showing_panics<R>(body: impl FnOnce() -> R) -> R {
+    let outer = SHOWS_PANICS.replace(true);
+    let result = body();
+    SHOWS_PANICS.set(outer);
+    result
 }
 
 /// Runs `body`. If it panics, prints nothing and returns the panic message with its location. An [`abort`] passes through.

@@ -41,6 +41,12 @@ impl Time {
         Time(self.0.checked_add(nanoseconds).expect("virtual time ends 584 years after the start"))
     }
 
+    /// Cuts off the digits that a sentence does not need: those after the milliseconds, and after the third significant one.
+    pub(crate) fn brief(self) -> Time {
+        let digits = self.0.max(1).ilog10().saturating_sub(2).min(6);
+        Time(self.0 - self.0 % 10u64.pow(digits))
+    }
+
     /// Returns the duration from `earlier` to this instant, or zero if `earlier` is later.
     pub const fn since(self, earlier: Time) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))

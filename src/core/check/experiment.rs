@@ -5,7 +5,7 @@ use super::shrink::{Case, Failure};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Edit, FaultPlan};
 use crate::faults::nemesis::Drawn;
-use crate::judging::judge::{Breach, Checked, first_violated};
+use crate::judging::judge::{Breach, Checked, Judge, first_violated};
 use crate::judging::promise::Promise;
 use crate::judging::property::{Phase, Property};
 use crate::simulation::Engine;
@@ -83,11 +83,17 @@ pub struct Reporting<'r> {
     pub is_wanted: &'r dyn Fn(&str) -> bool,
     /// Receives a wanted violation of a state as it happens, since the run may never end.
     pub at_once: Option<&'r dyn Fn(Checked)>,
+    /// Follows the run, which is then never repeated for the sake of a report.
+    pub on_event: Option<OnEvent<'r>>,
 }
+
+/// Sees the state after each event, before the properties do.
+#[derive(Clone, Copy)]
+pub struct OnEvent<'r>(pub(crate) &'r dyn Fn(&Engine, &Judge<'_>));
 
 impl Reporting<'_> {
     /// All violations, in the verdicts of the run.
-    pub const AT_END: Reporting<'static> = Reporting { is_wanted: &|_| true, at_once: None };
+    pub const AT_END: Reporting<'static> = Reporting { is_wanted: &|_| true, at_once: None, on_event: None };
 }
 
 /// A finished run and its verdicts.

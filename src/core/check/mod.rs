@@ -49,6 +49,7 @@ pub mod tally;
 pub mod timed;
 #[doc(hidden)]
 pub mod twice;
+mod variables;
 
 #[doc(hidden)]
 pub use crate::base::caught::catch_abort;
@@ -145,7 +146,8 @@ const SEARCH_STATES: usize = 10_000;
 /// .run();
 /// ```
 ///
-/// To debug a failure, `NETSPLIT_SEED=17 cargo test NAME` runs only seed 17 and prints all its messages.
+/// To debug a failure, `NETSPLIT_SEED=17 cargo test NAME` runs seed 17 once and prints its events. See
+/// [Replay a failure](crate::guide::replay).
 pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sweep<'a> {
     let scenario_name = std::any::type_name_of_val(&scenario);
     Sweep::new(Box::new(move |seed| scenario(seed).into()), scenario_name)
@@ -219,7 +221,9 @@ impl<'a> Sweep<'a> {
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
         self.experiment.end = End::At(Time::ZERO + nemesis.end());
         self.experiment.faults.nemesis = Some(nemesis);
-        search::fit_nemesis(&mut self.experiment);
+        if sweep::replay::needs_nemesis() {
+            search::fit_nemesis(&mut self.experiment);
+        }
 
         let end = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
         if !self.has_duration || has_end && end > self.duration {
@@ -351,8 +355,8 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. One thousand by default, and down to
-    /// fifty if they are long. Zero disables shrinking.
+    /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. Zero disables shrinking. By default, it ends
+    /// after a thousand, or after a [budget of events](crate::guide::replay#shrinking).
     #[must_use]
     pub fn shrink_runs(mut self, runs: u64) -> Self {
         (self.shrinking.runs, self.has_shrink_runs) = (runs, true);

@@ -68,12 +68,18 @@ pub(crate) struct Seen<'s> {
     pub(crate) after: Option<&'s str>,
 }
 
-/// Returns the name of each node that has fields about the topic, with these fields.
-pub(crate) fn summarize_nodes(world: &World, nodes: &[Seen<'_>], topic: &Topic<'_>) -> Vec<(String, String)> {
+/// Returns the name of each node that has fields about the topic, with these fields. A topic does not say why a run
+/// `is_stuck`, so then all short fields follow.
+pub(crate) fn summarize_nodes(
+    world: &World,
+    nodes: &[Seen<'_>],
+    topic: &Topic<'_>,
+    is_stuck: bool,
+) -> Vec<(String, String)> {
     let all: Vec<&str> = nodes.iter().filter_map(|seen| seen.after).collect();
     let matters = |name: &str, value: &str| name.is_empty() || topic.has_field(name) || topic.is_in(value);
     let summary = |seen: &Seen<'_>| match seen.after {
-        Some(after) => state::summary(&world.initial_state(seen.node), after, &all, matters),
+        Some(after) => state::summary(&world.initial_state(seen.node), after, &all, matters, is_stuck),
         None => "is down".to_string(),
     };
 

@@ -6,7 +6,7 @@ use super::property::{Memory, Property, When};
 use super::relapses::Relapses;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time};
 use crate::world::{Lookups, World, record_lookups};
 
 /// The verdict on one property or promise.
@@ -41,7 +41,7 @@ pub(crate) const CUT: &str = "the run ends early";
 
 /// Returns the text of a violation whose property gives no reason.
 pub(crate) fn without_reason(at: Time) -> String {
-    format!("it does not hold at {at}")
+    format!("it does not hold at {}", at.brief())
 }
 
 impl Checked {
@@ -58,7 +58,7 @@ impl Checked {
     /// Returns the verdict that the state at some time violates a property.
     #[cold]
     fn of_state(property: &Property<'_>, reason: &str, at: Time) -> Checked {
-        let how = if reason.is_empty() { without_reason(at) } else { format!("{reason}, at {at}") };
+        let how = if reason.is_empty() { without_reason(at) } else { format!("{reason}, at {}", at.brief()) };
         Checked::violated(&property.name, property.when.word(), how, at)
     }
 
@@ -103,9 +103,26 @@ pub(crate) struct Judge<'j> {
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
     is_deserted: bool,
-    /// Whether liveness checks may hold after a shorter wait, because a search only looks for violations.
-    pub(crate) is_hasty: bool,
+    pub(crate) haste: Haste,
     on_violation: Option<OnViolation<'j>>,
+}
+
+/// Which verdicts liveness checks give after a shorter wait than usual.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Haste {
+    None,
+    /// They hold sooner, because a search only looks for violations.
+    ToHold,
+    /// They are also violated sooner, because shrinking confirms its result.
+    ToAnyVerdict,
+}
+
+impl Haste {
+    /// Returns how much of a wait for a violation is left.
+    pub(crate) fn shorten(self, wait: Duration) -> Duration {
+        const BRIEF_WAIT: Duration = Duration::from_secs(5);
+        if self == Haste::ToAnyVerdict { wait.min(BRIEF_WAIT) } else { wait }
+    }
 }
 
 /// Receives the first violation of each property that must always hold, with the state that violates it.
@@ -180,7 +197,7 @@ impl<'j> Judge<'j> {
             events: 0,
             is_due: false,
             is_deserted: false,
-            is_hasty: false,
+            haste: Haste::None,
             on_violation: None,
         }
     }
@@ -345,6 +362,15 @@ impl<'j> Judge<'j> {
         self.judged.iter().any(|it| it.property.when == When::Always && it.first.is_some())
     }
 
+    /// Returns what each property remembers. A copy costs time, so those of liveness have none before their verdict.
+    pub(crate) fn memories(&self) -> Vec<Memory> {
+        let is_needed = |it: &Judged<'_>| it.property.liveness.is_none() || it.decision.is_some();
+        self.judged
+            .iter()
+            .map(|it| if is_needed(it) { it.memory.clone() } else { Memory::default() })
+            .collect()
+    }
+
     /// Returns whether the property called `name` is known to be violated.
     pub(crate) fn is_violated(&self, name: &str) -> bool {
         self.judged.iter().any(|Judged { property, first, decision, .. }| {
@@ -391,8 +417,8 @@ impl<'j> Judge<'j> {
                 }
                 When::EventuallyAfterHeal if !self.settled => {
                     property.ask(&mut memory, world).err().map(|reason| {
-                        let because = if reason.is_empty() { "" } else { ": " };
-                        let how = format!("{}{because}{reason}", never(first.is_some()));
+                        let separator = if reason.is_empty() { "" } else { "; " };
+                        let how = format!("{reason}{separator}{}", never(first.is_some()));
                         Breach { how, at: now, ..Breach::default() }
                     })
                 }

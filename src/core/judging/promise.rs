@@ -69,7 +69,9 @@ impl Promise<'_> {
             let value = read.value.map_or("nothing".to_string(), |value| format!("{value:?}"));
             let (newer, overwritten) = (stale.first, Time::ZERO + (read.invoked - Time::ZERO - stale.age));
             let how = format!(
-                "{client} read key {key} as {value} at {at}, but {newer:?} had overwritten that by {overwritten}"
+                "{client} read key {key} as {value} at {}, but {newer:?} had overwritten that by {}",
+                at.brief(),
+                overwritten.brief()
             );
             let moments = Box::new([(newer.client, overwritten), (read.client, at)]);
             Some(Breach { how, at, moments, ..Breach::default() })

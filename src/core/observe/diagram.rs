@@ -2,8 +2,8 @@
 
 use crate::base::time::Time;
 
-/// The width of the time in characters.
-const MARGIN: usize = 14;
+/// Times have at least this many decimals.
+const MIN_DECIMALS: usize = 3;
 /// Lanes become narrow if they leave less room for the text beside them.
 const MIN_TEXT: usize = 50;
 /// The distance of narrow lanes.
@@ -18,13 +18,19 @@ pub(crate) struct Diagram {
     pub(crate) rows: Vec<Row>,
     /// Says which events are left out.
     pub(crate) footnote: Option<String>,
+    /// Whether rows show the numbers of their events, which the replay of a Rust test takes.
+    pub(crate) has_numbers: bool,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) time: Time,
+    /// The numbers of its events.
+    pub(crate) events: Vec<u64>,
     pub(crate) shape: Shape,
     pub(crate) text: String,
+    /// What the events have changed, or an empty string.
+    pub(crate) changes: String,
 }
 
 /// The drawn part of a row. Lanes are given by index.
@@ -38,7 +44,9 @@ pub(crate) enum Shape {
     },
     /// An event within a node.
     Point(usize),
-    Empty,
+    Fault,
+    /// No event, but a text about the rows below.
+    Heading,
 }
 
 /// A line of a diagram. Only its text may be wrapped.
@@ -56,17 +64,48 @@ impl Line {
 impl Diagram {
     /// Lays the diagram out for a terminal of this width, or for a file.
     pub(crate) fn lines(&self, width: Option<usize>) -> Vec<Line> {
+        let clocks = self.clocks();
+        let margin = clocks.iter().map(|clock| 4 + clock.len() + 1).max().unwrap_or(0);
         let is_narrow =
-            width.is_some_and(|width| MARGIN + self.lanes.len() * self.spacing + MIN_TEXT > width);
+            width.is_some_and(|width| margin + self.lanes.len() * self.spacing + MIN_TEXT > width);
         let spacing = if is_narrow { NARROW } else { self.spacing };
-        let columns: Vec<usize> = (0..self.lanes.len()).map(|lane| MARGIN + lane * spacing).collect();
+        let columns: Vec<usize> = (0..self.lanes.len()).map(|lane| margin + lane * spacing).collect();
 
+        let aside = |text: String| Line { drawn: " ".repeat(4), text };
+        let line = |(row, clock): (&Row, &String)| match row.shape {
+            Shape::Heading => aside(format!("{}:", row.text)),
+            _ => Line { drawn: row.draw(clock, &columns, spacing), text: row.sentence() },
+        };
         let headings = self.headings(&columns).into_iter().map(|drawn| Line { drawn, text: String::new() });
-        let rows =
-            self.rows.iter().map(|row| Line { drawn: row.draw(&columns, spacing), text: row.text.clone() });
-        let footnote =
-            self.footnote.iter().map(|text| Line { drawn: " ".repeat(4), text: format!("({text})") });
-        headings.chain(rows).chain(footnote).collect()
+        let footnote = self.footnote.iter().map(|text| aside(format!("({text})")));
+        headings.chain(self.rows.iter().zip(&clocks).map(line)).chain(footnote).collect()
+    }
+
+    /// Returns the number and the time of each row, aligned. Times have as many decimals as tell the rows apart.
+    pub(crate) fn clocks(&self) -> Vec<String> {
+        let cut = |row: &Row, decimals: usize| row.time.as_nanoseconds() / 10u64.pow(9 - decimals as u32);
+        let are_distinct = |decimals: &usize| {
+            let mut pairs = self.rows.windows(2).filter(|pair| pair[0].time != pair[1].time);
+            pairs.all(|pair| cut(&pair[0], *decimals) != cut(&pair[1], *decimals))
+        };
+        let decimals = (MIN_DECIMALS..9).find(are_distinct).unwrap_or(9);
+
+        let unit = 10u64.pow(decimals as u32);
+        let time =
+            |row: &Row| format!("{}.{:0decimals$}s", cut(row, decimals) / unit, cut(row, decimals) % unit);
+        let number = |row: &Row| match row.events.first().filter(|_| self.has_numbers) {
+            Some(number) => format!("#{number} "),
+            None => String::new(),
+        };
+        let widest = |text: &dyn Fn(&Row) -> String| self.rows.iter().map(|row| text(row).len()).max();
+        let (numbers, times) = (widest(&number).unwrap_or(0), widest(&time).unwrap_or(0));
+        self.rows.iter().map(|row| format!("{:>numbers$}{:>times$}", number(row), time(row))).collect()
+    }
+
+    /// Returns the number of the last event before the run only repeats itself.
+    pub(crate) fn last_news(&self) -> Option<u64> {
+        let news = self.rows.iter().take_while(|row| !matches!(row.shape, Shape::Heading));
+        news.flat_map(|row| &row.events).copied().last()
     }
 
     /// Puts each name above its lane, in the first line that has room for it.
@@ -83,11 +122,22 @@ impl Diagram {
 }
 
 impl Row {
-    fn draw(&self, columns: &[usize], spacing: usize) -> String {
-        let microseconds = self.time.as_nanoseconds() / 1_000;
-        let clock = format!("{:>5}.{:06}s ", microseconds / 1_000_000, microseconds % 1_000_000);
-        let mut row = TextRow::new(&clock, columns, spacing);
+    /// Returns a row that has only a text.
+    pub(crate) fn new(time: Time, shape: Shape, text: String) -> Row {
+        Row { time, events: Vec::new(), shape, text, changes: String::new() }
+    }
 
+    /// Returns the text with the changes.
+    pub(crate) fn sentence(&self) -> String {
+        if self.changes.is_empty() {
+            self.text.clone()
+        } else {
+            format!("{}  => {}", self.text, self.changes)
+        }
+    }
+
+    fn draw(&self, clock: &str, columns: &[usize], spacing: usize) -> String {
+        let mut row = TextRow::new(&format!("    {clock} "), columns, spacing);
         match &self.shape {
             Shape::Arrows { ends, label, is_lost } => {
                 for &(from, to) in ends {
@@ -100,7 +150,7 @@ impl Row {
                 }
             }
             Shape::Point(lane) => row.put(columns[*lane], "*"),
-            Shape::Empty => {}
+            Shape::Fault | Shape::Heading => {}
         }
         row.text() + "  "
     }

@@ -1,8 +1,11 @@
 //! Words for events, shared by the reports that list them.
 
-use super::record::{DropReason, Observer, Record};
-use crate::base::node::Names;
+use super::record::{DropReason, Observer, Record, What, text_up_to};
+use crate::base::node::{Names, NodeId};
 use std::fmt::Display;
+
+/// The max length of a message or a timer in a sentence.
+const LONGEST: usize = 300;
 
 /// An observer that formats its records with names.
 pub(crate) struct Named<O> {
@@ -21,6 +24,33 @@ impl<O: Observer> Observer for Named<O> {
 
     fn wants_states(&self) -> bool {
         self.observer.wants_states()
+    }
+}
+
+/// Says what happens in an [event](What::is_event). Returns an empty string for other records.
+pub(crate) fn sentence(what: What<'_>) -> String {
+    match what {
+        What::Started { node } => format!("{node} starts"),
+        What::Delivered { address, copy, message } => {
+            transmission([address.from, address.to], &text_up_to(message, LONGEST), copy, None)
+        }
+        What::Dropped { address, copy, message, reason } => {
+            transmission([address.from, address.to], &text_up_to(message, LONGEST), copy, Some(reason))
+        }
+        What::Fired { node, timer } => format!("{node} timer {}", text_up_to(timer, LONGEST)),
+        What::Synced { node } => format!("{node} writes are durable"),
+        What::Fault { fault, .. } => fault.to_string(),
+        _ => String::new(),
+    }
+}
+
+/// Returns the nodes that take part in an [event](What::is_event).
+pub(crate) fn nodes_of(what: What<'_>) -> Vec<NodeId> {
+    match what {
+        What::Started { node } | What::Fired { node, .. } | What::Synced { node } => vec![node],
+        What::Delivered { address, .. } | What::Dropped { address, .. } => vec![address.from, address.to],
+        What::Fault { fault, .. } => fault.nodes(),
+        _ => Vec::new(),
     }
 }
 

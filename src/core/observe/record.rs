@@ -74,6 +74,19 @@ pub enum What<'a> {
 }
 
 impl What<'_> {
+    /// Returns whether this is an event with a number. Reports, replays and the trace viewer count the same ones, from one.
+    pub(crate) fn is_event(&self) -> bool {
+        matches!(
+            self,
+            What::Started { .. }
+                | What::Delivered { .. }
+                | What::Dropped { .. }
+                | What::Fired { .. }
+                | What::Synced { .. }
+                | What::Fault { .. }
+        )
+    }
+
     /// Returns whether this record only explains others and is therefore not part of the digest.
     pub(crate) fn only_explains(&self) -> bool {
         matches!(

@@ -60,13 +60,14 @@ pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str
     lines
 }
 
-/// Describes a state in one line: the fields that differ from `initial`, or only those that `matter` if not all fit. Long
-/// values are cut to where they differ from those of the `others`.
+/// Describes a state in one line: the fields that differ from `initial`, or only those that `matter` if not all fit. If it
+/// `is_generous`, the shortest of the others follow. Long values are cut to where they differ from those of the `others`.
 pub(crate) fn summary(
     initial: &str,
     state: &str,
     others: &[&str],
     matters: impl Fn(&str, &str) -> bool,
+    is_generous: bool,
 ) -> String {
     let (initial, mut state) = (fields(initial), fields(state));
     let others: Vec<Fields> = others.iter().copied().map(fields).collect();
@@ -85,10 +86,12 @@ pub(crate) fn summary(
     let is_blank = |name: &str, value: &str| {
         value_of(&initial, name).is_none() && ["0", "false", "None", "[]", "{}"].contains(&value)
     };
-    state.retain(|(name, value)| matters(name, value) && !is_blank(name, value));
-    let mut state: Vec<String> = state.iter().map(shown).collect();
-    state.cold_sort_by_key(|field| field.len() > LONGEST);
-    fitting(&state, LINE)
+    state.retain(|(name, value)| (is_generous || matters(name, value)) && !is_blank(name, value));
+    state.cold_sort_by_key(|field @ (name, value)| {
+        let length = shown(field).len();
+        (length > LONGEST, if matters(name, value) { 0 } else { length })
+    });
+    fitting(&Vec::from_iter(state.iter().map(shown)), if is_generous { 3 * LINE / 2 } else { LINE })
 }
 
 /// Returns a heading and a line for each pair of a name and a text, or `None` if there are none.

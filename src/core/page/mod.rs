@@ -24,13 +24,14 @@
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
 //!   account: [{ at, kind, node, text, details }],
+//!   cause:   { check, ids, lanes, hasNumbers, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, controls, faultable, hints, solution, most, reached, now }],
 //!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
-//!     end, full, nodes: [{ name, client, folded, capacity }], kinds: [..], texts: [..], minor: [..],
+//!     end, full, nodes: [{ name, client, capacity }], kinds: [..], texts: [..], minor: [..],
 //!     faults: [{ row, end, kind, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
 //!     measures: { invoked, availability, isEstimated, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
 //!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }
@@ -68,6 +69,7 @@
 
 mod account;
 mod captions;
+mod cause;
 mod excerpt;
 mod export;
 mod faults;
@@ -201,6 +203,7 @@ impl Run {
             ("outcomeAt", &|json| json.plain(self.recording.outcome_at.as_nanoseconds())),
             ("captions", &|json| self.recording.write_captions(json)),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
+            ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
@@ -312,11 +315,11 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/gauges.js"),
     include_str!("web/diagram/timeline.js"),
     include_str!("web/diagram/pointer.js"),
-    include_str!("web/run/contrast.js"),
     include_str!("web/diagram/verdict.js"),
     include_str!("web/diagram/stage.js"),
     include_str!("web/run/compare.js"),
     include_str!("web/controls/comparison.js"),
+    include_str!("web/controls/cause.js"),
     include_str!("web/controls/events.js"),
     include_str!("web/controls/keys.js"),
     include_str!("web/controls/legend.js"),

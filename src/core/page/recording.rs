@@ -9,6 +9,7 @@ use crate::base::sorted::{LargeMap, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
 use crate::network::Address;
+use crate::observe::cause::Cause;
 use crate::observe::fields::visit_fields;
 use crate::observe::metrics::{Band, GAUGE_LABELS, Metrics};
 use crate::observe::print::print;
@@ -35,6 +36,7 @@ pub struct Recording {
     pub(super) captions: Vec<Caption>,
     pub(super) task_controls: Vec<Option<TaskControls>>,
     pub(super) account: Vec<Entry>,
+    pub(crate) cause: Option<Cause>,
     pub(super) outcome: Vec<String>,
     /// The end of the duration, which can be long after the last record.
     pub(super) outcome_at: Time,
@@ -73,8 +75,6 @@ impl fmt::Debug for Recording {
 pub(super) struct Watched {
     pub(super) name: String,
     pub(super) is_client: bool,
-    /// Whether it belongs to a part whose inner events are not among the causes of the violation.
-    is_folded: bool,
     queue_capacity: Option<u64>,
     /// Its state as text.
     state: String,
@@ -179,11 +179,6 @@ impl Texts {
 }
 
 impl Recording {
-    /// Leaves the events within the part of a node out of the causes of the violation.
-    pub(crate) fn fold(&mut self, node: NodeId) {
-        self.nodes[node.index()].is_folded = true;
-    }
-
     /// Creates a recording without the states of nodes. It takes a fifth of the time, and half of the space.
     pub fn without_states() -> Self {
         Recording { has_no_states: true, ..Recording::default() }
@@ -382,7 +377,6 @@ impl Recording {
                     json.object(&[
                         ("name", &|json| json.text(&node.name)),
                         ("client", &|json| json.plain(node.is_client)),
-                        ("folded", &|json| json.plain(node.is_folded)),
                         ("capacity", &|json| match node.queue_capacity {
                             Some(capacity) => json.plain(capacity),
                             None => json.plain("null"),

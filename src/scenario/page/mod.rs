@@ -28,7 +28,7 @@ pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {
 pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
     let mut finished = runner.run(&trial, &Observe::PAGE)?;
-    finished.recording.set_account(runner.account(&trial, &failure.property));
+    runner.explain(&trial, &failure.property, true, &mut finished.recording);
     add_task_controls(&runner.scenario, &mut finished.recording);
     let test = rust_test::test(runner, case, failure).unwrap_or_default();
     Ok(Run { test, ..run("Shrunk", case, &finished) })
@@ -61,7 +61,7 @@ pub fn whole(
     add_task_controls(scenario, &mut run.recording);
     if let Some(check) = finished.violated() {
         let trial = Trial { faults: Faults::Plan(&finished.plan), ..Trial::of(seed) };
-        run.recording.set_account(runner.account(&trial, &check.name));
+        runner.explain(&trial, &check.name, false, &mut run.recording);
     }
     if is_own {
         controls::check(runner, finished)?;

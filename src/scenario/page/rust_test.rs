@@ -7,6 +7,7 @@ use crate::models::AnyModel;
 use crate::runner::{Runner, reason};
 use anyhow::{Result, anyhow, ensure};
 use netsplit::check::experiment::{NO_PANIC, Stop, Trial};
+use netsplit::check::finding::headline;
 use netsplit::check::scene::Scene;
 use netsplit::check::shrink::commands;
 use netsplit::check::shrink::{self, Case, Failure};
@@ -62,9 +63,7 @@ pub fn expect<M: Model>(
     };
     match judged() {
         Ok(None) => {}
-        Ok(Some((Failure { property, how, .. }, scene))) => {
-            panic!("netsplit: `{property}` is violated: {how}\n{scene}")
-        }
+        Ok(Some((failure, scene))) => panic!("netsplit: {}\n{scene}", headline(&failure).render(None)),
         Err(error) => panic!("{error:#}"),
     }
 }

@@ -127,7 +127,13 @@ impl Model for Paxos {
             ),
             Property::converges("a value is chosen, and every proposer that is up knows it", |world| {
                 let known: Set<Option<Value>> = world.each().map(Proposer::decided).collect();
-                known.len() == 1 && !known.contains(&None)
+                match known.len() == 1 && !known.contains(&None) {
+                    true => Ok(()),
+                    false if known.iter().all(Option::is_none) => {
+                        Err("no proposer learns a value".to_string())
+                    }
+                    false => Err("not all proposers learn the same value".to_string()),
+                }
             }),
             Property::progress("a proposer that reaches a majority decides"),
         ])

@@ -73,7 +73,13 @@ impl Model for BullyElection {
         let mut properties = properties::<Bully>();
         let name = "all that work have the same coordinator";
         properties.push(Property::always_of_all(name, Bully::coordinator, |coordinators| {
-            coordinators.values().all(|coordinator| Some(coordinator) == coordinators.values().next())
+            let Some((one, first)) = coordinators.iter().next() else { return Ok(()) };
+            match coordinators.iter().find(|(_, coordinator)| *coordinator != first) {
+                Some((other, second)) => {
+                    Err(format!("{one} follows {first:?}, and {other} follows {second:?}"))
+                }
+                None => Ok(()),
+            }
         }));
         properties
     }

@@ -108,13 +108,15 @@ impl Model for Mqtt {
                 client.is_publisher || client.parameters.qos == 0 || client.inbox().lost == 0
             }),
             Property::always_of_each("no reading arrives twice, unless at QoS 1", |client: &Client| {
-                client.is_publisher || client.parameters.qos == 1 || client.inbox().repeated == 0
+                let holds = client.is_publisher || client.parameters.qos == 1 || client.inbox().repeated == 0;
+                holds.then_some(()).ok_or_else(|| "a subscriber got a reading twice".to_string())
             }),
             Property::always("no two subscribers get a reading that they share, unless at QoS 1", |world| {
                 let mut seen = LargeSet::new();
                 let mut readings =
                     subscribers(world).filter(|client| client.parameters.qos != 1).flat_map(Client::shared);
-                readings.all(|reading| seen.insert(reading))
+                let are_distinct = readings.all(|reading| seen.insert(reading));
+                are_distinct.then_some(()).ok_or_else(|| "two subscribers got the same reading".to_string())
             }),
             Property::leads_to_recorded("all readings arrive, unless at QoS 0", due, arrived)
                 .exercised_if(is_acknowledged),

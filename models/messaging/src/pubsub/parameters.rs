@@ -169,7 +169,9 @@ fn with_server(
 fn properties() -> Vec<Property<'static>> {
     crate::with_optional_liveness([
         Property::always_of_each("no subscriber gets a message twice", |client: &Client| {
-            client.inbox().repeated == 0
+            (client.inbox().repeated == 0)
+                .then_some(())
+                .ok_or_else(|| "a subscriber got a message twice".to_string())
         }),
         Property::converges("all subscribers are connected", |world| {
             subscribers(world).all(Client::is_connected)
@@ -404,9 +406,13 @@ impl Model for JetStream {
                 let stored = |hub: &Hub, id| hub.stream().last(id);
                 let publishers =
                     || world.role("publisher").filter_map(|id| Some((id, world.get::<Client>(id)?)));
-                world.each::<Hub>().all(|hub| {
-                    publishers().all(|(id, publisher)| stored(hub, id) >= publisher.acknowledged())
-                })
+                let lacks = |(id, publisher): &(_, &Client)| {
+                    world.each::<Hub>().any(|hub| stored(hub, *id) < publisher.acknowledged())
+                };
+                match publishers().find(lacks) {
+                    Some((id, _)) => Err(format!("a message of {id} was acknowledged, and is not stored")),
+                    None => Ok(()),
+                }
             }),
             Property::leads_to_recorded(
                 "all subscribers have all acknowledged messages",

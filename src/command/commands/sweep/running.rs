@@ -52,6 +52,7 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
             at_once: Some(&|violated| {
                 shared.lock().rows[row].pending.entry(trial.seed).or_default().push(violated)
             }),
+            ..Reporting::AT_END
         };
         runners[row].run_with(trial, &observe, reporting, &|_| {})
     };

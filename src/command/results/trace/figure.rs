@@ -1,6 +1,6 @@
 //! Traces as space-time diagrams: parses `--between`, and suggests an interval if there is no diagram.
 
-use crate::system::terminal::warn;
+use crate::system::terminal::{say_aside, warn};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::judge::Checked;
 use netsplit::page::Recording;
@@ -32,6 +32,11 @@ pub(super) fn draw(
 ) -> Result<Drawing> {
     let violation = violated.and_then(|check| Some((check.breach.as_ref()?.at, check.name.as_str())));
     let diagram = SpaceTime::new(recording, violation);
+    if let Some(cause) = diagram.draw_cause().filter(|_| interval.is_none()) {
+        say_aside("note: the figure shows what led to the violation; `--between ..` draws the whole run");
+        return Ok(cause);
+    }
+
     let subject = if interval.is_some() { "the interval" } else { "the run" };
     let interval = interval.unwrap_or(WHOLE);
 

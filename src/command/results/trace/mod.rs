@@ -94,6 +94,10 @@ impl Trace<'_> {
         }
     }
 
+    pub(crate) fn is_figure(&self) -> bool {
+        matches!(self.output, Output::Figure { .. })
+    }
+
     pub(crate) fn attach(&self, sim: &mut Engine) {
         if let Output::Lines(lines) = &self.output {
             sim.observe(lines.clone());

@@ -5,6 +5,7 @@ use crate::base::node::Names;
 use crate::base::time::Time;
 use crate::check::Sweep;
 use crate::check::experiment::Experiment;
+use crate::check::finding::headline;
 use crate::check::shrink::{Case, Failure, Options, Shrunk};
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
@@ -143,7 +144,7 @@ impl fmt::Display for Explained {
 impl fmt::Display for Partial<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Partial { failure, shrunk, causes } = self;
-        writeln!(f, "`{}` is violated: {}", failure.property, failure.how)?;
+        writeln!(f, "{}", headline(failure).render(None))?;
         if let Some(Shrunk { case, .. }) = shrunk {
             writeln!(f, "\nthe smallest run found that fails in the same way")?;
             case.describe(&Names::current()).iter().try_for_each(|line| writeln!(f, "    {line}"))?;

@@ -12,7 +12,7 @@ use crate::world::World;
 
 /// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,
 /// beside async nodes, which only a diagram shows, and if the check holds this time.
-pub fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
     try_account(experiment, trial, check).unwrap_or_default()
 }
 

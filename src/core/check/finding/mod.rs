@@ -6,31 +6,31 @@
 mod account;
 mod repeat;
 mod text;
+mod trace;
 
 pub use crate::check::memo::Memo;
 use crate::check::reproduce::Reproduction;
-pub use account::account;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
-pub use text::describe_size;
+pub(super) use text::headline_with;
+pub use text::{describe_size, headline};
+pub(super) use trace::MAX_STATE_BYTES;
+pub use trace::Trace;
 
 use crate::base::caught::caught;
 use crate::base::node::Names;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
-use crate::check::search::Watchdog;
-use crate::check::shrink::{Base, Case, Failure, Redraw, Shrinking, Shrunk};
+use crate::check::shrink::{Case, Failure, Redraw, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
-use crate::observe::story::Story;
-use crate::page::Entry;
 use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
 
 /// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
 const REPEATS: u32 = 10;
-/// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
-const MAX_STATE_BYTES: usize = 50_000_000;
+/// Long runs are repeated less often: for about this many events, but at least twice.
+const REPEATED_EVENTS: u64 = 50_000;
 
 /// A violation, and what is known about it.
 #[derive(Clone)]
@@ -56,22 +56,13 @@ pub struct Finding {
     pub(crate) events: u64,
     pub(crate) digest: Option<String>,
     pub(crate) caveats: Caveats,
+    /// Whether that run violates another check earlier.
+    pub(crate) is_preceded: bool,
     names: Names,
     programs: &'static Programs,
     /// The faults and edits at events that every run has, in words.
     cues: Vec<String>,
     total_loss: Option<&'static str>,
-}
-
-/// The events that led to a violation.
-#[derive(Clone)]
-pub enum Trace {
-    /// Messages and states.
-    Cause(Box<Cause>),
-    /// The actions and the output of programs.
-    Account(Vec<Entry>),
-    /// Only the messages at the end of a run that is too long for more.
-    LastEvents(Box<Cause>),
 }
 
 impl Finding {
@@ -92,6 +83,7 @@ impl Finding {
             memo: Memo::default(),
             events: 0,
             digest: None,
+            is_preceded: false,
             has_nemesis: experiment.faults.nemesis.is_some(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
@@ -145,7 +137,8 @@ impl Finding {
             self.repeat(experiment, 2, is_stopped);
         } else if !self.programs.are_costly {
             // Programs are slow, and their kernel gives them no source of randomness but the seed.
-            self.repeat(experiment, REPEATS, is_stopped);
+            let repeats = (REPEATED_EVENTS / (self.events + 1)).clamp(2, REPEATS.into());
+            self.repeat(experiment, repeats as u32, is_stopped);
         }
 
         if let Some(Shrunk { case, .. }) = &self.shrunk
@@ -162,42 +155,13 @@ impl Finding {
         if self.nondeterminism.is_some() {
             return;
         }
-        let account = self.memo.reuse(|| account(experiment, &self.trial(), self.check()));
-        self.trace = match account.is_empty() {
-            true => self
-                .end_of_long_run(experiment)
-                .or_else(|| Some(Trace::Cause(Box::new(self.cause(experiment)?)))),
-            false => Some(Trace::Account(account)),
-        };
-    }
-
-    /// Returns the last events of a whole run, if following its states would take too long.
-    fn end_of_long_run(&self, experiment: &Experiment<'_>) -> Option<Trace> {
-        if self.shrunk.is_some() || self.case.base != Base::Drawn || self.programs.are_costly {
-            return None;
-        }
-        let (watchdog, mut story) = (Watchdog::new(&|| true), None);
-        let run = watchdog.run(experiment, &self.up_to_violation(), &mut |sim| {
-            sim.detach_all();
-            story = Some(sim.observe(Story::default()));
-        })?;
-
-        let world = run.sim.world();
-        let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
-        if largest.saturating_mul(watchdog.events() as usize) <= MAX_STATE_BYTES {
-            return None;
-        }
-
-        let story = run.sim.observer(story?);
-        let diagram = self.names.scope(|| story.last_events());
-        Some(Trace::LastEvents(Box::new(Cause { diagram, ..Cause::default() })))
+        let trace = || Trace::of(experiment, &self.trial(), self.check(), self.shrunk.is_some());
+        self.trace = self.memo.reuse(trace);
     }
 
     /// Returns the messages and states that led to the violation in the smallest run.
     pub(crate) fn cause(&self, experiment: &Experiment<'_>) -> Option<Cause> {
-        let trial = self.up_to_violation();
-        let run = experiment.run(&trial, &mut Engine::detach_all).ok()?;
-        Some(Cause::of_trial(experiment, &trial, run.checks.iter().find(|check| self.is_same(check))?))
+        trace::cause(experiment, &self.up_to_violation(), self.check())
     }
 
     pub(crate) fn up_to_violation(&self) -> Trial<'_> {

@@ -56,6 +56,7 @@ impl Finding {
             if let (Ok(run), Some(digest)) = (run, digest) {
                 signatures.push(Signature::of(&run.sim, digest));
                 signatures.dedup();
+                self.is_preceded = run.violated().is_some_and(|first| !self.is_same(first));
                 self.caveats = run.sim.caveats().clone();
             }
         }

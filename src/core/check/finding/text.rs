@@ -3,41 +3,29 @@
 use super::{Finding, Nondeterminism, Trace};
 use crate::check::Way;
 use crate::check::report::Document;
-use crate::check::shrink::{Base, Shrunk, Size};
+use crate::check::shrink::{Base, Failure, Shrunk, Size};
 use crate::check::twice;
+use crate::judging::judge::without_reason;
 use crate::page::Entry;
 
 /// The max number of lines of a case whose shrinking is unfinished. It can have one for each message of the run.
 const MAX_UNFINISHED: usize = 30;
 
 impl Finding {
-    /// Tells the failure once, from its smallest run: the check, its reason, what led to it, and the faults.
+    /// Tells the failure once, from its smallest run: what happened, the check, what led to it, and the faults.
     pub fn document(&self, is_verbose: bool) -> Document {
+        let mut document = headline(&self.failure());
+        document.append(self.details(is_verbose));
+        document
+    }
+
+    /// Returns all of that but the headline.
+    pub(crate) fn details(&self, is_verbose: bool) -> Document {
         let mut document = Document::default();
         match &self.trace {
-            // The account has the reason, at its place.
-            Some(Trace::Account(entries)) => {
-                document.prose(format!("`{}` is violated:\n{}", self.check(), table(entries)))
-            }
-            _ => {
-                // Further lines are a drawing of the history, or the values of an assertion.
-                let how = self.failure().how;
-                let mut lines = how.lines();
-                document.prose(format!(
-                    "`{}` is violated: {}",
-                    self.check(),
-                    lines.next().unwrap_or_default()
-                ));
-                lines.for_each(|line| document.verbatim(line));
-            }
-        }
-        match &self.trace {
             Some(Trace::Cause(cause)) => document.append(cause.document(is_verbose)),
-            Some(Trace::LastEvents(cause)) => {
-                document.prose("  the last events; a shrunk run also shows the states and the causes:");
-                document.append(cause.events());
-            }
-            Some(Trace::Account(_)) | None => {}
+            Some(Trace::Account(entries)) => document.prose(table(entries)),
+            None => {}
         }
 
         if let Some(nondeterminism) = &self.nondeterminism {
@@ -101,6 +89,24 @@ impl Finding {
              the violation was found {origin}, and occurs in {violating} of {repeats} repetitions\n{detail}"
         )
     }
+}
+
+/// Says what happened, and then which check this violates. A property that returns only `false` has nothing to say but its name.
+pub fn headline(failure: &Failure) -> Document {
+    headline_with(failure, "")
+}
+
+/// Like [`headline`], with a `remark` before the name of the check.
+pub(crate) fn headline_with(Failure { property, how, time }: &Failure, remark: &str) -> Document {
+    if *how == without_reason(*time) {
+        return Document::from(format!("{remark}`{property}` is violated: {how}"));
+    }
+    let mut lines = how.lines();
+    let mut document = Document::from(lines.next().unwrap_or_default());
+    document.prose(format!("  {remark}`{property}` is violated"));
+    // Further lines are a drawing of the history, or the values of an assertion.
+    lines.for_each(|line| document.verbatim(line));
+    document
 }
 
 fn describe_shrinking(Shrunk { before, after, runs, is_minimal, .. }: &Shrunk, is_verbose: bool) -> String {

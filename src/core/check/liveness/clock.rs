@@ -1,7 +1,7 @@
 //! How long checks are watched: a finite run must stand for "always" and for "never". `docs/liveness.md` lists these thresholds.
 
 use crate::base::time::{Duration, Time};
-use crate::judging::judge::Judge;
+use crate::judging::judge::{Haste, Judge};
 use crate::simulation::Engine;
 
 /// A wait takes this long, unless it has very many or very few events.
@@ -51,6 +51,7 @@ pub(super) struct Clock {
     nodes: usize,
     max_events: usize,
     stable_time: Duration,
+    pub(super) haste: Haste,
 }
 
 impl Clock {
@@ -65,6 +66,7 @@ impl Clock {
             nodes: sim.world().count(),
             max_events: MAX_EVENTS + MAX_RUNS * judge.events(),
             stable_time: STABLE_TIME,
+            haste: judge.haste,
         }
     }
 
@@ -125,8 +127,8 @@ impl Clock {
             FEW_EVENTS..MANY_EVENTS => USUAL_WAIT,
             _ => Duration::ZERO,
         };
-        self.is_at_rest()
-            || self.now.time - since.time >= enough.max(self.length_of_run) + ROUNDS * self.longest
+        let wait = self.haste.shorten(enough.max(self.length_of_run));
+        self.is_at_rest() || self.now.time - since.time >= wait + ROUNDS * self.longest
     }
 
     /// Returns whether `time` is in the second half of the wait `since` then.

@@ -61,12 +61,12 @@ impl Converging {
         }
 
         let mut what = match self.last_relapse {
-            Some(at) => format!("it does not stay true, and is false again at {at}"),
-            None => "it does not become true".to_string(),
+            Some(at) => format!("the condition does not stay true, and is false again at {}", at.brief()),
+            None => "the condition does not become true".to_string(),
         };
         let reason = view.reason(memory);
         if !reason.is_empty() {
-            what = format!("{what}: {reason}");
+            what = format!("{reason}; {what}");
         }
         view.lacks_load().unwrap_or_else(|| view.violation(&what, self.since))
     }

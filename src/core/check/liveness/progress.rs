@@ -72,7 +72,8 @@ impl Demand {
         let client = view.sim.world().name(example.client);
         let operation = view.describe(example);
         let details = match failed + timed_out {
-            0 => format!("{client} waits for {operation} since {}", example.invoked),
+            0 => format!("{client} waits for {operation} since {}", example.invoked.brief()),
+            _ if operation == "()" => format!("{timed_out} timed out and {failed} failed"),
             _ => format!("{timed_out} timed out and {failed} failed, and {client} last tries {operation}"),
         };
         Some(view.violation(&format!("no {name} succeeds: {details}{}", view.about_errors()), since))
@@ -133,7 +134,7 @@ impl Serving {
 
         let failures = demand.failed + demand.timed_out;
         let mut how = format!("no {} succeeds: clients give up after {failures} failures", name_of(kind));
-        how += &format!(" since {}{}", demand.since.time, view.about_errors());
+        how += &format!(" since {}{}", demand.since.time.brief(), view.about_errors());
         how.extend(view.lasting_faults().map(|faults| format!("; {faults}")));
         Some(view.ends_badly(how))
     }

@@ -64,7 +64,7 @@ impl View<'_> {
     pub(super) fn is_overdue(&self, since: Moment) -> bool {
         match self.within() {
             _ if self.clock.is_at_rest() => true,
-            Some(within) => self.clock.next.since(since.time) > within,
+            Some(within) => self.clock.next.since(since.time) > self.clock.haste.shorten(within),
             None => self.clock.has_waited(since) && !(self.is_draining() && self.sim.overload().is_some()),
         }
     }
@@ -91,7 +91,7 @@ impl View<'_> {
         Some(self.ends_badly(format!(
             "{client} gives up: {} of {} {outcome}, although no fault or loss touches it{}; if that is correct, let it retry, or call allow_inconclusive() on the `Property`",
             self.describe(operation),
-            operation.invoked,
+            operation.invoked.brief(),
             self.about_errors(),
         )))
     }
@@ -125,15 +125,15 @@ impl View<'_> {
     /// Says how long something was awaited.
     pub(super) fn waited(&self, since: Moment) -> String {
         match self.clock.is_at_rest() {
-            true => format!("nothing is pending at {}", self.sim.now()),
-            false => format!("waited from {} to {}", since.time, self.sim.now()),
+            true => format!("nothing is pending at {}", self.sim.now().brief()),
+            false => format!("waited from {} to {}", since.time.brief(), self.sim.now().brief()),
         }
     }
 
     /// Returns a violation: what is wrong, how long it was awaited, and the circumstances.
     pub(super) fn violation(&self, what: &str, since: Moment) -> Decision {
         let waited = match self.within().filter(|_| !self.clock.is_at_rest()) {
-            Some(within) => format!("waited {} from {}", format_span(within), since.time),
+            Some(within) => format!("waited {} from {}", format_span(within), since.time.brief()),
             None => self.waited(since),
         };
 

@@ -9,7 +9,7 @@ use super::progress::{Growing, Serving};
 use super::view::{Reference, View, Watcher, inconclusive};
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
-use crate::judging::judge::Judge;
+use crate::judging::judge::{Haste, Judge};
 use crate::judging::property::Property;
 use crate::judging::property::liveness::{Decision, Kind, Phase};
 use crate::simulation::Engine;
@@ -45,7 +45,7 @@ impl<'p> Watch<'p> {
     /// Begins a phase with the checks that have these indices.
     pub(in crate::check) fn add(&mut self, sim: &mut Engine, judge: &mut Judge<'p>, indices: &[usize]) {
         // Checks that were stable under lasting faults only have to show that they survive the repair.
-        let is_brief = judge.is_hasty || indices.iter().all(|index| judge.has_held(*index));
+        let is_brief = judge.haste != Haste::None || indices.iter().all(|index| judge.has_held(*index));
         self.clock.begin_phase(sim, is_brief);
         self.last_fault = sim.world().last_fault();
         // The checks of the last phase have seen them.

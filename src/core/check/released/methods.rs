@@ -106,6 +106,7 @@ impl Experiment<'_> {
         progress: &(dyn Fn(Progress) + Sync),
         interrupted: &(dyn Fn() -> bool + Sync),
     ) -> Option<Shrunk> {
+        let progress = &|so_far, _: &Case| progress(so_far);
         let shrinking = Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) };
         Reproduction::new(self, violated).shrink(case, &shrinking, &Memo::default())
     }
@@ -117,7 +118,7 @@ impl Experiment<'_> {
 
     /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
     pub fn scene_of(&self, sim: Engine, healed: Time, violated: &Checked) -> Scene {
-        Scene::from(&Cause::of_run(self, sim, healed, violated))
+        Scene::from(&Cause::of_run(self, sim, healed, violated, None))
     }
 
     /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller

@@ -3,12 +3,13 @@
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 mod methods;
 
-use super::experiment::Trial;
 use super::finding::Finding;
 use super::harness::is_test;
 use super::shrink::{Case, Failure, Shrinking, Shrunk};
-use super::sweep::{Swept, describe_stuck, kept, replay};
+use super::sweep::replay::Replay;
+use super::sweep::{Swept, describe_stuck, replay};
 use super::tally::{Extent, Gap};
+use super::variables::KEEP;
 use super::{Scene, Sweep};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
@@ -212,15 +213,11 @@ impl fmt::Display for Violation {
             writeln!(f, "  viewer  {}", page.display())?;
         }
         if small.is_some() && is_test() {
-            writeln!(
-                f,
-                "  keep    {}=1 saves it in `regressions/` beside the test, to be run first",
-                kept::KEEP
-            )?;
+            writeln!(f, "  keep    {KEEP}=1 saves it in `regressions/` beside the test, to be run first")?;
         }
         // `report` replays no case, but its search finds the same one.
         let line = match case {
-            None => replay::line(&Trial::of(*seed), 1),
+            None => Replay::Seed(*seed).line(None),
             Some(_) if is_test() => replay::command(),
             Some(_) => "run this program again".to_string(),
         };

@@ -138,18 +138,18 @@ mod tests {
         let diagram = Diagram {
             lanes: ["shop", "billing", "relay-0"].map(String::from).to_vec(),
             spacing: 8,
-            rows: vec![Row { time: Time::ZERO, shape, text: WORDS.to_string() }],
-            footnote: None,
+            rows: vec![Row::new(Time::ZERO, shape, WORDS.to_string())],
+            ..Diagram::default()
         };
 
-        let wide = "              shop    billing relay-0
-    0.000000s |       |x------|  one two three four five six seven eight nine ten";
+        let wide = "           shop    billing relay-0
+    0.000s |       |x------|  one two three four five six seven eight nine ten";
         assert_eq!(rendered(120, |it| it.diagram(diagram.clone())), wide);
 
-        let narrow = "              shop    relay-0
-                  billing
-    0.000000s |   |x--|  one two three four five six seven
-                           eight nine ten";
+        let narrow = "           shop    relay-0
+               billing
+    0.000s |   |x--|  one two three four five six seven
+                        eight nine ten";
         assert_eq!(rendered(60, |it| it.diagram(diagram.clone())), narrow);
     }
 

@@ -7,6 +7,6 @@ mod rust_test;
 pub mod terminal;
 mod wrap;
 
-pub use cause::Cause;
+pub use crate::observe::cause::Cause;
 pub use document::Document;
 pub use progress::ProgressLog;

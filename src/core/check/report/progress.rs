@@ -17,6 +17,8 @@ pub struct ProgressLog {
     began: Instant,
     /// The second in which the next line is due.
     due: AtomicU64,
+    /// The second of the last line.
+    last: AtomicU64,
 }
 
 impl ProgressLog {
@@ -30,7 +32,13 @@ impl ProgressLog {
     }
 
     fn start(prefix: String, is_hidden: bool) -> ProgressLog {
-        ProgressLog { prefix, is_hidden, began: Instant::now(), due: AtomicU64::new(PAUSE) }
+        ProgressLog {
+            prefix,
+            is_hidden,
+            began: Instant::now(),
+            due: AtomicU64::new(PAUSE),
+            last: AtomicU64::new(0),
+        }
     }
 
     /// Shortens the pause before the first line.
@@ -47,9 +55,16 @@ impl ProgressLog {
     pub fn tick(&self, line: impl FnOnce(u64) -> String) {
         let seconds = self.seconds();
         if !self.is_hidden && self.take_line(seconds) {
+            self.last.store(seconds, Relaxed);
             // Unlike `eprintln!`, this is not captured by the test harness.
             let _ = writeln!(stderr(), "{}: {}", self.prefix, line(seconds));
         }
+    }
+
+    /// Like [`tick`](Self::tick), for news that waits no longer than for the next second.
+    pub(crate) fn tick_soon(&self, line: impl FnOnce(u64) -> String) {
+        self.due.fetch_min(self.last.load(Relaxed) + 1, Relaxed);
+        self.tick(line);
     }
 
     fn take_line(&self, seconds: u64) -> bool {

@@ -1,6 +1,7 @@
 //! Runs cases that are to show a known violation again, for the shrinker and for explanations.
 
 mod services;
+mod smallest;
 mod threads;
 mod triggers;
 
@@ -9,12 +10,16 @@ use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::check::experiment::{End, Experiment, Stop, Trial};
 use crate::check::memo::Memo;
-use crate::check::shrink::{Case, Failure, Heard, Listener, Shrinking, Shrunk, Spell, Subject, shrink};
+use crate::check::search::Watchdog;
+use crate::check::shrink::{
+    Budget, Case, Failure, Heard, Listener, Mode, Ran, Shrinking, Shrunk, Spell, Subject, shrink,
+};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::judging::judge::Checked;
+use crate::judging::judge::{Checked, Haste};
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
 use crate::simulation::Engine;
+use smallest::Smallest;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use threads::Happened;
@@ -43,31 +48,37 @@ impl<'r> Reproduction<'r> {
     /// Runs a case. Returns how it violates the check, if it does, and a recording of the run if `listens`. The reason
     /// has ids.
     pub(super) fn repeat(&self, case: &Case, listens: bool) -> (Option<Failure>, Heard) {
-        self.repeat_trial(&self.trial(case), listens)
+        let ran = self.repeat_trial(&self.trial(case), if listens { Mode::Listening } else { Mode::Full });
+        (ran.failure, ran.heard)
     }
 
-    pub(super) fn repeat_trial(&self, trial: &Trial<'_>, listens: bool) -> (Option<Failure>, Heard) {
-        self.repeat_and_inspect(trial, listens, &|_| {}).0
+    pub(super) fn repeat_trial(&self, trial: &Trial<'_>, mode: Mode) -> Ran {
+        self.repeat_and_inspect(trial, mode, &|_| {}).0
     }
 
     /// Like [`repeat_trial`](Self::repeat_trial), but also returns the faults of threads, and shows the end of the run to `inspect`.
     fn repeat_and_inspect(
         &self,
         trial: &Trial<'_>,
-        listens: bool,
+        mode: Mode,
         inspect: &dyn Fn(&Engine),
-    ) -> ((Option<Failure>, Heard), Happened) {
+    ) -> (Ran, Happened) {
+        let watchdog = Watchdog::new(&|| true);
+        let count = || watchdog.tick() || trial.is_interrupted();
+        let counted = Trial { interrupted: Some(&count), ..*trial };
+        let haste = if mode == Mode::Hasty { Haste::ToAnyVerdict } else { Haste::None };
+
         let mut listener = None;
-        let run = self.experiment.run_with_ids(trial, &mut |sim| {
+        let run = self.experiment.run_in_haste(&counted, haste, &mut |sim| {
             sim.detach_all();
-            listener = listens.then(|| sim.observe(Listener::default()));
+            listener = (mode == Mode::Listening).then(|| sim.observe(Listener::default()));
         });
         let Ok((sim, checks)) = run else { return Default::default() };
         inspect(&sim);
         let same = checks.iter().find(|check| check.name == self.violated.name && !check.holds());
         let listener = listener.map(|listener| sim.observer(listener));
         let (heard, happened) = listener.map(|it| (it.heard(&sim), it.threads.clone())).unwrap_or_default();
-        ((same.map(Failure::of), heard), happened)
+        (Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }, happened)
     }
 
     /// Returns how a case violates the check, with names.
@@ -80,6 +91,11 @@ impl<'r> Reproduction<'r> {
     pub(super) fn shrink(&self, case: &Case, shrinking: &Shrinking<'_>, memo: &Memo) -> Option<Shrunk> {
         let Reproduction { experiment, violated } = *self;
         let is_cancelled = shrinking.is_cancelled;
+        let budget = Budget::new(shrinking.events);
+        let is_stopped = || budget.has_spent(100) || (shrinking.is_stopped)();
+        let shrinking = &Shrinking { is_stopped: &is_stopped, ..*shrinking };
+        let smallest = Smallest::new(shrinking);
+
         let sim = caught(|| (experiment.scenario)(case.seed)).ok()?;
         let programs = sim.programs();
         let kept = &sim.kept_in_shrinking;
@@ -98,21 +114,22 @@ impl<'r> Reproduction<'r> {
                 limit.store(limit_after(at).as_nanoseconds(), Relaxed);
             }
         };
-        let repeat = |case: &Case, listens: bool| -> ((Option<Failure>, Heard), Happened) {
+        let repeat = |case: &Case, mode: Mode| -> (Ran, Happened) {
             let is_too_early = earliest.get().is_some_and(|earliest| first_fault(case) < *earliest);
             if is_too_early || removed_for_good(case, kept).iter().any(|node| !removed.contains(node)) {
                 return Default::default();
             }
             let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial(case) };
             trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
-            let ((failure, heard), happened) =
-                memo.reuse(|| self.repeat_and_inspect(&trial, listens, &inspect));
-            ((failure.filter(|_| !is_cancelled()), heard), happened)
+            let (ran, happened) = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
+            let ran = ran.only_if(|_| !is_cancelled());
+            smallest.add(case, mode, &ran);
+            (ran, happened)
         };
-        let run = |case: &Case, listens: bool| repeat(case, listens).0;
+        let run = |case: &Case, mode: Mode| repeat(case, mode).0;
         let watch = |case: &Case| {
-            let ((failure, _), happened) = repeat(case, true);
-            (failure, happened)
+            let (ran, happened) = repeat(case, Mode::Listening);
+            (ran.failure, happened)
         };
 
         let is_eventual = !violated.must_hold(When::Always);
@@ -124,14 +141,23 @@ impl<'r> Reproduction<'r> {
             && (violated.must_hold(When::EventuallyAfterHeal) || experiment.promises.iter().any(waits));
         let phase = experiment.phase_of(&violated.name);
         let expect = programs.are_costly.then_some(&expect as _);
-        let subject = Subject { run: &run, is_eventual, needs_recovery, phase, permits: &permits, expect };
+        let subject = Subject {
+            run: &run,
+            budget: &budget,
+            is_eventual,
+            waits: violated.must_hold(When::EventuallyAfterHeal) && !programs.are_costly,
+            needs_recovery,
+            phase,
+            permits: &permits,
+            expect,
+        };
 
         let shrink_rest = |subject: Subject<'_>, case: &Case, shrinking: &Shrinking<'_>| match sim
             .world()
             .has_async_nodes()
         {
             true => services::shrink(*self, subject, case, &sim, shrinking),
-            false => shrink(&subject, case, shrinking.options, shrinking.progress, shrinking.is_stopped),
+            false => shrink(&subject, case, shrinking.options, shrinking.is_stopped),
         };
         let minimize = |case: &Case| match programs.have_kernel {
             true => threads::shrink(subject, &watch, case, shrinking, &shrink_rest),

@@ -11,7 +11,7 @@ use crate::check::experiment::{End, Experiment, Stop, Trial};
 use crate::check::regressions::{Bounds, EARLIER, Kept};
 use crate::check::search::is_unsafe;
 use crate::check::shrink::{
-    Base, Case, Failure, Heard, Options, Progress, Shrinking, Shrunk, Size, Spell, Subject,
+    Base, Case, Failure, Heard, Mode, Options, Ran, Shrinking, Shrunk, Size, Spell, Subject,
     shrink as minimize,
 };
 use crate::judging::judge::Checked;
@@ -23,6 +23,9 @@ use crate::world::World;
 
 /// The max number of runs that look for an earlier violation.
 const MAX_RUNS: u64 = 400;
+/// The percentages of the events after which the first minimization and that search end. The last minimization gets the rest.
+const FIRST_STAGE: u64 = 50;
+const SECOND_STAGE: u64 = 85;
 /// The number of samples that show the range of delays.
 const DELAYS: u64 = 1_000;
 
@@ -36,15 +39,14 @@ pub(super) fn shrink(
 ) -> Option<Shrunk> {
     let Reproduction { experiment, violated } = reproduction;
     let world = sim.world();
-    let (target, heard) = (subject.run)(case, true);
+    let Ran { failure: target, heard, .. } = subject.spend(case, Mode::Listening);
     let (target, bounds) = (target?, Bounds::of(experiment, case, world));
     let delays = delays(sim, &heard);
-    let run = |candidate: &Case, listens| {
+    let run = |candidate: &Case, mode| {
         if !is_possible(candidate, case, &bounds, &delays) {
             return Default::default();
         }
-        let (failure, heard) = (subject.run)(candidate, listens);
-        (failure.filter(|failure| failure.is_like(&target)), heard)
+        (subject.run)(candidate, mode).only_if(|failure| failure.is_like(&target))
     };
 
     // An async client may wait for the operations of others, so all keep them.
@@ -58,13 +60,17 @@ pub(super) fn shrink(
     let budget = shrinking.options.runs;
     let may_shorten = has_clients && is_unsafe(experiment, violated);
 
-    let first = search.minimize(if may_shorten { budget.div_ceil(2) } else { budget }, Time::MAX)?;
+    let first = match may_shorten {
+        true => search.minimize(budget.div_ceil(2), FIRST_STAGE, Time::MAX)?,
+        false => search.minimize(budget, 100, Time::MAX)?,
+    };
     let mut last = first.clone();
     if may_shorten {
         search.shorten(&bounds, search.runs + MAX_RUNS.min(budget * 2 / 5));
         if search.best.case != first.case || !first.is_minimal {
             // It has no result if it is cancelled.
-            last = search.minimize(budget, search.limit()).unwrap_or(Shrunk { is_minimal: false, ..last });
+            last =
+                search.minimize(budget, 100, search.limit()).unwrap_or(Shrunk { is_minimal: false, ..last });
         }
         last.after.clients -= search.remove_clients();
     }
@@ -132,27 +138,32 @@ struct Search<'s> {
 }
 
 impl Search<'_> {
-    /// Removes and simplifies faults and edits, up to run number `budget`. The violation comes no later than `limit`.
-    fn minimize(&mut self, budget: u64, limit: Time) -> Option<Shrunk> {
+    /// Removes and simplifies faults and edits, up to run number `budget` and a `percent` of the events. The violation comes no
+    /// later than `limit`.
+    fn minimize(&mut self, budget: u64, percent: u64, limit: Time) -> Option<Shrunk> {
         let Search { experiment, subject, violated, runs: spent, .. } = *self;
-        let &Shrinking { options, progress, is_stopped, is_cancelled } = self.shrinking;
+        let &Shrinking { options, is_stopped, is_cancelled, .. } = self.shrinking;
         let reproduction = Reproduction::new(experiment, violated);
-        let run = |case: &Case, listens: bool| {
+        let run = |case: &Case, mode: Mode| {
             // A history is checked at the end of its run, so a short run rules out most candidates faster.
             let short = Trial { limit, interrupted: Some(is_cancelled), ..reproduction.trial(case) };
-            if limit < Time::MAX && !listens && reproduction.repeat_trial(&short, false).0.is_none() {
-                return Default::default();
+            let mut events = 0;
+            if limit < Time::MAX && mode != Mode::Listening {
+                let ran = reproduction.repeat_trial(&short, mode);
+                if ran.failure.is_none() {
+                    return ran;
+                }
+                events = ran.events;
             }
 
-            let (failure, heard) = (subject.run)(case, listens);
-            (failure.filter(|failure| failure.time <= limit), heard)
+            let ran = (subject.run)(case, mode).only_if(|failure| failure.time <= limit);
+            Ran { events: events + ran.events, ..ran }
         };
         let options = Options { runs: budget.saturating_sub(spent), ..options };
-        let progress = |own: Progress| progress(Progress { runs: spent + own.runs, ..own });
+        let is_stopped = || subject.budget.has_spent(percent) || is_stopped();
 
-        let shrunk =
-            minimize(&Subject { run: &run, ..subject }, &self.best.case, options, &progress, is_stopped)?;
-        let calls = calls(&(subject.run)(&shrunk.case, true).1, &shrunk.failure);
+        let shrunk = minimize(&Subject { run: &run, ..subject }, &self.best.case, options, &is_stopped)?;
+        let calls = calls(&subject.spend(&shrunk.case, Mode::Listening).heard, &shrunk.failure);
         self.best = Best { case: shrunk.case.clone(), failure: shrunk.failure.clone(), calls };
         self.runs += shrunk.runs;
         Some(shrunk)
@@ -178,7 +189,8 @@ impl Search<'_> {
         }
 
         for (attempt, percent) in (0..budget).zip(EARLIER.into_iter().cycle()) {
-            if self.runs >= budget || self.best.calls <= 1 || (self.shrinking.is_stopped)() {
+            let is_spent = self.runs >= budget || self.subject.budget.has_spent(SECOND_STAGE);
+            if is_spent || self.best.calls <= 1 || (self.shrinking.is_stopped)() {
                 return;
             }
             let other = kept.case.seed.wrapping_mul(1_000).wrapping_add(attempt);
@@ -187,13 +199,17 @@ impl Search<'_> {
                 continue;
             }
 
-            let interrupted = Some(self.shrinking.is_cancelled);
+            let (events, is_cancelled) = (self.subject.budget, self.shrinking.is_cancelled);
+            let count = || {
+                events.spend(1);
+                is_cancelled()
+            };
+            let interrupted = Some(&count as _);
             let trial = Trial { stop: Stop::At(name), limit: self.limit(), interrupted, ..Trial::of(seed) };
             if let Some(case) = kept.run_earlier(experiment, bounds, percent, &trial, &mut self.runs) {
-                let run = (self.subject.run)(&case, true);
-                self.offer(case, run, self.best.calls - 1);
+                let ran = self.subject.spend(&case, Mode::Listening);
+                self.offer(case, (ran.failure, ran.heard), self.best.calls - 1);
             }
-            (self.shrinking.progress)(Progress { runs: self.runs, items: self.best.case.items() });
         }
     }
 

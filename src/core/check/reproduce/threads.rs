@@ -2,7 +2,7 @@
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk, Spell, Subject};
+use crate::check::shrink::{Case, Failure, Mode, Options, Shrinking, Shrunk, Spell, Subject};
 use crate::faults::fault::{Fault, Stall, ThreadFault};
 use crate::judging::blame::record_blame;
 
@@ -49,12 +49,9 @@ pub(super) fn shrink(
     }
     let mut is_minimal = search.remove_earlier();
 
-    let run = |case: &Case, listens| (subject.run)(&joined(case, &search.threads), listens);
+    let run = |case: &Case, mode| (subject.run)(&joined(case, &search.threads), mode);
     let options = Options { runs: shrinking.options.runs - search.runs, ..shrinking.options };
-    let progress = |Progress { runs, items }| {
-        (shrinking.progress)(Progress { runs: runs + search.runs, items: items + search.threads.len() })
-    };
-    let left = Shrinking { options, progress: &progress, ..*shrinking };
+    let left = Shrinking { options, ..*shrinking };
     let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest, &left)?;
 
     let has_fewer = shrunk.case.items() < search.rest.items() || !shrunk.case.absent.is_empty();
@@ -104,11 +101,7 @@ impl Search<'_> {
             return false;
         }
         self.runs += 1;
-        let (failure, _) = (self.subject.run)(&joined(&rest, &threads), false);
-        (self.shrinking.progress)(Progress {
-            runs: self.runs,
-            items: self.rest.items() + self.threads.len(),
-        });
+        let failure = self.subject.spend(&joined(&rest, &threads), Mode::Full).failure;
 
         let Some(failure) = failure.filter(|it| it.is_like(&self.failure)) else { return false };
         (self.rest, self.threads, self.failure) = (rest, threads, failure);

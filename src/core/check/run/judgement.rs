@@ -6,7 +6,7 @@ use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
 use crate::check::experiment::{
-    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, PANICS, Reporting, Stop, Trial,
+    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, Stop, Trial,
 };
 use crate::judging::inconclusive::{Inconclusive, Lack};
 use crate::judging::judge::{CUT, Checked, Judge};
@@ -61,7 +61,8 @@ impl Judgement {
         let judge = Judge::new(&experiment.properties, healed).on_violation(&on_violation);
 
         let seen = observe_promises(experiment, sim);
-        let mut judgement = Judgement::with_ids(experiment, sim, trial, healed, judge, &seen);
+        let mut judgement =
+            Judgement::followed(experiment, sim, trial, healed, judge, &seen, reporting.on_event);
         naming.at_end(sim, healed, &seen, &mut judgement.checks);
         judgement
     }
@@ -72,8 +73,20 @@ impl Judgement {
         sim: &mut Engine,
         trial: &Trial<'_>,
         healed: Time,
+        judge: Judge<'_>,
+        seen: &[usize],
+    ) -> Judgement {
+        Judgement::followed(experiment, sim, trial, healed, judge, seen, None)
+    }
+
+    fn followed(
+        experiment: &Experiment<'_>,
+        sim: &mut Engine,
+        trial: &Trial<'_>,
+        healed: Time,
         mut judge: Judge<'_>,
         seen: &[usize],
+        on_event: Option<OnEvent<'_>>,
     ) -> Judgement {
         let is_cancelled = sim.programs().is_cancelled;
         let interrupted = || is_cancelled() || trial.is_interrupted();
@@ -84,6 +97,9 @@ impl Judgement {
         let mut story = String::new();
         let mut is_stopped = false;
         let mut is_over = |sim: &Engine, judge: &mut Judge<'_>| {
+            if let Some(OnEvent(on_event)) = on_event {
+                on_event(sim, judge);
+            }
             if !judge.ask(sim.world(), sim.now()) {
                 is_stopped |= trial.is_interrupted();
                 return is_stopped;
@@ -197,13 +213,17 @@ fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
     let together = if held { " together with the other eventual checks" } else { "" };
     let why = match end {
         End::Settled { .. } if sim.is_at_rest() => {
-            format!("it does not hold{together}, and nothing is pending")
+            format!("the condition does not hold{together}, and nothing is pending")
         }
         End::Settled { within, .. } => {
-            format!("it does not hold{together} within {} of healing", format_span(within))
+            format!("the condition does not hold{together} within {} of healing", format_span(within))
         }
         End::At(_) => {
-            format!("never held{together} after the last fault, from {healed} to {}", sim.now())
+            format!(
+                "the condition never held{together} after the last fault, from {} to {}",
+                healed.brief(),
+                sim.now().brief()
+            )
         }
     };
     match sim.overload() {

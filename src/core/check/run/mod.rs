@@ -7,6 +7,7 @@ mod start;
 mod trace;
 
 pub(super) use judgement::{Judgement, observe_promises};
+pub(super) use naming::Naming;
 pub(super) use phases::{Purpose, Runner};
 pub(super) use start::{Started, healed};
 pub(super) use trace::run_to_violation;
@@ -14,10 +15,9 @@ pub(super) use trace::run_to_violation;
 use super::experiment::{Experiment, Reporting, Run, Trial};
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
-use crate::judging::judge::{Checked, Judge};
+use crate::judging::judge::{Checked, Haste, Judge};
 use crate::simulation::Engine;
 use judgement::{Evidence, unrepaired};
-use naming::Naming;
 
 impl Experiment<'_> {
     /// Runs the scenario and judges it. `observe` can attach observers before anything is scheduled.
@@ -38,7 +38,9 @@ impl Experiment<'_> {
         let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
         let Judgement { mut checks, story, mut evidence } =
             Judgement::named(self, &mut sim, trial, healed, reporting);
-        Naming { experiment: self, reporting }.by_repeating(trial, sim.world(), &mut checks);
+        if reporting.on_event.is_none() {
+            Naming { experiment: self, reporting }.by_repeating(trial, sim.world(), &mut checks);
+        }
 
         for ((property, unmet), inconclusive) in
             self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
@@ -61,9 +63,19 @@ impl Experiment<'_> {
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Engine, Vec<Checked>), Checked> {
+        self.run_in_haste(trial, Haste::None, observe)
+    }
+
+    pub(super) fn run_in_haste(
+        &self,
+        trial: &Trial<'_>,
+        haste: Haste,
+        observe: &mut dyn FnMut(&mut Engine),
+    ) -> Result<(Engine, Vec<Checked>), Checked> {
         let Started { mut sim, healed, .. } = Started::new(self, trial, observe)?;
         let seen = observe_promises(self, &mut sim);
-        let judge = Judge::new(&self.properties, healed);
+        let mut judge = Judge::new(&self.properties, healed);
+        judge.haste = haste;
         let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen);
         Ok((sim, checks))
     }

@@ -11,7 +11,7 @@ use crate::check::experiment::{Experiment, Reporting, Trial};
 use crate::judging::involved::{Reason, unnamed};
 use crate::judging::judge::{Breach, Checked};
 use crate::judging::promise::{Ended, Promise};
-use crate::judging::property::Property;
+use crate::judging::property::{Memory, Property};
 use crate::simulation::Engine;
 use crate::world::World;
 
@@ -61,7 +61,9 @@ impl Naming<'_> {
     /// Rewords the other reasons, by repeating the trial up to their moments.
     pub(in crate::check) fn by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
         for check in wanted(checks, self.reporting) {
-            let Some(property) = self.lacking_names(check, world) else { continue };
+            if self.lacking_names(check, world).is_none() {
+                continue;
+            }
             let Ok(Started { mut sim, healed, .. }) =
                 Started::new(self.experiment, trial, &mut Engine::detach_all)
             else {
@@ -70,11 +72,17 @@ impl Naming<'_> {
 
             let memory =
                 run_to_violation(self.experiment, &mut sim, healed, check, &mut |_| trial.is_interrupted());
-            if let Some(reason) = Reason::of(property, &memory, sim.world())
-                && let Some(breach) = reworded(check, &reason)
-            {
-                check.breach = Some(breach);
-            }
+            self.with_memory(sim.world(), &memory, check);
+        }
+    }
+
+    /// Rewords the reason of a property, given the state and the memory that violate it.
+    pub(in crate::check) fn with_memory(&self, world: &World, memory: &Memory, check: &mut Checked) {
+        if let Some(property) = self.lacking_names(check, world)
+            && let Some(reason) = Reason::of(property, memory, world)
+            && let Some(breach) = reworded(check, &reason)
+        {
+            check.breach = Some(breach);
         }
     }
 

@@ -8,6 +8,7 @@ use crate::base::time::{Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, Faults, Trial};
 use crate::check::faults::servers;
 use crate::check::shrink::Case;
+use crate::check::variables::dry_run;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{LONGEST_TIMEOUT, Nemesis};
 use crate::judging::judge::Checked;
@@ -155,15 +156,16 @@ pub fn fit_nemesis(experiment: &mut Experiment<'_>) {
     };
     let Ok(sim) = caught(|| (experiment.scenario)(0)) else { return };
 
+    let habits = || Habits::observe(experiment, &sim, LONGEST_TIMEOUT, &|| true);
     if nemesis.has_all()
-        && let Some(habits) = Habits::observe(experiment, &sim, LONGEST_TIMEOUT, &|| true)
+        && let Some(habits) = dry_run("the timeouts that faults must outlast", habits)
         && let Some(longest) = habits.timers.values().map(|timers| timers.longest).max()
     {
         nemesis.fit(Duration::from_nanos(longest));
     }
     if nemesis.needs_server_traffic()
         && !sim.programs().are_costly
-        && !finds_server_traffic(experiment, &nemesis, &sim)
+        && !dry_run("which links have traffic", || finds_server_traffic(experiment, &nemesis, &sim))
     {
         nemesis.expect_no_server_traffic();
     }

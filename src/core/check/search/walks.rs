@@ -23,7 +23,7 @@ use crate::check::shrink::{Case, Spell};
 use crate::faults::fault::Change;
 use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{AllowedFaults, Mishaps, Nemesis, Occasion, Reactive, magnitude};
-use crate::judging::judge::{Checked, Judge, first_violated};
+use crate::judging::judge::{Checked, Haste, Judge, first_violated};
 use crate::judging::property::Phase;
 use crate::judging::property::When;
 use crate::observe::record::{Observer, Record, What, write_kind};
@@ -223,7 +223,7 @@ impl<'e> Walks<'e> {
         let healed =
             case.faults.iter().map(|spell| spell.until.unwrap_or(spell.at)).fold(now, Time::max).min(latest);
         let mut judge = judge.healed_at(healed);
-        judge.is_hasty = true;
+        judge.haste = Haste::ToHold;
 
         let tick = || watchdog.tick();
         let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&tick), ..Trial::of(case.seed) };

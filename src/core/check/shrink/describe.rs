@@ -41,15 +41,6 @@ impl Case {
     }
 }
 
-impl Edit {
-    /// Returns `message 4 from proposer-0 to acceptor-1 (Accept) is dropped`.
-    fn describe(&self) -> String {
-        let kind = self.kind.as_ref().filter(|kind| !kind.is_empty());
-        let kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
-        format!("{}{kind} {}", self.address.in_words(), self.change.describe())
-    }
-}
-
 impl Redraw {
     fn describe(&self) -> String {
         let what = match self.what {

@@ -8,11 +8,11 @@ use super::candidates::{
     without, without_node, without_operations, without_operations_and_messages,
 };
 use super::retime::retimed;
-use super::{Base, Case, Failure, Heard, Options, Progress, Shrunk, Size, Spell};
+use super::{Base, Case, Failure, Heard, Mode, Options, Ran, Shrunk, Size, Spell, Subject};
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Change, Edit, Fault};
+use crate::faults::fault::{Change, Edit};
 use crate::judging::property::Phase;
 use crate::network::Address;
 use std::ops::Range;
@@ -20,48 +20,16 @@ use std::panic::resume_unwind;
 use std::thread;
 use std::time::Duration;
 
-type RunCase<'s> = dyn Fn(&Case, bool) -> (Option<Failure>, Heard) + Sync + 's;
-
-/// The scenario to shrink.
-#[derive(Clone, Copy)]
-pub(crate) struct Subject<'s> {
-    /// Runs a case. Returns its failure, and a recording of the run if the flag is set.
-    pub(crate) run: &'s RunCase<'s>,
-    /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
-    pub(crate) is_eventual: bool,
-    /// Whether the check needs time to recover, before a fixed end of the run.
-    pub(crate) needs_recovery: bool,
-    /// The phase of a liveness property.
-    pub(crate) phase: Option<Phase>,
-    /// Returns whether a fault may take the place of others.
-    pub(crate) permits: &'s (dyn Fn(&Fault) -> bool + Sync),
-    /// Set if runs are as costly as those of programs. It is told when the next candidates should fail, and can end them sooner.
-    pub(crate) expect: Option<&'s (dyn Fn(Time) + Sync)>,
-}
-
-impl Subject<'_> {
-    fn run(&self, case: &Case) -> Option<Failure> {
-        (self.run)(case, false).0
-    }
-
-    fn listen(&self, case: &Case) -> (Option<Failure>, Heard) {
-        (self.run)(case, true)
-    }
-
-    fn expect(&self, failure: &Failure) {
-        self.expect.inspect(|expect| expect(failure.time));
-    }
-}
-
 struct Minimizer<'a> {
     subject: &'a Subject<'a>,
     target: &'a Failure,
     options: Options,
-    progress: &'a (dyn Fn(Progress) + Sync),
     interrupted: &'a (dyn Fn() -> bool + Sync),
     runs: u64,
     stopped: bool,
     order: RemovalOrder,
+    /// How candidates are run.
+    mode: Mode,
     best: Case,
     /// The [last times](Case::last_times) of the original run. With later ones, a correct system may have no time to recover.
     latest: Option<[Option<Time>; 2]>,
@@ -81,20 +49,19 @@ pub(crate) fn shrink(
     subject: &Subject<'_>,
     case: &Case,
     options: Options,
-    progress: &(dyn Fn(Progress) + Sync),
     interrupted: &(dyn Fn() -> bool + Sync),
 ) -> Option<Shrunk> {
-    let (failure, heard) = subject.listen(case);
+    let Ran { failure, heard, .. } = subject.spend(case, Mode::Listening);
     let target = failure?;
     let mut search = Minimizer {
         subject,
         target: &target,
         options,
-        progress,
         interrupted,
         runs: 1,
         stopped: false,
         order: RemovalOrder::Back,
+        mode: Mode::Full,
         best: case.clone(),
         latest: None,
         rejected: LargeSet::new(),
@@ -139,15 +106,14 @@ pub(crate) fn shrink(
     starts.extend([lossless, explicit.clone(), case.clone()]);
     let found = search.smallest_of(&starts, &written, &heard);
     let (found, is_minimal) = found.unwrap_or_else(|| (case.clone(), false));
-    let (failure, small) = subject.listen(&found);
+    let Ran { failure, heard: small, .. } = subject.spend(&found, Mode::Listening);
     // Count a missing node as a fault only if the failure depends on it.
     let must_be_absent = |node: &&NodeId| {
         let mut present = Case { absent: Default::default(), ..found.clone() };
         present.absent.extend(found.absent.iter().copied().filter(|other| other != *node));
-        !small.clients.contains(node) && !subject.run(&present).is_some_and(|other| other.is_like(&target))
+        !small.clients.contains(node) && !search.fails(&present, Mode::Full)
     };
     let required = found.absent.iter().filter(must_be_absent).count();
-    search.runs += found.absent.len() as u64;
     let before =
         Size { faults: explicit.faults.len(), edits: kept.len() + unusual.len(), ..size(&heard, case) };
     Some(Shrunk {
@@ -164,8 +130,8 @@ pub(crate) fn shrink(
     })
 }
 
-/// Stop when a case has no more faults and edits than this.
-const GOOD_ENOUGH: usize = 1;
+/// The search goes on from a case with no more faults and edits than this, and tries no other start.
+const GOOD_ENOUGH: usize = 2;
 /// Do not list every delay as an edit if there is already a case this small.
 const FEW_ITEMS: usize = 5;
 /// The number of attempts, from different starts or in different orders. The smallest result counts.
@@ -202,28 +168,72 @@ impl Minimizer<'_> {
                 if is_last_resort && smallest <= FEW_ITEMS {
                     continue;
                 }
-                if self.try_batch(&[start]).is_some() {
+                if self.try_start(start) {
                     if found.is_empty() {
-                        self.retime(starts[0].base);
+                        self.confirmed(&|search| search.retime(starts[0].base));
                     }
-                    self.minimize(heard);
+                    self.minimize(starts, heard);
                     found.push((self.best.clone(), !self.stopped));
                 }
             }
         }
         let (smallest, mut is_minimal) = found.into_iter().min_by_key(|(case, _)| size(case))?;
         self.best = smallest;
-        while self.try_subsets(starts) {
-            self.minimize(heard);
+        loop {
+            let before = self.best.clone();
+            self.confirmed(&|search| search.try_subsets(starts));
+            if self.best == before {
+                return Some((before, is_minimal));
+            }
+            self.minimize(starts, heard);
             is_minimal = !self.stopped;
         }
-        Some((self.best.clone(), is_minimal))
+    }
+
+    /// Goes on from `start` if it fails. If it also fails in haste, so will most candidates that fail.
+    fn try_start(&mut self, start: &Case) -> bool {
+        let mode = std::mem::replace(&mut self.mode, Mode::Full);
+        if self.try_batch(&[start]).is_none() {
+            self.mode = mode;
+            return false;
+        }
+        if self.subject.waits && !self.is_stopped() && self.fails(start, Mode::Hasty) {
+            self.mode = Mode::Hasty;
+        }
+        true
+    }
+
+    /// Takes a step, and confirms its result in a full run. If haste has misled it, takes it again without.
+    fn confirmed(&mut self, step: &dyn Fn(&mut Self)) {
+        let before = self.best.clone();
+        step(self);
+        if self.mode == Mode::Hasty && self.best != before && !self.fails(&self.best.clone(), Mode::Full) {
+            self.best = before;
+            self.mode = Mode::Full;
+            self.rejected = LargeSet::new();
+            step(self);
+        }
+    }
+
+    fn fails(&mut self, case: &Case, mode: Mode) -> bool {
+        self.runs += 1;
+        self.subject.spend(case, mode).failure.is_some_and(|failure| failure.is_like(self.target))
+    }
+
+    fn listen(&mut self, case: &Case) -> Heard {
+        self.runs += 1;
+        self.subject.spend(case, Mode::Listening).heard
+    }
+
+    fn is_stopped(&mut self) -> bool {
+        self.stopped |= self.runs >= self.options.runs || (self.interrupted)();
+        self.stopped
     }
 
     /// Tries small subsets of the faults and edits. Where a failure is close to random, such as a duel of
     /// proposers, removing items one by one gets stuck, while a few other items may suffice. The subsets come
     /// from the best case, and from the two simplest starts with random delays.
-    fn try_subsets(&mut self, starts: &[Case]) -> bool {
+    fn try_subsets(&mut self, starts: &[Case]) {
         let best = self.best.clone();
         let mut sources = vec![&best];
         if best.items() > MAX_SIMPLE {
@@ -239,20 +249,18 @@ impl Minimizer<'_> {
             }
             for chunk in few.chunks(self.options.threads.max(1)) {
                 let candidates: Vec<Case> = chunk.iter().map(|places| with_items(from, places)).collect();
-                if self.first(&candidates) {
-                    return true;
+                if self.first(&candidates) || self.stopped {
+                    return;
                 }
             }
         }
-        false
     }
 
     /// Returns the operations of clients that obey the list of operations in a case.
     fn operations(&mut self, heard: &Heard) -> Map<NodeId, Vec<(u64, Time)>> {
         let mut none = heard.operations.clone();
         none.values_mut().for_each(Vec::clear);
-        let (_, idle) = self.subject.listen(&Case { operations: none, ..self.best.clone() });
-        self.runs += 1;
+        let idle = self.listen(&Case { operations: none, ..self.best.clone() });
         let mut operations = heard.operations.clone();
         for client in idle.operations.keys() {
             operations.remove(client);
@@ -262,8 +270,7 @@ impl Minimizer<'_> {
         clients.retain(|node, _| heard.clients.contains(node));
         if !clients.is_empty() && clients.len() < operations.len() {
             clients.values_mut().for_each(Vec::clear);
-            let (_, busy) = self.subject.listen(&Case { operations: clients, ..self.best.clone() });
-            self.runs += 1;
+            let busy = self.listen(&Case { operations: clients, ..self.best.clone() });
             operations.retain(|node, _| heard.clients.contains(node) || busy.operations.contains_key(node));
         }
         operations
@@ -290,39 +297,37 @@ impl Minimizer<'_> {
 
     /// Runs a few cases in parallel. Keeps the first that fails in the same way and returns its index.
     fn try_batch(&mut self, batch: &[&Case]) -> Option<usize> {
-        let left = self.options.runs.saturating_sub(self.runs);
-        self.stopped |= left == 0 || (self.interrupted)();
-        if self.stopped || batch.is_empty() {
+        if self.is_stopped() || batch.is_empty() {
             return None;
         }
-        let batch = &batch[..batch.len().min(usize::try_from(left).unwrap_or(usize::MAX))];
-        let fails = |case: &Case| {
-            let failure = if self.shortens_recovery(case) { None } else { self.subject.run(case) };
-            failure.filter(|found| found.is_like(self.target))
+        let run = |case: &Case| match self.shortens_recovery(case) {
+            true => Ran::default(),
+            false => (self.subject.run)(case, self.mode).only_if(|found| found.is_like(self.target)),
         };
-        let failing: Vec<Option<Failure>> = match batch {
-            [one] => vec![fails(one)],
-            _ => thread::scope(|scope| {
-                let runs: Vec<_> = batch.iter().map(|case| scope.spawn(|| fails(case))).collect();
-                let joined = runs.into_iter().map(|run| run.join());
-                joined.map(|result| result.unwrap_or_else(|panic| resume_unwind(panic))).collect()
-            }),
-        };
-        let first = failing.iter().position(Option::is_some);
-        // Cases after the first that fails ran in vain: do not count them.
-        let tried = first.map_or(batch.len(), |place| place + 1);
-        self.runs += tried as u64;
-        for (case, failing) in batch[..tried].iter().zip(&failing) {
-            if failing.is_none() && case.edits.len() <= MAX_REMEMBERED {
+        let results: Vec<Ran> = thread::scope(|scope| {
+            let others = Vec::from_iter(batch[1..].iter().map(|case| scope.spawn(|| run(case))));
+            let joined =
+                others.into_iter().map(|run| run.join().unwrap_or_else(|panic| resume_unwind(panic)));
+            std::iter::once(run(batch[0])).chain(joined).collect()
+        });
+
+        // Only the cases that a single thread would have run count.
+        for (place, (case, ran)) in batch.iter().zip(results).enumerate() {
+            if place > 0 && self.is_stopped() {
+                break;
+            }
+            self.runs += 1;
+            self.subject.budget.spend(ran.events);
+            if let Some(failure) = ran.failure {
+                self.best = (*case).clone();
+                self.subject.expect(&failure);
+                return Some(place);
+            }
+            if case.edits.len() <= MAX_REMEMBERED {
                 self.rejected.insert(case.to_string());
             }
         }
-        if let Some(place) = first {
-            self.best = batch[place].clone();
-            failing[place].iter().for_each(|failure| self.subject.expect(failure));
-        }
-        (self.progress)(Progress { runs: self.runs, items: self.best.items() });
-        first
+        None
     }
 
     /// Removes as much as possible from a list: first large pieces, then single items.
@@ -359,18 +364,21 @@ impl Minimizer<'_> {
     }
 
     /// Removes and simplifies until nothing changes.
-    fn minimize(&mut self, heard: &Heard) {
+    fn minimize(&mut self, starts: &[Case], heard: &Heard) {
         // Shifting all times can make round ones uneven, so this might not end without a limit.
         for _ in 0..MAX_ROUNDS {
             let before = self.best.clone();
-            self.remove_items_repeatedly();
-            self.merge(heard);
-            self.simplify();
+            self.confirmed(&Self::remove_items_repeatedly);
+            self.confirmed(&|search| {
+                search.merge(heard);
+                search.simplify_network(starts);
+                search.simplify();
+            });
             if self.best == before || self.stopped {
                 break;
             }
         }
-        self.remove_items_repeatedly();
+        self.confirmed(&Self::remove_items_repeatedly);
         self.remove_nodes(heard);
         // Further candidates may come from the original case again.
         self.subject.expect(self.target);
@@ -391,10 +399,8 @@ impl Minimizer<'_> {
         self.remove_faults();
         let mut bases = vec![simplest, self.best.base];
         bases.dedup();
-        let candidates = retimed(&self.best, &bases, &mut |case| {
-            self.stopped |= self.runs >= self.options.runs;
-            self.runs += u64::from(!self.stopped);
-            if self.stopped { Heard::default() } else { self.subject.listen(case).1 }
+        let candidates = retimed(&self.best.clone(), &bases, &mut |case| {
+            if self.is_stopped() { Heard::default() } else { self.listen(case) }
         });
         self.first(&candidates);
     }
@@ -448,6 +454,16 @@ impl Minimizer<'_> {
             }
             return;
         }
+    }
+
+    /// Tries the networks of the starts that are simpler than its own. A smaller case often needs less of the original delays.
+    fn simplify_network(&mut self, starts: &[Case]) {
+        if matches!(self.best.base, Base::Constant(_)) {
+            return;
+        }
+        let simpler = starts.iter().map(|start| start.base).take_while(|base| *base != self.best.base);
+        let candidates = Vec::from_iter(simpler.map(|base| Case { base, ..self.best.clone() }));
+        self.first(&candidates);
     }
 
     /// Moves everything to earlier times, and renumbers operations from one.

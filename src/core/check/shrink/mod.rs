@@ -21,15 +21,17 @@ mod minimize;
 mod outcome;
 mod retime;
 mod rust;
+mod subject;
 mod text;
 
 pub use heard::{Heard, Listener, Message};
-pub(crate) use minimize::{Subject, shrink};
+pub(crate) use minimize::shrink;
 pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
 #[doc(hidden)]
 pub use rust::span;
 #[doc(hidden)]
 pub use rust::{commands, test};
+pub(crate) use subject::{Budget, Mode, Ran, Subject};
 pub use text::ParseCaseError;
 pub(super) use text::read_line;
 

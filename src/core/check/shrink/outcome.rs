@@ -24,7 +24,10 @@ impl Default for Options {
 #[allow(missing_debug_implementations, reason = "internal")]
 pub struct Shrinking<'s> {
     pub options: Options,
-    pub progress: &'s (dyn Fn(Progress) + Sync),
+    /// The max number of events of all its runs.
+    pub events: u64,
+    /// Is called after each run, with the smallest case so far.
+    pub progress: &'s (dyn Fn(Progress, &Case) + Sync),
     /// Ends it with the smallest case so far.
     pub is_stopped: &'s (dyn Fn() -> bool + Sync),
     /// Also ends the runs in progress. It is asked after each event.
@@ -33,7 +36,13 @@ pub struct Shrinking<'s> {
 
 impl Shrinking<'_> {
     pub(crate) fn new(options: Options) -> Self {
-        Shrinking { options, progress: &|_| {}, is_stopped: &|| false, is_cancelled: &|| false }
+        Shrinking {
+            options,
+            events: u64::MAX,
+            progress: &|_, _| {},
+            is_stopped: &|| false,
+            is_cancelled: &|| false,
+        }
     }
 }
 

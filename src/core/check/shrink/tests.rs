@@ -130,21 +130,21 @@ fn shrunk(
     options: Options,
     interrupted: &(dyn Fn() -> bool + Sync),
 ) -> Option<Shrunk> {
-    let run = |case: &Case, _| (fails(case), Heard::default());
-    shrink(
-        &Subject {
-            run: &run,
-            is_eventual: false,
-            phase: None,
-            needs_recovery: false,
-            permits: &|_| true,
-            expect: None,
-        },
-        case,
-        options,
-        &|_| {},
-        interrupted,
-    )
+    let run = |case: &Case, _| Ran { failure: fails(case), ..Ran::default() };
+    shrink(&subject(&run, &Budget::new(u64::MAX)), case, options, interrupted)
+}
+
+fn subject<'s>(run: &'s (dyn Fn(&Case, Mode) -> Ran + Sync), budget: &'s Budget) -> Subject<'s> {
+    Subject {
+        run,
+        budget,
+        is_eventual: false,
+        waits: false,
+        phase: None,
+        needs_recovery: false,
+        permits: &|_| true,
+        expect: None,
+    }
 }
 
 fn crashes(count: usize) -> Case {
@@ -221,19 +221,55 @@ fn a_repair_is_never_rounded_into_the_time_for_recovery() {
     let end = |case: &Case| case.faults.first()?.until;
     let run = |other: &Case, _| {
         let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(1)) };
-        ((end(other) >= end(&case)).then_some(failure), Heard::default())
+        Ran { failure: (end(other) >= end(&case)).then_some(failure), ..Ran::default() }
     };
 
     let shrunk_end = |needs_recovery| {
-        let subject = Subject {
-            run: &run,
-            is_eventual: true,
-            phase: None,
-            needs_recovery,
-            permits: &|_| true,
-            expect: None,
-        };
-        end(&shrink(&subject, &case, Options::default(), &|_| {}, &|| false)?.case)
+        let budget = Budget::new(u64::MAX);
+        let subject = Subject { is_eventual: true, needs_recovery, ..subject(&run, &budget) };
+        end(&shrink(&subject, &case, Options::default(), &|| false)?.case)
     };
     assert_eq!([shrunk_end(true), shrunk_end(false)], [end(&case), Some(at(seconds(1)))]);
+}
+
+#[test]
+fn a_budget_of_events_gives_the_same_case_for_any_number_of_threads() {
+    let needs = Needs { given: crashes(40), faults: vec![3, 17], edits: vec![5], earliest: Time::ZERO };
+    let run =
+        |case: &Case, _| Ran { failure: needs.run(case), events: 10 * case.items() as u64, ..Ran::default() };
+    for events in [3_000, 6_000, 9_000] {
+        let result = |threads| {
+            let budget = Budget::new(events);
+            let options = Options { threads, runs: 10_000 };
+            shrink(&subject(&run, &budget), &needs.given, options, &|| budget.has_spent(100))
+                .expect("it fails")
+        };
+        let shrunk = result(1);
+        assert!(!shrunk.is_minimal && shrunk.case.items() < 80, "{shrunk:?}");
+        assert_eq!([result(2), result(5)], [shrunk.clone(), shrunk]);
+    }
+}
+
+#[test]
+fn haste_saves_full_runs_and_never_decides_the_result() {
+    let needs = |faults: &[usize]| Needs {
+        given: crashes(40),
+        faults: faults.to_vec(),
+        edits: vec![],
+        earliest: Time::ZERO,
+    };
+    // Returns the number of faults that are left, and that of full runs.
+    let result = |in_haste: Needs| {
+        let in_full = needs(&[3, 17]);
+        let run = |case: &Case, mode| match mode {
+            Mode::Hasty => Ran { failure: in_haste.run(case), ..Ran::default() },
+            _ => Ran { failure: in_full.run(case), events: 1, ..Ran::default() },
+        };
+        let budget = Budget::new(2_000);
+        let subject = Subject { is_eventual: true, waits: true, ..subject(&run, &budget) };
+        let shrunk = shrink(&subject, &crashes(40), Options::default(), &|| false).expect("it fails");
+        (shrunk.case.faults.len(), budget.has_spent(1))
+    };
+    assert_eq!(result(needs(&[3, 17])), (2, false));
+    assert_eq!(result(needs(&[3])), (2, true));
 }

@@ -1,20 +1,23 @@
 //! Fails a test with its finding.
 
-use super::kept::{KEEP, Place};
-use super::replay;
+use super::kept::Place;
+use super::once;
+use super::replay::{Replay, Reported};
+use crate::base::time::Time;
 use crate::check::driver::TimeLimit;
-use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::finding::Finding;
-use crate::check::report::{Document, ProgressLog, terminal};
-use crate::check::shrink::{self, Case, Failure, Shrinking};
-use crate::check::tally::{Extent, Tally};
+use crate::check::faults::FaultSchedule;
+use crate::check::finding::{Finding, Trace};
+use crate::check::report::{ProgressLog, terminal};
+use crate::check::shrink::{Case, Progress, Shrinking};
+use crate::check::variables::{KEEP, is_set};
 use crate::check::{Sweep, harness};
-use crate::observe::story::Story;
-use crate::simulation::Engine;
+use crate::judging::property::When;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-/// By default, shrinking takes about this many events, but at least so many runs. One run of a retry storm has 100,000.
-const SHRINK_EVENTS: u64 = 5_000_000;
-const MIN_SHRINK_RUNS: u64 = 50;
+/// By default, shrinking has the events of so many runs up to the repairs or the violation, and at least those of a few whole runs.
+const SHRINK_RUNS: u64 = 150;
+const MIN_WHOLE_RUNS: u64 = 10;
+const MIN_SHRINK_EVENTS: u64 = 300_000;
 
 impl Sweep<'_> {
     /// Shrinks a finding, saves it, and panics with it.
@@ -24,7 +27,10 @@ impl Sweep<'_> {
         Self::assert_repeats(&finding);
         finding.describe(&self.experiment);
 
-        let mut report = finding.document(replay::is_requested()).after("netsplit: ");
+        let replay = self.replay_of(&finding, place);
+        finding.memo.reuse(|| once::record(&self.experiment, &finding.up_to_violation(), &replay, place));
+
+        let mut report = finding.numbered().document(false).after("netsplit: ");
         let test = finding.shrunk.as_ref().map(|shrunk| self.as_test(&shrunk.case, &shrunk.failure));
         if let Some((shrunk, test)) = finding.shrunk.as_ref().zip(test.as_ref()) {
             self.keep(shrunk, place);
@@ -43,12 +49,12 @@ impl Sweep<'_> {
         if let Some(page) = self.write_page(&finding, test) {
             report.prose(format!("  viewer  {}", page.display()));
         }
-        if finding.shrunk.is_some() && harness::is_test() {
+        if finding.shrunk.is_some() && harness::is_test() && !is_set(KEEP) {
             report.prose(format!(
                 "  keep    {KEEP}=1 saves it in `regressions/` beside the test, to be run first"
             ));
         }
-        report.command("  replay  ", replay::line(&finding.trial_to_replay(), place.number));
+        report.command("  replay  ", finding.replay_line(&replay));
         // The line ends here, because proptest appends its own text.
         report.prose("");
         terminal::fail(&report)
@@ -62,67 +68,84 @@ impl Sweep<'_> {
         }
     }
 
-    /// Prints how to replay a finding, and then shrinks it.
+    /// Shrinks a finding, and prints its progress.
     fn shrink_aloud(&self, finding: &mut Finding, place: &Place, time: Option<TimeLimit>) {
         finding.repeat(&self.experiment, 2, &|| false);
         if self.shrinking.runs == 0 || finding.nondeterminism.is_some() {
             return;
         }
 
-        let options = shrink::Options { runs: self.runs_to_shrink(finding), ..self.shrinking };
         let found = format!("found a violation of `{}` {}", finding.check(), finding.origin());
-        let replay = replay::line(&finding.original(), place.number);
-        let mut news = Document::default();
-        news.prose(format!("netsplit: {found}; shrinking it in at most {} runs", options.runs));
-        news.command("  replay  ", &replay);
-        terminal::say(&news);
+        terminal::say(&format!("netsplit: {found}; shrinking it").into());
 
-        // The line has the replay command, because Ctrl-C loses the captured output of a test.
-        let log = ProgressLog::of_test(harness::test()).early();
-        let progress = &|shrink::Progress { runs, items }| {
-            log.tick(|_| format!("{found}; {items} faults are left after {runs} runs\n  replay  {replay}"));
+        // Ctrl-C loses the captured output of a test, so each better case is printed at once, as its replay line.
+        let log = ProgressLog::of_test(harness::test());
+        let (check, printed) = (finding.check().to_string(), AtomicUsize::new(usize::MAX));
+        let progress = &|Progress { runs, items }, best: &Case| {
+            let line = |_| {
+                printed.store(items, Relaxed);
+                let replay = self.replay_of_case(best, Some(&check), place).line(None);
+                format!("{found}; faults left after {runs} runs: {items}\n  replay  {replay}")
+            };
+            if items < printed.load(Relaxed) { log.tick_soon(line) } else { log.tick(line) }
         };
+
         let is_stopped = &|| time.is_some_and(|time| time.is_overdue());
-        let shrinking = Shrinking { options, progress, is_stopped, is_cancelled: is_stopped };
+        let events = self.events_to_shrink(finding);
+        let shrinking =
+            Shrinking { options: self.shrinking, events, progress, is_stopped, is_cancelled: is_stopped };
         finding.shrink(&self.experiment, &shrinking);
     }
 
-    fn runs_to_shrink(&self, finding: &Finding) -> u64 {
+    fn events_to_shrink(&self, finding: &Finding) -> u64 {
         if self.has_shrink_runs {
-            return self.shrinking.runs;
+            return u64::MAX;
         }
-        (SHRINK_EVENTS / (finding.events + 1)).clamp(MIN_SHRINK_RUNS, self.shrinking.runs)
+        // A run that passes ends soon after the faults, and does not wait like one that violates liveness.
+        let length = finding.failure().time - Time::ZERO;
+        let before_repair = if length > self.duration { self.duration.div_duration_f64(length) } else { 1.0 };
+        let of_run = (finding.events as f64 * before_repair) as u64;
+        (SHRINK_RUNS * of_run).max(MIN_WHOLE_RUNS * finding.events).max(MIN_SHRINK_EVENTS)
     }
 
-    /// Runs a case of the environment in place of the sweep.
-    #[track_caller]
-    pub(super) fn replay_case(&self, case: Case, place: &Place) {
-        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
-        let run = Tally::of_trial(&self.experiment, &trial, &mut Engine::detach_all);
-        let (run, tally) =
-            run.unwrap_or_else(|check| panic!("{}: {}", replay::CASE, Failure::of(&check).how));
-
-        if let Some(violated) = run.violated() {
-            self.fail(Finding::new(&self.experiment, None, case, violated.clone()), place, None);
+    /// Returns the smallest run of a finding.
+    pub(super) fn replay_of(&self, finding: &Finding, place: &Place) -> Replay {
+        // Without the check, a replay ends as a seed does: at a violation of safety, or else after all liveness phases.
+        let needs_check = finding.is_preceded || finding.violated.must_hold(When::EventuallyAfterHeal);
+        match finding.trial().as_case() {
+            Some(case) => self.replay_of_case(case, needs_check.then(|| finding.check()), place),
+            None => Replay::Seed(finding.case.seed),
         }
-        self.assert_evidence(&tally, Extent::Sample, &|_| None);
-        eprintln!("netsplit: the case of {} violates no check", replay::CASE);
     }
 
-    /// Prints all events of a seed.
-    pub(super) fn print_whole_run(&self, seed: u64) {
-        eprintln!("netsplit: seed {seed} alone");
-        let mut story = None;
-        let run = self.run_seed(seed, &mut |sim| story = Some(sim.observe(Story::whole())));
-        if let (Ok(Run { sim, .. }), Some(story)) = (run, story) {
-            eprintln!("{}", sim.observer(story).draw());
-        }
+    fn replay_of_case(&self, case: &Case, check: Option<&str>, place: &Place) -> Replay {
+        let FaultSchedule { nemesis, plan, .. } = &self.experiment.faults;
+        let replaces_faults = (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none();
+        let duration = plan.iter().map(|planned| planned.at - Time::ZERO).fold(self.duration, Ord::max);
+        Replay::Case(Box::new(Reported {
+            case: case.clone(),
+            sweep: place.number,
+            duration: replaces_faults.then_some(duration),
+            check: check.map(str::to_string),
+        }))
     }
 }
 
 impl Finding {
-    /// A seed is shorter to type than a case, and shrinks to the same one.
-    fn trial_to_replay(&self) -> Trial<'_> {
-        self.seed().map_or(self.trial(), Trial::of)
+    /// Makes its diagram show the numbers of events.
+    pub(super) fn numbered(&mut self) -> &Finding {
+        if let Some(Trace::Cause(cause)) = &mut self.trace {
+            cause.diagram.has_numbers = true;
+        }
+        self
+    }
+
+    /// Returns the line that replays it. Of a long run, that prints the events which end with those of the diagram.
+    pub(super) fn replay_line(&self, replay: &Replay) -> String {
+        let last = match &self.trace {
+            Some(Trace::Cause(cause)) => cause.diagram.last_news(),
+            Some(Trace::Account(_)) | None => None,
+        };
+        replay.line(last.and_then(once::trace_up_to))
     }
 }

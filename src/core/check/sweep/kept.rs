@@ -9,21 +9,19 @@ use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::experiment::Experiment;
-use crate::check::finding::Finding;
+use crate::check::finding::{Finding, headline_with};
 use crate::check::harness::test;
 use crate::check::regressions::{Again, Kept, Misfit, lines, one_line};
 use crate::check::report::{Document, terminal};
 use crate::check::shrink::{Case, Failure, Shrunk};
 use crate::check::tally::Extent;
+use crate::check::variables::{KEEP, is_set};
 use crate::faults::fault::NESTS_FROM_ENGINE;
 use crate::simulation::Engine;
 use std::cell::Cell;
+use std::fs;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
-
-// Environment: `NETSPLIT_KEEP=1` makes `check()` save its failure in `regressions/`, and rewrite older files there.
-pub(crate) const KEEP: &str = "NETSPLIT_KEEP";
 
 thread_local! {
     /// The number of sweeps that the current test has begun.
@@ -92,7 +90,7 @@ fn set_up(experiment: &Experiment<'_>, seed: u64) -> Result<Engine, String> {
 impl Sweep<'_> {
     /// Saves a failure next to the test, if the environment asks for it.
     pub(crate) fn keep(&self, shrunk: &Shrunk, place: &Place) {
-        let Some(test) = test().filter(|_| env::var_os(KEEP).is_some()) else { return };
+        let Some(test) = test().filter(|_| is_set(KEEP)) else { return };
         let (case, Failure { property, how, .. }) = (&shrunk.case, &shrunk.failure);
         let path = place.directory().join(format!("{}{}.case", prefix(&test), case.seed));
         self.save(&path, place, case, property, how);
@@ -150,7 +148,7 @@ impl Sweep<'_> {
             };
             match self.run_file(path, text, place, is_own) {
                 Ok(None) => {}
-                Ok(Some(failure)) => terminal::fail(&failure.after(&format!("netsplit: {file} "))),
+                Ok(Some(failure)) => terminal::fail(&failure.after("netsplit: ")),
                 Err(_) if is_own == Some(false) => {}
                 Err((line, problem)) if is_old(text) => {
                     eprintln!("netsplit: {file}:{line}: {problem}; skipping it")
@@ -200,9 +198,9 @@ impl Sweep<'_> {
             && is_own != Some(false)
             && let Some(gap) = self.verdicts(&tally, Extent::Sample).gaps.first()
         {
-            return Ok(Some(format!("is {}", self.describe_gap(gap)).into()));
+            return Ok(Some(format!("{} is {}", path.display(), self.describe_gap(gap)).into()));
         }
-        if is_old(text) && env::var_os(KEEP).is_some() {
+        if is_old(text) && is_set(KEEP) {
             let same = again.as_ref().filter(|again| one_line(&again.check.name) == kept.property);
             let case = same.map_or(&kept.case, |again| &again.case);
             self.save(path, place, case, &kept.property, field(text, "how").unwrap_or_default());
@@ -213,8 +211,10 @@ impl Sweep<'_> {
             let mut finding = Finding::new(&self.experiment, None, case, check);
             finding.describe(&self.experiment);
 
-            let mut report = finding.document(false).after(&format!("fails {same}: "));
+            let mut report = headline_with(&finding.failure(), &format!("{} fails {same}: ", path.display()));
+            report.append(finding.numbered().details(false));
             report.prose(format!("\n  case    {which}\n{}", finding.describe_case()));
+            report.command("  replay  ", finding.replay_line(&self.replay_of(&finding, place)));
             report
         }))
     }

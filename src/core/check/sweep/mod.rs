@@ -2,7 +2,8 @@
 
 mod escapes;
 mod failure;
-pub(super) mod kept;
+mod kept;
+mod once;
 mod page;
 #[cfg(feature = "checker")]
 mod promises;
@@ -14,7 +15,6 @@ mod warnings;
 use crate::base::warning::warn;
 use crate::check::Sweep;
 use crate::check::driver::{Driver, FailFast, TimeLimit};
-use crate::check::experiment::Trial;
 use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
 use crate::check::tally::{Allowed, Extent, Gap, Policy, Tally, Verdicts};
@@ -38,22 +38,14 @@ impl Sweep<'_> {
     #[track_caller]
     pub fn run(mut self) {
         let place = Place::of(std::panic::Location::caller());
-        let mut driver = self.driver();
-        let (part, extent) = match Replay::of_environment(place.number) {
-            Some(Replay::Seed(seed)) => {
-                self.print_whole_run(seed);
-                self.seeds = seed..seed + 1;
-                driver.search_states = 0;
-                (Part::WHOLE, Extent::Sample)
-            }
-            Some(Replay::Case(case)) => return self.replay_case(case, &place),
-            Some(Replay::OtherSweep) => return,
-            None => match Part::of_environment() {
-                Part::WHOLE => (Part::WHOLE, Extent::Whole),
-                part => (part, Extent::Sample),
-            },
-        };
+        if let Some(replay) = Replay::of_environment() {
+            return self.run_once(&replay, &place);
+        }
+        once::warn_of_unused_variables();
 
+        let mut driver = self.driver();
+        let part = Part::of_environment();
+        let extent = if part == Part::WHOLE { Extent::Whole } else { Extent::Sample };
         self.seeds = part.share(self.seeds);
         driver.skips_exhaustive = part.number > 1;
         if part.number == 1 {
@@ -69,10 +61,10 @@ impl Sweep<'_> {
         }
         if let Some(seed) = stuck {
             let mut report = Document::from(format!("netsplit: undecided: {}", describe_stuck(seed)));
-            report.command("  replay  ", replay::line(&Trial::of(seed), place.number));
+            report.command("  replay  ", Replay::Seed(seed).line(None));
             terminal::fail(&report);
         }
-        self.assert_evidence(&tally, extent, &|seed| Some(replay::line(&Trial::of(seed), place.number)));
+        self.assert_evidence(&tally, extent, &|seed| Some(Replay::Seed(seed).line(None)));
         self.assert_no_escape(tally.seeds);
 
         // Under proptest, a test has hundreds of sweeps, and each has only a part of the evidence.

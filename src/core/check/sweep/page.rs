@@ -1,11 +1,12 @@
 //! The page of a failure, on which one can step through it.
 
 use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::finding::{Finding, Trace};
+use crate::check::finding::Finding;
 use crate::check::shrink::Case;
 use crate::check::tally::Tally;
 use crate::check::{Sweep, harness};
 use crate::page::{self, Page, Recording};
+use crate::simulation::Observed;
 use std::fs;
 use std::path::PathBuf;
 
@@ -15,22 +16,7 @@ impl Sweep<'_> {
         let shrunk = test
             .and_then(|test| Some(page::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
         let whole = self.record("The whole run", &Trial { stop: Stop::AtFirst, ..finding.original() });
-        let mut runs: Vec<page::Run> = shrunk.into_iter().chain(whole).collect();
-        if let (Some(smallest), Some(Trace::Account(entries))) = (runs.first_mut(), &finding.trace) {
-            smallest.recording.set_account(entries.clone());
-        }
-        if let (Some(smallest), Some(Trace::Cause(cause))) = (runs.first_mut(), &finding.trace) {
-            cause.parts.keys().for_each(|node| smallest.recording.fold(*node));
-        }
-
-        let test = harness::test().or_else(harness::program)?;
-        let page = Page { title: test.replace("::", ": ").replace('_', " "), runs, ..Page::default() };
-        let name = format!("{}-seed-{}", test.replace("::", "-"), finding.case.seed);
-        fs::create_dir_all(harness::directory()).ok()?;
-        for (name, page) in page.to_files(&name) {
-            fs::write(harness::directory().join(name), page).ok()?;
-        }
-        Some(harness::directory().join(name + ".html"))
+        write(finding, shrunk.into_iter().chain(whole).collect(), "")
     }
 
     fn record(&self, name: &str, trial: &Trial<'_>) -> Option<page::Run> {
@@ -39,17 +25,42 @@ impl Sweep<'_> {
             sim.detach_all();
             recording = Some(sim.observe(Recording::default()));
         });
-        let (Run { sim, plan, checks, .. }, tally) = run.ok()?;
-        let mut recording = sim.observer(recording?).clone();
-        recording.set_inconclusive(tally.reasons());
-
-        Some(page::Run {
-            name: name.to_string(),
-            seed: trial.seed,
-            case: trial.as_case().map_or_else(|| Case::new(trial.seed, &plan, &[]), Case::clone).to_string(),
-            checks,
-            recording,
-            ..page::Run::default()
-        })
+        let (run, tally) = run.ok()?;
+        Some(recorded(name, trial, &run, &tally, recording?))
     }
+}
+
+pub(super) fn recorded(
+    name: &str,
+    trial: &Trial<'_>,
+    run: &Run,
+    tally: &Tally,
+    recording: Observed<Recording>,
+) -> page::Run {
+    let mut recording = run.sim.observer(recording).clone();
+    recording.set_inconclusive(tally.reasons());
+    page::Run {
+        name: name.to_string(),
+        seed: trial.seed,
+        case: trial.as_case().map_or_else(|| Case::new(trial.seed, &run.plan, &[]), Case::clone).to_string(),
+        checks: run.checks.clone(),
+        recording,
+        ..page::Run::default()
+    }
+}
+
+/// Writes a page whose first run is the smallest of a finding. `suffix` ends the name of the file.
+pub(super) fn write(finding: &Finding, mut runs: Vec<page::Run>, suffix: &str) -> Option<PathBuf> {
+    if let Some((smallest, trace)) = runs.first_mut().zip(finding.trace.as_ref()) {
+        trace.add_to(&mut smallest.recording);
+    }
+
+    let test = harness::test().or_else(harness::program)?;
+    let page = Page { title: test.replace("::", ": ").replace('_', " "), runs, ..Page::default() };
+    let name = format!("{}-seed-{}{suffix}", test.replace("::", "-"), finding.case.seed);
+    fs::create_dir_all(harness::directory()).ok()?;
+    for (name, page) in page.to_files(&name) {
+        fs::write(harness::directory().join(name), page).ok()?;
+    }
+    Some(harness::directory().join(name + ".html"))
 }

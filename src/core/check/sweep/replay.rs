@@ -1,71 +1,135 @@
-//! The command that replays a failure, and the environment variables that it sets.
+//! The command that replays a failure: how it is printed, and read from the environment.
 
-use crate::check::experiment::Trial;
+use crate::base::fingerprint::fingerprint;
+use crate::base::time::{Duration, format_span, parse_span};
 use crate::check::harness::{self, is_test};
 use crate::check::shrink::Case;
+use crate::check::variables::{CASE, PLAN, SEED, is_single_run};
 use std::cell::RefCell;
 use std::ops::Range;
-use std::{env, fs};
-
-// Environment: `NETSPLIT_SEED=N` makes `check()` run only this seed, and print its whole trace.
-const SEED: &str = "NETSPLIT_SEED";
-// Environment: `NETSPLIT_PLAN` passes the faults that proptest has found to that run. The replay line of a failure sets it.
-const PLAN: &str = "NETSPLIT_PLAN";
-// Environment: `NETSPLIT_CASE` makes `check()` run only a case that its search has found, or the one in a file. The replay line of such a failure sets it.
-pub(super) const CASE: &str = "NETSPLIT_CASE";
+use std::{env, fmt, fs};
 
 /// A longer case goes into a file.
 const MAX_INLINE: usize = 1_000;
 
-/// The run that the environment asks for, in place of a sweep.
-pub(super) enum Replay {
+/// A single run of a sweep.
+#[derive(Clone)]
+pub(in crate::check) enum Replay {
     Seed(u64),
-    Case(Case),
-    /// A case of another sweep of this test.
-    OtherSweep,
+    Case(Box<Reported>),
+}
+
+/// The case of a report, with what its run needs of the sweep.
+#[derive(Clone)]
+pub(in crate::check) struct Reported {
+    pub(super) case: Case,
+    /// The place of the sweep in its test.
+    pub(super) sweep: u64,
+    /// The length of the first phase, which depends on a dry run for the nemesis, and on the plan.
+    pub(super) duration: Option<Duration>,
+    /// The check whose violation ends the run, unless that is the first.
+    pub(super) check: Option<String>,
 }
 
 impl Replay {
-    /// `sweep` is the place of the sweep in its test.
+    /// Returns the run that the environment asks for, in place of a sweep.
     #[track_caller]
-    pub(super) fn of_environment(sweep: u64) -> Option<Replay> {
+    pub(super) fn of_environment() -> Option<Replay> {
         let Ok(mut text) = env::var(CASE) else { return seed().map(Replay::Seed) };
         if text.ends_with(".case") {
             text = fs::read_to_string(&text).unwrap_or_else(|error| panic!("{CASE}={text}: {error}"));
         }
+        match Reported::parse(&text) {
+            Ok(reported) => Some(Replay::Case(Box::new(reported))),
+            Err(problem) => panic!("{CASE}: {problem}"),
+        }
+    }
 
-        let numbered = text.strip_prefix("sweep ").and_then(|rest| rest.split_once(';'));
-        let (number, case) = numbered.unwrap_or(("1", &text));
-        let number: u64 =
-            number.trim().parse().unwrap_or_else(|_| panic!("{CASE}: expected a number after `sweep`"));
-        let case = case
-            .replace(';', "\n")
-            .parse::<Case>()
-            .unwrap_or_else(|error| panic!("{CASE}: {}", error.problem));
-        Some(if number == sweep || is_generated() { Replay::Case(case) } else { Replay::OtherSweep })
+    /// Returns how to replay it. `trace` is a further variable.
+    pub(in crate::check) fn line(&self, trace: Option<String>) -> String {
+        let (plan, has_workload) =
+            GENERATED.with_borrow(|generated| (generated.plan.clone(), generated.has_workload));
+        if has_workload && is_test() {
+            return format!("{} # if proptest has saved the workload in its regression file", command());
+        }
+
+        let mut variables = vec![match (self, &plan) {
+            (Replay::Case(reported), _) => format!("{CASE}='{}'", reported.value().replace('\'', r"'\''")),
+            (Replay::Seed(seed), Some(plan)) => format!("{SEED}={seed} {PLAN}='{plan}'"),
+            (Replay::Seed(seed), None) => format!("{SEED}={seed}"),
+        }];
+        variables.extend(trace);
+        variables.extend(plan.map(|_| "PROPTEST_CASES=1 PROPTEST_MAX_SHRINK_ITERS=0".to_string()));
+
+        // Without capture, events and the user's own lines appear in order, also if the run passes or hangs.
+        match is_test() {
+            true => format!("{} {} --nocapture", variables.join(" "), command()),
+            false => format!("run this program with {}", variables.join(" ")),
+        }
     }
 }
 
-/// Returns whether the environment asks for a replay.
-pub(super) fn is_requested() -> bool {
-    [SEED, CASE].iter().any(|name| env::var_os(name).is_some())
-}
-
-/// Returns the value of the variable that replays a case.
-fn case_value(case: &Case, sweep: u64) -> String {
-    // The kinds of messages are only comments, and may contain any character.
-    let mut case = case.clone();
-    case.edits.iter_mut().for_each(|edit| edit.kind = None);
-    let sweep = if sweep > 1 && !is_generated() { format!("sweep {sweep}; ") } else { String::new() };
-    let text = sweep + &case.to_string().trim_end().replace('\n', "; ");
-    if text.len() <= MAX_INLINE {
-        return text;
+impl Reported {
+    fn parse(text: &str) -> Result<Reported, String> {
+        let mut reported = Reported { case: Case::default(), sweep: 1, duration: None, check: None };
+        let mut lines = Vec::new();
+        for item in text.split([';', '\n']).map(str::trim) {
+            match item.split_once(' ') {
+                Some(("sweep", number)) => {
+                    reported.sweep = number.parse().map_err(|_| "expected a number after `sweep`")?;
+                }
+                Some(("duration", span)) => {
+                    reported.duration = Some(parse_span(span).map_err(|error| error.to_string())?);
+                }
+                Some(("check", name)) => reported.check = Some(name.to_string()),
+                _ => lines.push(item),
+            }
+        }
+        reported.case = lines.join("\n").parse::<Case>().map_err(|error| error.problem)?;
+        Ok(reported)
     }
 
-    let path =
-        harness::directory().join(format!("{:032x}.case", crate::base::fingerprint::fingerprint(&text)));
-    let written = fs::create_dir_all(harness::directory()).and_then(|()| fs::write(&path, &text));
-    written.map_or(text, |()| path.display().to_string().replace('\'', r"'\''"))
+    /// Returns whether it belongs to the sweep at this place of the test.
+    pub(super) fn is_of(&self, sweep: u64) -> bool {
+        self.sweep == sweep || is_generated()
+    }
+
+    /// Returns the text, or the path of a file that has it.
+    fn value(&self) -> String {
+        let text = self.to_string();
+        if text.len() <= MAX_INLINE {
+            return text;
+        }
+        let path = harness::directory().join(format!("{:032x}.case", fingerprint(&text)));
+        let written = fs::create_dir_all(harness::directory()).and_then(|()| fs::write(&path, &text));
+        written.map_or(text, |()| path.display().to_string())
+    }
+}
+
+impl fmt::Display for Reported {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.sweep > 1 && !is_generated() {
+            write!(f, "sweep {}; ", self.sweep)?;
+        }
+        self.duration.iter().try_for_each(|duration| write!(f, "duration {}; ", format_span(*duration)))?;
+        self.check.iter().try_for_each(|check| write!(f, "check {}; ", as_item(check)))?;
+
+        // The kinds of messages are only comments, and may contain any character.
+        let mut case = self.case.clone();
+        case.edits.iter_mut().for_each(|edit| edit.kind = None);
+        f.write_str(&case.to_string().trim_end().replace('\n', "; "))
+    }
+}
+
+/// Returns the name of a check as a replay line has it.
+pub(super) fn as_item(check: &str) -> String {
+    check.replace([';', '\n'], ",").trim().to_string()
+}
+
+/// Returns `false` if the only run is that of a case, which says all that its nemesis would.
+pub(in crate::check) fn needs_nemesis() -> bool {
+    let is_complete = |replay| matches!(replay, Replay::Case(reported) if reported.duration.is_some());
+    !is_single_run() || !Replay::of_environment().is_some_and(is_complete)
 }
 
 /// The values that the proptest strategies have generated on this thread. The seed does not determine them.
@@ -118,26 +182,6 @@ pub(crate) fn generated<T>(workload: T) -> T {
 /// Returns whether proptest has generated a plan or a workload for the current test.
 pub(crate) fn is_generated() -> bool {
     GENERATED.with_borrow(|generated| generated.plan.is_some() || generated.has_workload)
-}
-
-/// Returns how to replay a run of the current test. `sweep` is the place of the sweep in it.
-pub(crate) fn line(trial: &Trial<'_>, sweep: u64) -> String {
-    let (plan, has_workload) =
-        GENERATED.with_borrow(|generated| (generated.plan.clone(), generated.has_workload));
-    if has_workload && is_test() {
-        return format!("{} # if proptest has saved the workload in its regression file", command());
-    }
-
-    let variables = match (trial.as_case(), plan) {
-        (Some(case), _) => format!("{CASE}='{}'", case_value(case, sweep)),
-        (None, Some(plan)) => format!("{SEED}={} {PLAN}='{plan}'", trial.seed),
-        (None, None) => format!("{SEED}={}", trial.seed),
-    };
-    if is_test() {
-        format!("{variables} {}", command())
-    } else {
-        format!("run this program with {variables}")
-    }
 }
 
 /// Returns the command that runs the current test, from any directory of its workspace.

@@ -85,7 +85,7 @@ impl Sweep<'_> {
     }
 
     #[track_caller]
-    fn assert_valid(&self) {
+    pub(super) fn assert_valid(&self) {
         assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
         let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
         let aimed = Vec::from_iter(nemesis.iter().flat_map(Nemesis::targets));

@@ -498,6 +498,13 @@ pub struct Edit {
 }
 
 impl Edit {
+    /// Returns `message 4 from proposer-0 to acceptor-1 (Accept) is dropped`.
+    pub(crate) fn describe(&self) -> String {
+        let kind = self.kind.as_ref().filter(|kind| !kind.is_empty());
+        let kind = kind.map(|kind| format!(" ({kind})")).unwrap_or_default();
+        format!("{}{kind} {}", self.address.in_words(), self.change.describe())
+    }
+
     /// Drops the message at `address`, such as `n3>n1#4`.
     ///
     /// # Panics

@@ -18,20 +18,19 @@ impl Story {
     /// Returns the drawing.
     pub fn draw(&self) -> String {
         let drawn = self.lines.iter().filter(|line| !line.is_minor);
-        let lanes = lanes(drawn.clone());
+        let lanes = lanes(drawn.clone(), &Set::new());
         let heading = |node: &NodeId| format!("{:.NAME$}", format!("{node} {}", self.names[node]));
         // The text begins to the right of the last heading.
         let gap = if lanes.is_empty() { 0 } else { SPACING - 2 };
-        let row = |line: &StoryLine| Row {
-            time: line.time,
-            shape: line.event.shape(&lanes),
-            text: " ".repeat(gap) + &cut(&line.event.with_address(), MAX_TEXT),
+        let row = |line: &StoryLine| {
+            let text = " ".repeat(gap) + &cut(&line.event.with_address(), MAX_TEXT);
+            Row::new(line.time, line.event.shape(&lanes), text)
         };
         let diagram = Diagram {
             lanes: lanes.keys().map(heading).collect(),
             spacing: SPACING,
             rows: drawn.map(row).collect(),
-            footnote: None,
+            ..Diagram::default()
         };
 
         let mut lines: Vec<String> = diagram.lines(None).iter().map(Line::joined).collect();
@@ -44,9 +43,12 @@ impl Story {
     }
 }
 
-/// Returns the lane of each node that takes part in these lines.
-pub(super) fn lanes<'l>(lines: impl Iterator<Item = &'l StoryLine>) -> Map<NodeId, usize> {
-    let mut nodes = Set::new();
+/// Returns the lane of each node that takes part in these lines, and of the `others`.
+pub(super) fn lanes<'l>(
+    lines: impl Iterator<Item = &'l StoryLine>,
+    others: &Set<NodeId>,
+) -> Map<NodeId, usize> {
+    let mut nodes = others.clone();
     for StoryLine { event, .. } in lines {
         match event {
             StoryEvent::Arrow { address, .. } => nodes.extend([address.from, address.to]),
@@ -69,7 +71,7 @@ impl StoryEvent {
             StoryEvent::Timer { node, .. }
             | StoryEvent::Note { node, .. }
             | StoryEvent::Synced { node, .. } => Shape::Point(lanes[node]),
-            StoryEvent::Fault { .. } => Shape::Empty,
+            StoryEvent::Fault { .. } => Shape::Fault,
         }
     }
 

@@ -16,6 +16,8 @@ use crate::observe::state::{cut, fitting};
 const MAX_EVENT: usize = 110;
 /// Further effects of an event are left out if the text of its row would be longer.
 const MAX_TEXT: usize = 130;
+/// However long the event is, its changes get this much room.
+const MIN_CHANGES: usize = 70;
 /// Longer names take turns in two lines of the heading.
 const MAX_SPACING: usize = 16;
 /// A message is late if it takes this many times the median delay.
@@ -24,27 +26,30 @@ const LATE: u32 = 4;
 impl Story {
     /// Draws all lines that are kept, without their effects.
     pub(crate) fn last_events(&self) -> Diagram {
-        self.excerpt(&(0..self.len()).collect(), &|_| Vec::new())
+        self.excerpt(&(0..self.len()).collect(), &Set::new(), &|_| Vec::new())
     }
 
     /// Draws all lines but the minor ones, without their effects.
     pub(crate) fn major_events(&self) -> Diagram {
         let major = (0..self.len()).filter(|place| !self.lines[*place].is_minor);
-        self.excerpt(&major.collect(), &|_| Vec::new())
+        self.excerpt(&major.collect(), &Set::new(), &|_| Vec::new())
     }
 
-    /// Draws these lines. `effects` describes what the event of a line changed, the most important change first.
-    pub(super) fn excerpt(&self, drawn: &Set<usize>, effects: &dyn Fn(usize) -> Vec<String>) -> Diagram {
-        let mut lanes = lanes(drawn.iter().map(|place| &self.lines[*place]));
+    /// Draws these lines, with a lane for each `named` node. `effects` describes what the event of a line changed, the most important change first.
+    pub(super) fn excerpt(
+        &self,
+        drawn: &Set<usize>,
+        named: &Set<NodeId>,
+        effects: &dyn Fn(usize) -> Vec<String>,
+    ) -> Diagram {
+        let mut lanes = lanes(drawn.iter().map(|place| &self.lines[*place]), named);
         let names = self.merge_lanes(&mut lanes);
         let late = self.median_delay() * LATE;
         let row = |places: &Vec<usize>| {
-            let mut row = self.row(places, &lanes, late);
-            let effects = self.effects(places, effects, MAX_TEXT.saturating_sub(row.text.chars().count()));
-            if !effects.is_empty() {
-                row.text += &format!("  => {effects}");
-            }
-            row
+            let row = self.row(places, &lanes, late);
+            let room = MAX_TEXT.saturating_sub(row.text.chars().count()).max(MIN_CHANGES);
+            let events = places.iter().map(|place| self.lines[*place].number).collect();
+            Row { events, changes: self.effects(places, effects, room), ..row }
         };
 
         let longest = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
@@ -52,7 +57,7 @@ impl Story {
             lanes: names,
             spacing: (longest + 1).clamp(6, MAX_SPACING),
             rows: self.rows(drawn).iter().map(row).collect(),
-            footnote: None,
+            ..Diagram::default()
         }
     }
 
@@ -70,7 +75,7 @@ impl Story {
                 }
                 _ => plain,
             };
-            return Row { time, shape: event.shape(lanes), text };
+            return Row::new(time, event.shape(lanes), text);
         };
 
         let addresses: Vec<Address> =
@@ -85,11 +90,11 @@ impl Story {
         if let Some(sent) =
             self.sent_at.get(address).filter(|sent| lost.is_none() && time.since(**sent) > late)
         {
-            text += &format!(", sent at {:.3}s", sent.as_seconds());
+            text += &format!(", sent at {}", sent.brief());
         }
 
         let ends = addresses.iter().map(|address| (lanes[&address.from], lanes[&address.to])).collect();
-        Row { time, shape: Shape::Arrows { ends, label: String::new(), is_lost: lost.is_some() }, text }
+        Row::new(time, Shape::Arrows { ends, label: String::new(), is_lost: lost.is_some() }, text)
     }
 
     /// Describes the effects of a row in about `room` characters. Receivers are named if they react differently.

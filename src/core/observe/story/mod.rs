@@ -3,13 +3,15 @@
 mod decisive;
 mod drawing;
 mod excerpt;
+mod faults;
 mod parts;
 mod past;
+mod round;
 mod stall;
 mod subject;
 
 pub(crate) use past::Moment;
-pub(crate) use subject::Topic;
+pub(crate) use subject::{Topic, mentions};
 
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Map, Set};
@@ -36,6 +38,8 @@ pub struct Story {
     lines: VecDeque<StoryLine>,
     /// Whether all lines are kept, and not only the last ones.
     is_whole: bool,
+    /// The number of [events](What::is_event) so far.
+    events: u64,
     /// The number of lines that were not kept.
     forgotten: usize,
     /// The number of lines when each message was sent. Only recorded if the whole run is kept.
@@ -47,6 +51,8 @@ pub struct Story {
 #[derive(Clone, Debug)]
 struct StoryLine {
     time: Time,
+    /// The number of its event. A note has that of the event before it.
+    number: u64,
     event: StoryEvent,
     /// A [minor](is_minor) line is not drawn, but still links causes with their effects.
     is_minor: bool,
@@ -87,6 +93,7 @@ impl Observer for Story {
     }
 
     fn observe(&mut self, record: Record<'_>) {
+        self.events += u64::from(record.what.is_event());
         let event = match record.what {
             What::Added { node, name, client } => {
                 self.names.insert(node, name.to_string());
@@ -138,7 +145,7 @@ impl Observer for Story {
             self.lines.pop_front();
             self.forgotten += 1;
         }
-        self.lines.push_back(StoryLine { time: record.time, event, is_minor });
+        self.lines.push_back(StoryLine { time: record.time, number: self.events, event, is_minor });
     }
 }
 

@@ -7,13 +7,13 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
-use crate::faults::fault::Fault;
+use crate::faults::fault::{Edit, Fault, FaultPlan};
 use crate::network::Address;
 use crate::observe::diagram::Diagram;
 use crate::observe::record::{DropReason, text_up_to};
 use crate::observe::state::Change;
 
-/// The most lines with faults.
+/// So many rows of faults count towards the rows of a diagram. Further ones make it longer.
 pub(super) const FAULTS: usize = 4;
 /// The most lines whose changes are compared with each other.
 pub(super) const COMPARED: usize = 2_000;
@@ -28,8 +28,10 @@ const NOTES: usize = 5;
 /// The priority of a line if not all lines fit. Among equal ones, the latest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Weight {
-    /// An event of the moment that is drawn, a fault, or a message that an edit dropped.
+    /// An event of the moment that is drawn, or a message that an edit dropped.
     First,
+    /// A fault. [`Story::faults`] chooses among them.
+    Fault,
     /// A note. Notes take turns with the next two weights, and with the lines that are [`Decisive`].
     Note,
     /// The last event and the last message that changed an involved node, and the event that led to the message.
@@ -43,6 +45,13 @@ enum Weight {
 /// The moment of a violation.
 pub(crate) struct Moment<'m> {
     pub(crate) topic: &'m Topic<'m>,
+    /// The nodes that the violation names. Each gets a lane.
+    pub(crate) named: Set<NodeId>,
+    /// The faults and edits of the run, if it is a case so small that all are drawn.
+    pub(crate) plan: FaultPlan,
+    pub(crate) edits: &'m [Edit],
+    /// Whether a fault lasts to the end.
+    pub(crate) is_blocked: bool,
     /// The lines of the moment itself.
     pub(crate) lines: Set<usize>,
     /// For each node involved, the number of lines up to the moment. Only the causal past of these nodes is drawn.
@@ -72,7 +81,10 @@ impl Story {
         let of = |weights: &[Weight]| -> Vec<usize> {
             weighted.iter().filter(|(weight, _)| weights.contains(weight)).map(|(_, place)| *place).collect()
         };
-        let (first, notes, lost) = (of(&[Weight::First]), of(&[Weight::Note]), of(&[Weight::Fourth]));
+        let faults = self.faults(moment, &of(&[Weight::Fault]), self.len());
+        let rows = rows + faults.len().saturating_sub(FAULTS);
+        let first = [faults, of(&[Weight::First])].concat();
+        let (notes, lost) = (of(&[Weight::Note]), of(&[Weight::Fourth]));
         let latest = of(&[Weight::Second, Weight::Third]);
         let (topical, lost) = (self.topical(moment), self.distinct(lost.into_iter()));
         let mut needed = [&first[..], &notes, &latest].concat();
@@ -92,7 +104,7 @@ impl Story {
 
         let drawn = self.fitting(&[&needed[..], &lost].concat(), rows);
         if needed.iter().all(|place| drawn.contains(place)) {
-            return self.excerpt(&drawn, &effects);
+            return self.excerpt(&drawn, &moment.named, &effects);
         }
 
         let first = [first, self.nearest_notes(&notes, moment)].concat();
@@ -114,7 +126,7 @@ impl Story {
             1 => Some("1 other event is left out, before or between these rows".to_string()),
             more => Some(format!("{more} other events are left out, before and between these rows")),
         };
-        Diagram { footnote, ..self.excerpt(&drawn, &effects) }
+        Diagram { footnote, ..self.excerpt(&drawn, &moment.named, &effects) }
     }
 
     /// Returns a few of these notes of async nodes: those on the chains of messages to the moment, and then the latest.
@@ -151,7 +163,7 @@ impl Story {
         // that led to these messages.
         let (mut settled, mut told, mut leading): (Set<NodeId>, Set<NodeId>, Set<usize>) = Default::default();
         let handles = |node: NodeId| self.handled_before(node, self.lines.len()).is_some();
-        let (mut weighted, mut faults) = (Vec::new(), 0);
+        let mut weighted = Vec::new();
         for (place, StoryLine { event, .. }) in self.lines.iter().enumerate().rev() {
             let is_past = |node: &NodeId| past.get(node).is_some_and(|end| place < *end);
             let is_moment = moment.contains(&place);
@@ -199,10 +211,7 @@ impl Story {
                         false => matters.then_some(Weight::Third),
                     }
                 }
-                StoryEvent::Fault { fault, .. } if faults < FAULTS && fault.nodes().iter().any(is_past) => {
-                    faults += 1;
-                    Some(Weight::First)
-                }
+                StoryEvent::Fault { fault, .. } if fault.nodes().iter().any(is_past) => Some(Weight::Fault),
                 _ => None,
             };
             weighted.extend(weight.filter(|_| !self.lines[place].is_minor).map(|weight| (weight, place)));

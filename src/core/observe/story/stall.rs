@@ -1,18 +1,20 @@
 //! Selects the lines of a story in which something never happens.
 //!
-//! Such a run goes on long after its cause, and its end shows only what the nodes do anyway. So the drawing follows the things
-//! that the error names and the nodes that fell silent, and leaves out events that still repeat at the end.
+//! Such a run goes on long after its cause, and its end shows only what the nodes do anyway. So the drawing has two parts. The first
+//! follows the things that the error names and the nodes that fell silent. The second is one round of what repeats to the end.
 
 use super::decisive::in_turns;
-use super::past::{COMPARED, FAULTS, Moment, SEARCHED};
+use super::past::{COMPARED, Moment, SEARCHED};
+use super::round::{Kind, MAX_ALIKE, Round};
 use super::subject::Subject;
 use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
-use crate::observe::diagram::Diagram;
-use crate::observe::record::{kind_of, text_up_to};
+use crate::faults::fault::Fault;
+use crate::observe::diagram::{Diagram, Row, Shape};
+use crate::observe::record::text_up_to;
 use crate::observe::state::Change;
 use std::ops::Range;
 
@@ -20,74 +22,65 @@ use std::ops::Range;
 const SILENT: usize = 3;
 /// The max number of lost messages that are drawn before other events.
 const LOST: usize = 2;
-/// The max number of repeating kinds of events that are named.
-const NAMED_KINDS: usize = 5;
-
-/// What events have in common that repeat each other: the node, the sender, the kind of message or timer, and whether it is lost.
-type Kind = (NodeId, NodeId, String, bool);
+/// The max length of the chain of events that is drawn after a fault.
+const EFFECTS: usize = 3;
+/// The max number of rows of the round.
+const ROUND: usize = 12;
 
 /// A story, divided into its idle end and what comes before.
 struct Stall<'s> {
     story: &'s Story,
     /// The first line of the idle end.
     idle: usize,
-    /// The kinds of events in the idle end, each with its last line.
-    repeating: Map<Kind, usize>,
+    /// The kinds of events in the idle end, each with its lines.
+    repeating: Map<Kind, Vec<usize>>,
     /// The changes of some lines.
     changes: Map<usize, Vec<Change>>,
 }
 
 impl Story {
-    /// Draws why a property does not hold at any time of `waiting`, in at most `rows` rows. Its error names `nodes`.
-    /// If the system `is_blocked` by a fault that lasts, the cause is in the events that repeat under it.
-    pub(crate) fn draw_stall(
-        &self,
-        moment: &Moment<'_>,
-        nodes: &Set<NodeId>,
-        waiting: Range<Time>,
-        is_blocked: bool,
-        rows: usize,
-    ) -> Diagram {
-        let stall = Stall::new(self, moment, waiting);
-        let subjects = &moment.topic.subjects;
-        let (named, silent, mut unusual) = (stall.named(subjects), stall.silent(nodes), stall.unusual());
-        let last_events = silent.iter().flat_map(|&(node, line)| [Some(line), stall.lost_after(node, line)]);
-        let last_events: Vec<usize> = last_events.flatten().collect();
-        let focus = *named.first().or(unusual.last()).unwrap_or(&stall.idle);
-        let mut faults: Vec<usize> = (0..self.len()).filter(|line| stall.is_fault(*line)).collect();
-        faults.cold_sort_by_key(|line| (*line > focus, line.abs_diff(focus)));
-        faults.truncate(FAULTS);
-        let is_at_client =
-            |line: usize| self.lines[line].handler().is_some_and(|node| self.clients.contains(&node));
-        let is_at_named = |line| {
-            stall.kind(line).is_some_and(|(to, from, ..)| nodes.contains(&to) || nodes.contains(&from))
-        };
-        unusual.sort_by_cached_key(|line| (!is_at_named(*line), is_at_client(*line), line.abs_diff(focus)));
-        let lost =
-            unusual.iter().copied().filter(|line| stall.kind(*line).is_some_and(|(.., is_lost)| is_lost));
-        // Nodes that keep each other busy, such as duelling proposers, show only in what repeats.
-        let busy =
-            stall.repeating.iter().filter(|(_, line)| named.is_empty() && moment.changed.contains_key(line));
-        let busy: Map<&str, usize> = busy.map(|((_, _, kind, _), line)| (&**kind, *line)).collect();
-        let with_causes = |lines: &[usize]| -> Vec<usize> {
-            let cause = |line: usize| self.cause(line).filter(|cause| !is_at_client(*cause));
-            lines.iter().take(rows).flat_map(|line| [Some(*line), cause(*line)]).flatten().collect()
-        };
-        let lost = with_causes(&lost.take(LOST).collect::<Vec<_>>());
-        let mut first = if is_blocked { stall.under_last_fault() } else { Vec::new() };
-        first.extend(in_turns(vec![with_causes(&named), last_events, faults, lost]));
-        // One row says what is left out.
-        let drawn =
-            self.fitting(&[first, with_causes(&unusual), busy.into_values().collect()].concat(), rows - 1);
+    /// Draws why a property does not hold at any time of `waiting`: its faults, and at most `rows` other rows.
+    pub(crate) fn draw_stall(&self, moment: &Moment<'_>, waiting: Range<Time>, rows: usize) -> Diagram {
+        let stall = Stall::new(self, moment, waiting.clone());
+        // Under a fault that lasts, the system is stuck all the time that it is awaited.
+        let stuck = if moment.is_blocked { self.lines_until(waiting.start) } else { stall.idle };
+        let round = self.round(&stall.repeating, moment);
+        let repeated = self.fitting(round.as_ref().map_or(&[], |round| &round.lines), ROUND);
+
+        let silent = stall.silent(&moment.named);
+        let (way_in, focus) = stall.way_in(moment, &silent, stuck);
+        let mut drawn = self.fitting(&way_in, rows - self.rows(&repeated).len());
+        let faults = Vec::from_iter((0..self.len()).filter(|line| self.fault(*line).is_some()));
+        drawn.extend(self.faults(moment, &faults, focus));
+        drawn.extend(repeated.iter().copied());
+
         let describe = |line: usize| {
             let mut changes =
                 self.lines[line].handler().map(|node| (moment.changes)(node, line)).unwrap_or_default();
-            changes.cold_sort_by_key(|it| !subjects.iter().any(|subject| subject.is_changed_by(it, false)));
+            changes.cold_sort_by_key(|change| {
+                let is_named =
+                    moment.topic.subjects.iter().any(|subject| subject.is_changed_by(change, true));
+                (!is_named, !moment.topic.has_field(&change.field), change.text.len())
+            });
             let last =
                 silent.iter().find(|(_, last)| *last == line).map(|(node, _)| format!("{node} falls silent"));
             last.into_iter().chain(moment.lost(line)).chain(changes.into_iter().map(|it| it.text)).collect()
         };
-        Diagram { footnote: stall.left_out(self.len() - drawn.len()), ..self.excerpt(&drawn, &describe) }
+        let mut diagram = self.excerpt(&drawn, &moment.named, &describe);
+
+        if let Some((Round { period, .. }, first)) = round.zip(repeated.first()) {
+            let first = &self.lines[*first];
+            let period = (Time::ZERO + period).brief();
+            let heading = format!("one round of what repeats to the end, about every {period}");
+            let place = diagram.rows.partition_point(|row| row.events[0] < first.number);
+            diagram.rows.insert(place, Row::new(first.time, Shape::Heading, heading));
+        }
+        diagram.footnote = match self.len() - drawn.len() {
+            0 => None,
+            1 => Some("1 other event is left out".to_string()),
+            more => Some(format!("{more} other events are left out")),
+        };
+        diagram
     }
 }
 
@@ -97,7 +90,10 @@ impl<'s> Stall<'s> {
         let healed = story.lines_until(waiting.start);
         let idle = story.lines_until(waiting.start + waiting.end.since(waiting.start) / 2);
         let mut stall = Stall { story, idle, repeating: Map::new(), changes: Map::new() };
-        stall.repeating = (idle..story.len()).filter_map(|line| Some((stall.kind(line)?, line))).collect();
+        for (line, kind) in (idle..story.len()).filter_map(|line| Some((line, story.kind(line)?))) {
+            stall.repeating.entry(kind).or_default().push(line);
+        }
+
         let changed = moment.changed.keys().copied().filter(|line| *line < story.len());
         let (mut early, late): (Vec<usize>, Vec<usize>) = changed.partition(|line| *line < idle);
         early.sort_by_cached_key(|line| (stall.repeats(*line), *line > healed, line.abs_diff(healed)));
@@ -107,44 +103,69 @@ impl<'s> Stall<'s> {
         stall
     }
 
-    fn kind(&self, line: usize) -> Option<Kind> {
-        match &self.story.lines[line].event {
-            _ if self.story.lines[line].is_minor => None,
-            StoryEvent::Arrow { address, message, lost, .. } => {
-                Some((address.to, address.from, kind_of(&**message), lost.is_some()))
+    /// Returns the lines that show how the run got stuck before the line `stuck`, the most telling first, and the one that
+    /// others are near.
+    fn way_in(&self, moment: &Moment<'_>, silent: &[(NodeId, usize)], stuck: usize) -> (Vec<usize>, usize) {
+        let story = self.story;
+        let named = self.named(&moment.topic.subjects);
+        let last_events = silent.iter().flat_map(|&(node, line)| [Some(line), self.lost_after(node, line)]);
+
+        let is_at_client =
+            |line: usize| story.lines[line].handler().is_some_and(|node| story.clients.contains(&node));
+        let is_at_named = |line| {
+            story
+                .kind(line)
+                .is_some_and(|it| moment.named.contains(&it.to) || moment.named.contains(&it.from))
+        };
+        let mut unusual = self.unusual();
+        unusual.retain(|line| *line < stuck);
+        let effects = in_turns(
+            story.listed_faults(moment).iter().map(|fault| self.effects(*fault, &unusual)).collect(),
+        );
+        let focus = *named.first().or(unusual.last()).unwrap_or(&self.idle);
+        unusual.sort_by_cached_key(|line| (!is_at_named(*line), is_at_client(*line), line.abs_diff(focus)));
+        let mut counts: Map<Option<String>, usize> = Map::new();
+        unusual.retain(|line| {
+            let count = counts.entry(story.kind(*line).map(|kind| kind.name)).or_default();
+            *count += 1;
+            *count <= MAX_ALIKE
+        });
+        let lost = unusual.iter().copied().filter(|line| story.kind(*line).is_some_and(|it| it.is_lost));
+        let lost = Vec::from_iter(lost.take(LOST));
+
+        let with_causes = |lines: &[usize]| -> Vec<usize> {
+            let cause = |line: usize| story.cause(line).filter(|cause| !is_at_client(*cause));
+            lines.iter().take(2 * ROUND).flat_map(|line| [Some(*line), cause(*line)]).flatten().collect()
+        };
+        let first =
+            in_turns(vec![with_causes(&named), last_events.flatten().collect(), effects, with_causes(&lost)]);
+        ([first, with_causes(&unusual)].concat(), focus)
+    }
+
+    /// Returns the first `unusual` lines that follow from a fault: at its nodes, and then along their messages. An edited message
+    /// affects its sender, which misses the answer.
+    fn effects(&self, fault: usize, unusual: &[usize]) -> Vec<usize> {
+        let story = self.story;
+        let (start, nodes) = match story.lines[fault].address() {
+            Some(address) => (story.sent.get(&address).copied().unwrap_or(fault), vec![address.from]),
+            None => (fault, story.fault(fault).map(Fault::nodes).unwrap_or_default()),
+        };
+
+        let mut effects: Vec<usize> = Vec::new();
+        for &line in unusual.iter().skip_while(|line| **line < start).take(COMPARED) {
+            let follows = match effects.last() {
+                None => story.lines[line].handler().is_some_and(|node| nodes.contains(&node)),
+                Some(last) => story.cause(line) == Some(*last),
+            };
+            if follows && effects.len() < EFFECTS {
+                effects.push(line);
             }
-            StoryEvent::Timer { node, timer } => {
-                Some((*node, *node, format!("timer {}", kind_of(&**timer)).trim_end().to_string(), false))
-            }
-            _ => None,
         }
+        effects
     }
 
     fn repeats(&self, line: usize) -> bool {
-        self.kind(line).is_some_and(|kind| self.repeating.contains_key(&kind))
-    }
-
-    fn is_fault(&self, line: usize) -> bool {
-        matches!(&self.story.lines[line].event, StoryEvent::Fault { fault, .. } if !fault.nodes().is_empty())
-    }
-
-    /// Returns the last faults, and the first line after them of each event that repeats to the end. Those of servers come first,
-    /// and each message or timer comes once before it comes for another node.
-    fn under_last_fault(&self) -> Vec<usize> {
-        let faults =
-            Vec::from_iter((0..self.story.len()).rev().filter(|line| self.is_fault(*line)).take(FAULTS));
-
-        let (mut seen, mut names, mut ranked) = (Set::new(), Set::new(), Vec::new());
-        for line in faults.first().copied().unwrap_or(0)..self.story.len() {
-            let is_new = |kind: &Kind| self.repeating.contains_key(kind) && seen.insert(kind.clone());
-            if let Some((to, from, name, is_lost)) = self.kind(line).filter(is_new) {
-                let has_client = [to, from].iter().any(|node| self.story.clients.contains(node));
-                ranked.push((!names.insert((name, is_lost)), has_client, line));
-            }
-        }
-
-        ranked.cold_sort();
-        faults.into_iter().chain(ranked.into_iter().map(|(.., line)| line)).collect()
+        self.story.kind(line).is_some_and(|kind| self.repeating.contains_key(&kind))
     }
 
     /// Returns the lines before the idle end that do what it does not: another kind of event, or a change of another field.
@@ -153,7 +174,6 @@ impl<'s> Stall<'s> {
         let usual: Set<&str> = (self.idle..self.story.len()).flat_map(fields).collect();
         let is_unusual = |line: &usize| match self.story.lines[*line].event {
             _ if self.story.lines[*line].is_minor => false,
-            StoryEvent::Note { .. } => *line < self.idle,
             StoryEvent::Fault { .. } | StoryEvent::Synced { .. } => false,
             _ => !self.repeats(*line) || fields(*line).any(|field| !usual.contains(field)),
         };
@@ -170,20 +190,20 @@ impl<'s> Stall<'s> {
         };
         let mut kinds: Map<Option<Kind>, Set<usize>> = Map::new();
         for subject in subjects {
-            let is_strict = (0..self.idle).any(|line| subject.is_in(&text(line), true));
+            let is_strict = (0..self.story.len()).any(|line| subject.is_in(&text(line), true));
             for line in 0..self.story.len() {
                 let mut changes = self.changes.get(&line).into_iter().flatten();
                 if subject.is_in(&text(line), is_strict)
                     || changes.any(|it| subject.is_changed_by(it, is_strict))
                 {
-                    kinds.entry(self.kind(line)).or_default().insert(line);
+                    kinds.entry(self.story.kind(line)).or_default().insert(line);
                 }
             }
         }
         let (mut ending, mut endless) = (Vec::new(), Vec::new());
         for lines in kinds.values() {
             match lines.last().is_some_and(|last| *last >= self.idle) {
-                true => endless.extend(lines.first()),
+                true => endless.extend(lines.first().filter(|first| **first < self.idle)),
                 false => ending.extend(lines.iter().rev().take(2)),
             }
         }
@@ -220,20 +240,5 @@ impl<'s> Stall<'s> {
             matches!(self.story.lines[*line].event,
                 StoryEvent::Arrow { address, lost: Some(_), .. } if [address.from, address.to].contains(&node))
         })
-    }
-
-    /// Returns the last row, for so many events that are not drawn.
-    fn left_out(&self, events: usize) -> Option<String> {
-        let kinds: Set<&str> =
-            self.repeating.keys().map(|(_, _, kind, _)| &**kind).filter(|kind| !kind.is_empty()).collect();
-        let more = (kinds.len() > NAMED_KINDS).then_some("...");
-        let kinds: Vec<&str> = kinds.into_iter().take(NAMED_KINDS).chain(more).collect();
-        let end = if kinds.is_empty() {
-            String::new()
-        } else {
-            format!("; the run ends with {}", kinds.join(", "))
-        };
-        let events_are = if events == 1 { "event is" } else { "events are" };
-        (events > 0).then(|| format!("{events} other {events_are} left out{end}"))
     }
 }

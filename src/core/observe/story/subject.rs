@@ -109,7 +109,7 @@ fn values(text: &str) -> Set<&str> {
 }
 
 /// Returns whether `text` has this value, and not only as a part of a longer word.
-pub(super) fn mentions(text: &str, value: &str) -> bool {
+pub(crate) fn mentions(text: &str, value: &str) -> bool {
     places(text, value).next().is_some()
 }
 

@@ -3,6 +3,7 @@
 import { createAccount } from "./controls/account.js";
 import { timeOfAction } from "./controls/actions.js";
 import { captionInPlaceOf } from "./run/captions.js";
+import { createCause } from "./controls/cause.js";
 import { Changes } from "./controls/changes.js";
 import { button, byId, element, fill, icon } from "./view/dom.js";
 import { Comparison } from "./controls/comparison.js";
@@ -78,6 +79,7 @@ const drawOutcome = createOutcome(byId("outcome"));
 const drawQueues = createQueues(byId("queues"));
 const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
 const drawAccount = createAccount(byId("account"), (step, time) => glideTo(step, time));
+const drawCause = createCause(byId("cause"), change);
 const question = new Question(byId("question"), () => change((now) => changed(now, {})));
 const player = new Player(byId("controls"), change);
 const drawOverview = createOverview(byId("overview"), (time) =>
@@ -163,7 +165,7 @@ function drawHeader() {
   // All checks can hold although the outcome is that nothing was chosen.
   byId("verdict").className = violation ? "bad" : held < count || json.outcome?.length ? "neutral" : "";
   const verdict = violation
-    ? `✕ Violated at ${moment(violation.check.at, unit)}`
+    ? `✕ Violated${violation.hasMoment ? ` at ${moment(violation.check.at, unit)}` : ""}`
     : count
       ? held < count
         ? `${held} of ${count} checks hold, ${count - held} inconclusive`
@@ -233,12 +235,13 @@ function besideOther(now) {
  */
 function showTab(tab) {
   wantsPanel = true;
+  change((now) => changed(now, { showsCause: false }));
   panel.show(tab);
 }
 
 /** Opens the controls for changing the run, or closes them: on a phone, they cover the diagram. */
 function toggleSetup() {
-  if (panel.open === 3 && !byId("panel").hidden) togglePanel();
+  if (panel.open === 3 && !byId("panel").hidden && !view.showsCause) togglePanel();
   else showTab(3);
 }
 
@@ -246,8 +249,8 @@ function toggleSetup() {
 let wantsPanel = /** @type {boolean | null} */ (null);
 
 function togglePanel() {
-  wantsPanel = byId("panel").hidden === true;
-  change((now) => changed(now, {}));
+  wantsPanel = byId("panel").hidden === true || view.showsCause;
+  change((now) => changed(now, { showsCause: false }));
 }
 
 const details = button("Details", togglePanel, { title: "What happened, as text (i)" });
@@ -289,10 +292,11 @@ function draw() {
   const hasRoom = !caption && (width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside));
   byId("panel").hidden = !(wantsPanel ?? hasRoom);
   document.body.classList.toggle("low", width > 760 && innerHeight / view.zoom < LOW_PAGE);
-  details.setAttribute("aria-pressed", String(!byId("panel").hidden));
+  details.setAttribute("aria-pressed", String(!byId("panel").hidden && !view.showsCause));
   drawLegend(view);
   drawCaption(view);
   drawAccount(view);
+  drawCause(view);
   drawStory(view);
   question.draw(view);
   // A question can be about nodes that the point leaves out.

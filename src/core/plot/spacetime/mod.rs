@@ -2,6 +2,7 @@
 //!
 //! Time runs downwards and is not to scale, because timeouts are often a hundred times as long as delays.
 
+mod cause;
 mod geometry;
 mod labels;
 mod lanes;
@@ -68,21 +69,13 @@ impl<'r> SpaceTime<'r> {
             1..=MAX_INSTANTS => self.canvas(interval).ok_or(Undrawable::Dense)?,
             _ => return Err(Undrawable::Dense),
         };
+        Ok(drawing(canvas))
+    }
 
-        let unknown = canvas.shapes.iter().find_map(|(shape, ..)| match shape {
-            Shape::Text(text, ..) | Shape::Slanted(text, ..) => missing(text),
-            _ => None,
-        });
-        let warning = unknown.map(|it| format!("the font of PNG and PDF has no `{it}`; SVG can show it"));
-        Ok(Drawing {
-            name: "space-time".to_string(),
-            csv: String::new(),
-            why_empty: None,
-            warnings: Vec::from_iter(warning),
-            missing: None,
-            spots: Vec::new(),
-            canvas,
-        })
+    /// Draws the events and states that explain the violation, as its report has them. Returns `None` unless the recording is
+    /// that of a failure from the command.
+    pub fn draw_cause(&self) -> Option<Drawing> {
+        self.recording.cause.as_ref().map(cause::draw).map(drawing)
     }
 
     /// Returns a part of an interval that can be drawn: one that ends with the violation, or else an early one.
@@ -118,6 +111,23 @@ impl<'r> SpaceTime<'r> {
             sequence.events.insert(place, (When::At(time), Event::Note(note)));
         }
         fit(&sequence)
+    }
+}
+
+fn drawing(canvas: Canvas) -> Drawing {
+    let unknown = canvas.shapes.iter().find_map(|(shape, ..)| match shape {
+        Shape::Text(text, ..) | Shape::Slanted(text, ..) => missing(text),
+        _ => None,
+    });
+    let warning = unknown.map(|it| format!("the font of PNG and PDF has no `{it}`; SVG can show it"));
+    Drawing {
+        name: "space-time".to_string(),
+        csv: String::new(),
+        why_empty: None,
+        warnings: Vec::from_iter(warning),
+        missing: None,
+        spots: Vec::new(),
+        canvas,
     }
 }
 

@@ -3,6 +3,7 @@
 use super::*;
 use netsplit::check::Sweep;
 use netsplit::check::experiment::{End, Experiment, Trial};
+use netsplit::check::finding::Trace;
 use netsplit::property::Property;
 use netsplit::time::Time;
 use netsplit_host::checks::{ends_with_status, no_program_fails};
@@ -69,7 +70,9 @@ fn account(script: &str, property: Property<'static>) -> Vec<String> {
         promises: Vec::new(),
         end: End::At(Time::ZERO + seconds(2)),
     };
-    let entries = netsplit::check::finding::account(&experiment, &Trial::of(0), &name);
+    let Some(Trace::Account(entries)) = Trace::of(&experiment, &Trial::of(0), &name, false) else {
+        return Vec::new();
+    };
     entries.iter().map(|entry| format!("{} {}", entry.node, entry.text)).collect()
 }
 

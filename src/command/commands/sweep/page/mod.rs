@@ -29,6 +29,8 @@ const MAX_BYTES: usize = 4_000_000;
 /// Failing runs get pages of their own if their JSON is longer than this, or after the first few.
 const LONGEST_FAILURE: usize = 200_000;
 const MAX_FAILURES: usize = 16;
+/// The page opens on its first run, which may be longer. Packed, it has a tenth of this.
+const LONGEST_FIRST: usize = 20_000_000;
 
 /// The parts of the page that take time. They can be written at any moment, with the excerpts so far.
 pub(crate) struct SweepPage {
@@ -148,7 +150,8 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
         let mut runs = Vec::new();
         for run in shown {
             let name = format!("{}, seed {}", run.name, run.seed);
-            if embedded < MAX_FAILURES && run.to_json().len() <= LONGEST_FAILURE {
+            let longest = if embedded == 0 && runs.is_empty() { LONGEST_FIRST } else { LONGEST_FAILURE };
+            if embedded < MAX_FAILURES && run.to_json().len() <= longest {
                 embedded += 1;
                 runs.push(json!({"name": name, "packed": run.packed()}));
             } else {

@@ -5,7 +5,7 @@ use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::run::start::Started;
-use crate::judging::judge::Judge;
+use crate::judging::judge::{Haste, Judge};
 use crate::judging::property::liveness::Decision;
 use crate::simulation::Engine;
 
@@ -26,7 +26,7 @@ pub(super) fn watch(runner: &mut Runner<'_, '_>, checks: &[usize]) -> Result<(),
         // A run that stops at one check is not measured, and may have been set up by its caller.
         Stop::At(_) => runner.sim.fork_at_end(),
         // Neither is a walk, which no trial repeats.
-        _ if runner.judge.is_hasty => runner.sim.fork_at_end(),
+        _ if runner.judge.haste != Haste::None => runner.sim.fork_at_end(),
         Stop::Never | Stop::AtFirst => runner.sim.fork_at_end().or_else(|| repeat_to_end(experiment, trial)),
     };
     let sim = copy.as_mut().unwrap_or(runner.sim);

@@ -9,6 +9,7 @@ use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::check::experiment::{End, Experiment, Faults, Trial};
 use crate::check::liveness::{USUAL_WAIT, Watch};
+use crate::check::variables::dry_run;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::table;
 use crate::judging::inconclusive::Lack;
@@ -175,6 +176,7 @@ impl<'r, 'j> Runner<'r, 'j> {
     /// Returns `false` if the checks of `eventually_after_heal` have missed their deadline.
     fn repair(&mut self) -> Result<bool, Cut> {
         let End::Settled { within, .. } = self.experiment.end else { return Ok(true) };
+        let within = self.judge.haste.shorten(within);
         self.sim.schedule_repairs();
         let healed = self.sim.now();
         let for_promises = self.experiment.promises.iter().map(Promise::watch).max().unwrap_or_default();
@@ -277,7 +279,8 @@ impl<'r, 'j> Runner<'r, 'j> {
 /// Returns the names of the clients that return in a run without faults. The seeds are fixed, so that no verdict depends on the other
 /// seeds of its sweep.
 fn finite_clients(experiment: &Experiment<'_>) -> Set<String> {
-    table::REFERENCE_SEEDS.flat_map(|seed| finished_clients(experiment, seed)).collect()
+    let run = || table::REFERENCE_SEEDS.flat_map(|seed| finished_clients(experiment, seed)).collect();
+    dry_run("which clients are meant to return", run)
 }
 
 fn finished_clients(experiment: &Experiment<'_>, seed: u64) -> Vec<String> {

@@ -49,7 +49,7 @@ export function createLegend(parent, change) {
   fill(parent, left, kinds, element("div", { class: "group find" }, found, field));
   let drawn = /** @type {View | null} */ (null);
   return (/** @type {View} */ view) => {
-    const names = /** @type {const} */ (["run", "layout", "trace", "folded", "shown", "hits"]);
+    const names = /** @type {const} */ (["run", "layout", "showsCause", "trace", "folded", "shown", "hits"]);
     if (drawn && names.every((name) => drawn?.[name] === view[name])) return;
     drawn = view;
     if (document.activeElement !== field) field.value = view.query;
@@ -63,16 +63,21 @@ export function createLegend(parent, change) {
  * @param {View} view
  * @param {Change} change
  */
-function layouts({ layout }, change) {
+function layouts({ layout, showsCause, run }, change) {
   const choice = (/** @type {View["layout"]} */ name, /** @type {string} */ label, /** @type {string} */ title) =>
     button(label, () => change((view) => changed(view, { layout: name })), {
-      "aria-pressed": layout === name ? "true" : "false",
+      "aria-pressed": String(layout === name && !showsCause),
       title,
     });
   return [
     element(
       "div",
       { class: "switch", role: "group", "aria-label": "View" },
+      Boolean(run.violation && run.json.cause) &&
+        button("Cause", () => change((view) => changed(view, { showsCause: true })), {
+          "aria-pressed": String(showsCause),
+          title: "The events and states that explain the violation",
+        }),
       choice("timeline", "Timeline", "The whole run; time runs to the right (c)"),
       choice("closeup", "Close-up", "Single steps; time runs down (c)"),
     ),

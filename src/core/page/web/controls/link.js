@@ -10,7 +10,7 @@ import { atStep, changed } from "../view/view.js";
  * @param {number} place of the run among those of the page
  * @param {Version | null} version the change that is shown, if the run was changed
  */
-export function linkTo({ layout, step, window, trace }, place, version) {
+export function linkTo({ layout, showsCause, step, window, trace }, place, version) {
   const parts = new URLSearchParams({
     run: String(place),
     view: layout,
@@ -19,6 +19,7 @@ export function linkTo({ layout, step, window, trace }, place, version) {
     to: String(Math.round(window[1])),
   });
   if (!trace) parts.set("all", "");
+  if (showsCause) parts.set("cause", "");
   if (version) parts.set("case", version.run.json.case);
   for (const setting of version?.settings ?? []) parts.append("set", setting);
   return `#${parts}`;
@@ -49,7 +50,7 @@ export function readLink(hash) {
 export function atLink(view, hash) {
   const parts = new URLSearchParams(hash.slice(1));
   const number = (/** @type {string} */ name) => Number(parts.get(name));
-  if (!parts.has("event")) return view;
+  if (!parts.has("event") || parts.has("cause")) return view;
   const layout = parts.get("view") === "closeup" ? "closeup" : "timeline";
   const trace = parts.has("all") ? null : view.trace;
   const [from, to] = [number("from"), number("to")];

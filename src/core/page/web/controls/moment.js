@@ -7,7 +7,7 @@ import { moment } from "../run/format.js";
 import { HIDDEN } from "../view/filter.js";
 import { inFlight } from "../run/messages.js";
 import { logsAt } from "./logs.js";
-import { ROW, upTo } from "../run/recording.js";
+import { ROW, numberOf, upTo } from "../run/recording.js";
 import { inWords } from "../view/sentence.js";
 import { atStep, changed, withOrder } from "../view/view.js";
 import { effectsOf, inShort, messageLabel, whatHappened, whyLost } from "../run/words.js";
@@ -30,12 +30,13 @@ export function drawMoment(parent, view, change, choose) {
   const place = upTo(shown.steps, step);
   const effects = effectsOf(run, step);
   const when = moment(time[first[step]], unit);
+  const number = run.json.cause?.hasNumbers ? `, #${numberOf(recording, step)} of the run` : "";
   fill(
     parent,
     element(
       "section",
       { class: "what" },
-      element("h3", {}, `Event ${place} of ${shown.steps.length}, ${when}`),
+      element("h3", {}, `Event ${place} of ${shown.steps.length}, ${when}${number}`),
       element("p", {}, ...inWords(run, whatHappened(run, step))),
       effects.length > 0 && element("ul", {}, ...effects.map((effect) => element("li", {}, ...inWords(run, effect)))),
     ),

@@ -1,7 +1,8 @@
 // The outcome of the run in the words of its subject, above the diagram.
 
 import { element, fill } from "../view/dom.js";
-import { duration, moment } from "../run/format.js";
+import { duration } from "../run/format.js";
+import { headlineOf } from "../run/words.js";
 /** @import { Child } from "../view/dom.js" */
 /** @import { Run } from "../run/run.js" */
 /** @import { View } from "../view/view.js" */
@@ -25,14 +26,13 @@ export function createOutcome(parent) {
  * @param {Run} run
  * @returns {Child[]}
  */
-function outcomeOf({ json, violation, unit, isChanged, captions }) {
+function outcomeOf({ json, violation, isChanged, captions }) {
   // A point states the outcome in the author's words, and questions ask for it. A changed run has neither.
   const lines = json.point || json.moments?.length ? [] : (json.outcome ?? []);
   // The header has the verdict, but captions hide it, and a change needs an answer.
   if (!lines.length && !isChanged && !(violation && captions.length)) return [];
 
-  const violated = violation && `violated at ${moment(violation.check.at, unit)}: ${violation.check.name}`;
-  const [first = "no check is violated", ...others] = violated ? [violated, ...lines] : lines;
+  const [first = "no check is violated", ...others] = violation ? [...headlineOf(violation.check), ...lines] : lines;
   return [
     element("small", {}, json.outcomeAt && !violation ? `Outcome after ${duration(json.outcomeAt)}: ` : "Outcome: "),
     element("strong", { class: violation ? "bad" : undefined }, first),

@@ -118,7 +118,6 @@ export function drawCloseup(closeup) {
   drawArrowsDown(closeup);
   drawNames(closeup, labels);
   drawParting(closeup);
-  drawRepetition(closeup);
   const { violation } = run;
   const isOver = violation !== null && step >= violation.step;
   if (!isOver) drawEnd(closeup);
@@ -291,7 +290,7 @@ function drawEnd({ pen, view, rows, left, right, x, y }) {
   const { run, colours } = view;
   const { violation, recording } = run;
   const { steps } = rows;
-  if (!violation?.causes.size) return;
+  if (!violation?.hasMoment) return;
   const isLast = steps[steps.length - 1] === violation.step;
   const at = y(recording.first[violation.step]);
   const lane = x[recording.node[recording.first[violation.step]]];
@@ -308,28 +307,6 @@ function drawEnd({ pen, view, rows, left, right, x, y }) {
   if (lane === undefined) return;
   pen.dot(lane, at, 15, colours.bad, colours.ground, 3);
   pen.cross(lane, at, 5.5, colours.ground, 3);
-}
-
-/**
- * If a violation is that something was done twice, marks the first time.
- * @param {Closeup} closeup
- */
-function drawRepetition({ pen, view, rows, right, x, y }) {
-  const { run, colours } = view;
-  const { violation, recording } = run;
-  if (!violation || !rows.steps.includes(violation.before)) return;
-  const row = recording.first[violation.before];
-  const lane = x[recording.node[row]];
-  if (lane === undefined) return;
-  pen.line([lane + 10, y(row), right, y(row)], colours.bad, 2, [7, 5]);
-  pen.dot(lane, y(row), 10, "transparent", colours.bad, 3);
-  pen.text(pen.fitting(["the first time"], right - lane - 70, 16, 650) || "first", right - 6, y(row) + 13, {
-    color: colours.bad,
-    size: 16,
-    weight: 650,
-    align: "right",
-    halo: colours.ground,
-  });
 }
 
 /**
@@ -375,7 +352,7 @@ function drawLine({ pen, view, left, right, x, y }) {
   const row = recording.first[step];
   const at = y(row);
   const lane = x[recording.node[row]];
-  const isBad = violation !== null && violation.causes.size > 0 && violation.step === step;
+  const isBad = violation !== null && violation.hasMoment && violation.step === step;
   if (!isBad) {
     pen.line([left - 14, at, right, at], colours.ink, 1.5);
     if (lane !== undefined && recording.kind[row] !== ROW.started)

@@ -26,7 +26,7 @@ export function drawNames(closeup, labels) {
 
   // Nothing is written across the line of the violation.
   const { violation } = run;
-  if (violation?.causes.size)
+  if (violation?.hasMoment)
     names.push({ x: pen.width / 2, y: closeup.y(run.recording.first[violation.step]), half: pen.width / 2 });
 
   /** @type {{x: number, y: number, text: string}[]} */

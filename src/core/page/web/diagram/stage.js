@@ -144,7 +144,7 @@ export class Stage {
     const isMoved = names.some((name) => before?.[name] !== view[name]);
     if (this.leader) this.top = this.leader.top;
     else if (isMoved) {
-      const isEnd = step === violation?.step && violation.causes.size > 0;
+      const isEnd = step === violation?.step && violation.hasMoment;
       const low = isEnd ? cursor + this.foot + 10 : cursor + 150;
       if (cursor - this.top > pen.height - (isEnd ? this.foot : 90)) this.top = low - pen.height;
       // What comes after the cursor is faint, so most of the room is for what was before.

@@ -200,13 +200,13 @@ function drawViolation({ pen, view, lanes, x, left, right, bottom }) {
   const { run, colours } = view;
   const { violation, recording } = run;
   if (!violation) return;
-  const { check, step, causes } = violation;
+  const { check, step, hasMoment } = violation;
   const { at } = check;
   const place = x(at);
   if (place < left || place > right) return;
   pen.line([place, AXIS - 8, place, bottom], colours.bad, 2);
   const lane = lanes[recording.node[recording.first[step]]];
-  if (!lane || !causes.size) return;
+  if (!lane || !hasMoment) return;
   pen.dot(place, lane.y, 10, colours.bad, colours.ground, 2);
   pen.cross(place, lane.y, 3.6, colours.ground, 2.2);
 }

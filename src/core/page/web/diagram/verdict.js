@@ -1,10 +1,8 @@
-// The verdict below the last step of the close-up, with what the violation contradicts.
+// The verdict below the last step of the close-up.
 
-import { factsOf } from "../run/contrast.js";
-import { moment, rounded } from "../run/format.js";
-import { whatHappened } from "../run/words.js";
+import { moment } from "../run/format.js";
+import { headlineOf } from "../run/words.js";
 import { element, fill } from "../view/dom.js";
-import { inWords } from "../view/sentence.js";
 import { captionOf } from "../view/view.js";
 /** @import { View } from "../view/view.js" */
 /** @import { Run } from "../run/run.js" */
@@ -42,29 +40,7 @@ export function createVerdict(card) {
     card.style.setProperty("--at", `${(lane - left + 14) * zoom}px`);
     if (of === run) return;
     of = run;
-    if (violation)
-      fill(card, element("strong", {}, "Violated: ", element("q", {}, violation.check.name)), ...reasons(run));
-    else fill(card, element("strong", {}, `No violation up to ${moment(recording.end, run.unit)}`));
+    const [what, check] = violation ? headlineOf(violation.check) : [`No violation up to ${moment(recording.end, run.unit)}`];
+    fill(card, element("strong", {}, what), check && element("p", {}, check));
   };
-}
-
-/**
- * Says why a property is violated: what the check says, or else the facts that contradict each other.
- * @param {Run} run
- */
-function reasons(run) {
-  const { violation, recording, unit } = run;
-  const { first, time, nodes, node } = recording;
-  if (!violation) return [];
-  if (violation.check.hasReason) return [element("p", {}, rounded(violation.check.how))];
-  return factsOf(run, violation.step).map(({ step, path, value }) => {
-    const row = first[step];
-    const words = inWords(run, whatHappened(run, step));
-    return element(
-      "p",
-      {},
-      element("time", {}, moment(time[row], unit)),
-      ...(path ? [element("b", {}, nodes[node[row]].name), ` ${path} `, element("code", {}, value)] : words),
-    );
-  });
 }

@@ -100,18 +100,6 @@ export function leaves(path, text, depth = 2) {
 }
 
 /**
- * Returns the value inside of `text` at a path such as `ledger.decided.n4/1`, or `undefined`.
- * @param {string} path without the name of `text`
- * @param {string} text
- * @returns {string | undefined}
- */
-export function inside(path, text) {
-  if (!path) return plain(text);
-  const item = taken(plain(text))?.items.find(([key]) => key && (path === key || path.startsWith(`${key}.`)));
-  return item && inside(path.slice(item[0].length + 1), item[1]);
-}
-
-/**
  * Describes how a value has changed. `was` and `now` are empty for items that did not exist.
  * @typedef {{path: string, was: string, now: string}} Difference
  */

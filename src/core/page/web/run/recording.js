@@ -45,7 +45,7 @@ export const ROW = Object.freeze({
  * @typedef {object} RecordingJson
  * @property {number} end
  * @property {number | null} [full]
- * @property {{name: string, client: boolean, folded?: boolean, capacity?: number | null}[]} nodes
+ * @property {{name: string, client: boolean, capacity?: number | null}[]} nodes
  * @property {string[]} kinds
  * @property {string[]} texts
  * @property {number[]} [minor]
@@ -66,7 +66,7 @@ export const ROW = Object.freeze({
  * @property {number} count the number of rows
  * @property {number} end the time at which the run ends, in nanoseconds
  * @property {number} recorded the time from which on records are missing, or `end`
- * @property {{name: string, client: boolean, folded?: boolean, capacity?: number | null}[]} nodes
+ * @property {{name: string, client: boolean, capacity?: number | null}[]} nodes
  * @property {string[]} texts
  * @property {Set<number>} minor the texts of minor messages and timers
  * @property {Record<number, RecordedFault>} faults by row
@@ -199,6 +199,17 @@ function stepsOf({ count, time, kind, node, of, texts, text }) {
   }
   first[steps] = count;
   return { step, steps, first: first.slice(0, steps + 1), cause: cause.slice(0, steps), waited };
+}
+
+/**
+ * Returns the number that reports and replays give the event of a step.
+ * @param {Recording} recording
+ * @param {number} step
+ */
+export function numberOf({ kind, first }, step) {
+  /** @type {number[]} */
+  const events = [ROW.started, ROW.delivered, ROW.dropped, ROW.fired, ROW.synced, ROW.fault];
+  return kind.subarray(0, first[step] + 1).filter((it) => events.includes(it)).length;
 }
 
 /**

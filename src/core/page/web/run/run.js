@@ -1,7 +1,6 @@
 // A run, with everything that the page derives from its records.
 
 import { captionsOf } from "./captions.js";
-import { causesOf, doneBefore } from "./causes.js";
 import { bandsOf, spellsOf } from "./faults.js";
 import { unitOf } from "./format.js";
 import { HUES, huesOf } from "./hues.js";
@@ -58,6 +57,26 @@ import { statesOf } from "./states.js";
 /** @typedef {{name: string, svg: string}} Figure */
 
 /**
+ * A row of a cause. `ends` has the lanes of its arrows, and `rows` those of the recording.
+ * @typedef {{kind: string, clock: string, ends: number[][], text: string, changes: string, rows: number[]}} CauseRow
+ */
+
+/**
+ * The events and states that explain a violation. `src/core/check/scene/choice.rs` chooses them.
+ * @typedef {object} Cause
+ * @property {string} check
+ * @property {string[][]} ids the ids in the message of a panic, each with a name
+ * @property {string[]} lanes
+ * @property {boolean} hasNumbers whether rows have the numbers that the replay of a Rust test takes
+ * @property {CauseRow[]} rows
+ * @property {string} footnote
+ * @property {string} waiting
+ * @property {string} moment the heading of the fields
+ * @property {string[][]} fields the names of nodes, each with its fields
+ * @property {string[]} case
+ */
+
+/**
  * A run as the page contains it. `src/core/page/mod.rs` describes it.
  * @typedef {object} RunJson
  * @property {string} name
@@ -74,6 +93,7 @@ import { statesOf } from "./states.js";
  * @property {import("./excerpt.js").ExcerptJson} [excerpt] The page of a sweep adds it.
  * @property {CaptionJson[]} [captions]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
+ * @property {Cause | null} [cause]
  * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`
  * @property {Moment[]} [moments]
  * @property {Price[]} [prices]
@@ -89,8 +109,8 @@ import { statesOf } from "./states.js";
  * @property {number} operation the impossible operation, or -1
  * @property {number} missed the operation that it contradicts, or -1
  * @property {number[]} involved the other operations that show the violation, unless one is missed
- * @property {number} before the step in which the same was done for the first time, or -1
- * @property {Set<number>} causes the steps to draw, or an empty set if the violation has no moment
+ * @property {boolean} hasMoment whether its step violates the check
+ * @property {Set<number>} causes the steps of the cause, if the page has one
  */
 
 /**
@@ -155,7 +175,8 @@ export function readRun(json) {
  */
 function violationOf(run) {
   const { json, recording, operations } = run;
-  const [check] = json.checks.filter((it) => !it.holds).sort((a, b) => a.at - b.at);
+  const violated = json.checks.filter((it) => !it.holds).sort((a, b) => a.at - b.at);
+  const check = violated.find(({ name }) => name === json.cause?.check) ?? violated.at(0);
   if (!check) return null;
   const step = stepAt(recording, check.at);
   const named = (check.moments ?? []).flatMap(([node, time]) => operationAt(operations, node, time));
@@ -168,9 +189,17 @@ function violationOf(run) {
   const lastStep = (/** @type {number} */ index) =>
     recording.step[Math.max(operations.row[index], recording.answer[operations.row[index]])];
   const at = operation < 0 ? step : lastStep(operation);
-  const before = missed < 0 ? doneBefore(run, at, check.how) : [];
-  const response = missed < 0 ? [...before, ...involved.map(lastStep)] : [lastStep(missed)];
   const hasMoment = check.when === "always" || operation >= 0;
-  const causes = hasMoment ? causesOf(run, at, response) : new Set();
-  return { check, step: at, operation, missed, involved, before: before[1] ?? -1, causes };
+  return { check, step: at, operation, missed, involved, hasMoment, causes: stepsOfCause(run, hasMoment ? [at] : []) };
+}
+
+/**
+ * Returns the steps that draw the rows of the cause: a message needs the one that sends it, too.
+ * @param {Omit<Run, "violation">} run
+ * @param {number[]} others
+ */
+function stepsOfCause({ json, recording, messages }, others) {
+  const rows = json.cause?.rows.flatMap(({ rows }) => rows) ?? [];
+  const sent = rows.flatMap((row) => (messages.ofRow[row] < 0 ? [] : [messages.row[messages.ofRow[row]]]));
+  return new Set(rows.length ? [...[...rows, ...sent].map((row) => recording.step[row]), ...others] : []);
 }

@@ -94,7 +94,7 @@ function violationCaptions({ violation, operations, recording }) {
   const { check, step, operation, missed, involved } = violation;
   const { nodes, answer } = recording;
   /** @type {Caption[]} */
-  const captions = [{ at: check.at, step, text: `Violated: ${check.name}.`, weight: 10, isBad: true }];
+  const captions = [{ at: check.at, step, text: `“${check.name}” is violated.`, weight: 10, isBad: true }];
   if (missed >= 0) {
     const text = `${nodes[operations.node[missed]].name} has its ${labelOf(recording, operations, missed)} acknowledged.`;
     captions.push({

@@ -407,3 +407,12 @@ export function kindInWords({ kinds }, which) {
   if (shape === "message") return counted(count, `${name} message`);
   return which === TIMERS ? `${counted(count, "timer")} fired` : `${counted(count, "sync")} of written data`;
 }
+
+/**
+ * Says what happened, and then which check this violates. A check without a reason has nothing to say but its name.
+ * @param {import("./run.js").Check} check
+ */
+export function headlineOf({ name, how, hasReason }) {
+  const violated = `“${name}” is violated`;
+  return hasReason ? [rounded(how.split("\n")[0]), violated] : [`${violated}: ${how}`];
+}

@@ -38,3 +38,7 @@ fill(byId("failures"), ...sweep.failures.map(failuresOfSetting));
 createTable(byId("table"));
 fill(byId("figures"), ...sweep.figures.map(linkedFigure));
 fill(byId("notes"), ...notesOfSweep().map((note) => element("li", {}, note)));
+
+// With several settings, the figures that compare them come first.
+const [firstRun] = sweep.failures[0]?.setting === "" ? sweep.failures[0].runs : [];
+if (firstRun?.packed) showFailure(firstRun.name, firstRun.packed);

@@ -10,6 +10,7 @@ import { ROUTINE } from "../run/states.js";
  * Steps that the reader follows, such as what led to the violation.
  * @typedef {object} Trace
  * @property {Set<number>} steps
+ * @property {number[]} [nodes] those that get a lane, also without a step
  * @property {boolean} isAlone whether everything else is hidden, and not only faint
  * @property {string} title such as `what led to the violation`
  */
@@ -179,9 +180,9 @@ function aroundServers({ operations }, lanes) {
  * @param {Run} run
  * @param {Trace} trace
  */
-function involvedIn({ recording, messages }, { steps }) {
+function involvedIn({ recording, messages }, { steps, nodes }) {
   const { first, kind, node, step } = recording;
-  const involved = new Set();
+  const involved = new Set(nodes);
   for (const at of steps) {
     const row = first[at];
     const message = messages.ofRow[row];

@@ -15,6 +15,7 @@ import { messageLabel } from "../run/words.js";
  * @typedef {object} View
  * @property {Run} run
  * @property {"timeline" | "closeup"} layout
+ * @property {boolean} showsCause whether the cause of the violation covers the diagram
  * @property {number} step the last step that has happened
  * @property {number} now the time of the cursor, at or after that step
  * @property {Window} window the times that the timeline shows
@@ -43,7 +44,7 @@ import { messageLabel } from "../run/words.js";
 const SHORT = 150;
 
 /**
- * Opens a run: at its violation with only the causes, or else at its first fault. A short run is shown whole. With questions
+ * Opens a run: with the cause of its violation, or else at its first fault. A short run is shown whole. With questions
  * for a class, it opens at the beginning, and with a point, at the part that shows it.
  * @param {Run} run
  * @param {Pick<View, "most" | "zoom" | "colours">} page
@@ -69,6 +70,7 @@ export function opened(run, page, earlier = null) {
     ...filter,
     run,
     step,
+    showsCause: !isLesson && Boolean(violation && run.json.cause),
     layout: run.captions.length || (isShort && !point && !hasAccount) ? "closeup" : "timeline",
     now: from ?? time[first[step]],
     window: causes ? homeOf(run) : firstWindow(run),
@@ -128,8 +130,10 @@ export function beyondThePoint(view) {
  * @param {Run} run
  * @returns {Trace | null}
  */
-export function causesTrace({ violation }) {
-  return violation?.causes.size ? { steps: violation.causes, isAlone: true, title: "what led to the violation" } : null;
+export function causesTrace({ violation, json, recording }) {
+  if (!violation?.causes.size) return null;
+  const nodes = recording.nodes.flatMap(({ name }, node) => (json.cause?.lanes.includes(name) ? [node] : []));
+  return { steps: violation.causes, nodes, isAlone: true, title: "what led to the violation" };
 }
 
 /**
@@ -174,7 +178,8 @@ export function near({ recording, messages }, at) {
  * @returns {View}
  */
 export function changed(view, changes) {
-  const next = { ...view, ...changes };
+  const movesDiagram = ["step", "layout", "trace", "window", "beside"].some((name) => name in changes);
+  const next = { ...view, ...(movesDiagram && { showsCause: false }), ...changes };
   const names = /** @type {const} */ (["run", "folded", "hidden", "trace", "most", "order"]);
   if (names.some((name) => next[name] !== view[name])) next.shown = shownOf(next.run, next, next.most);
   return next;

@@ -1,0 +1,81 @@
+//! Repeats a failing run, to tell what led to its violation.
+
+use super::account::account;
+use crate::base::caught::caught;
+use crate::base::node::Names;
+use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::search::Watchdog;
+use crate::check::shrink::Base;
+use crate::observe::cause::Cause;
+use crate::observe::diagram::Diagram;
+use crate::observe::story::Story;
+use crate::page::{Entry, Recording};
+use crate::simulation::Engine;
+
+/// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
+pub(in crate::check) const MAX_STATE_BYTES: usize = 50_000_000;
+
+/// The events that led to a violation.
+#[derive(Clone)]
+pub enum Trace {
+    /// Messages and states.
+    Cause(Box<Cause>),
+    /// The actions and the output of programs.
+    Account(Vec<Entry>),
+}
+
+impl Trace {
+    /// Repeats a trial up to its violation of `check`. Returns `None` if it has none.
+    pub fn of(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str, is_shrunk: bool) -> Option<Trace> {
+        let trial = &Trial { stop: Stop::At(check), ..*trial };
+        let account = account(experiment, trial, check);
+        if !account.is_empty() {
+            return Some(Trace::Account(account));
+        }
+
+        let is_whole = !is_shrunk && trial.as_case().is_none_or(|case| case.base == Base::Drawn);
+        let end = is_whole.then(|| end_of_long_run(experiment, trial, check)).flatten();
+        Some(Trace::Cause(Box::new(end.or_else(|| cause(experiment, trial, check))?)))
+    }
+
+    /// Makes the page and the figure of a recorded run show it.
+    pub fn add_to(&self, recording: &mut Recording) {
+        match self {
+            Trace::Cause(cause) => recording.cause = Some((**cause).clone()),
+            Trace::Account(entries) => recording.set_account(entries.clone()),
+        }
+    }
+}
+
+/// Returns the messages and states that led to the violation.
+pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Cause> {
+    let run = experiment.run(trial, &mut Engine::detach_all).ok()?;
+    let violated = run.checks.iter().find(|it| it.name == check && !it.holds())?;
+    Some(Cause::of_trial(experiment, trial, violated))
+}
+
+/// Returns the last events of a whole run, if following its states would take too long.
+fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Cause> {
+    let sim = caught(|| (experiment.scenario)(trial.seed)).ok()?;
+    if sim.programs().are_costly {
+        return None;
+    }
+    let (watchdog, mut story) = (Watchdog::new(&|| true), None);
+    let run = watchdog.run(experiment, trial, &mut |sim| {
+        sim.detach_all();
+        story = Some(sim.observe(Story::default()));
+    })?;
+
+    let world = run.sim.world();
+    let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
+    if largest.saturating_mul(watchdog.events() as usize) <= MAX_STATE_BYTES {
+        return None;
+    }
+
+    let story = run.sim.observer(story?);
+    let footnote = Some("the last events; a shrunk run also shows the states and the causes".to_string());
+    let diagram = Diagram { footnote, ..Names::of(world).scope(|| story.last_events()) };
+    let breach = run.checks.iter().filter(|it| it.name == check).find_map(|it| it.breach.as_ref())?;
+    let headline = breach.how.lines().next().unwrap_or_default().to_string();
+    Some(Cause { headline, check: check.to_string(), diagram, ..Cause::default() })
+}

@@ -1,0 +1,179 @@
+//! Chooses the events, nodes and fields that explain a violation. Every view of a failure draws this choice.
+
+use super::follower::{Events, Follower};
+use crate::base::node::NodeId;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::{Map, Set};
+use crate::base::time::Time;
+use crate::check::experiment::{Experiment, NO_PANIC};
+use crate::check::shrink::Case;
+use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
+use crate::judging::judge::{Breach, Checked};
+use crate::judging::promise::Ended;
+use crate::judging::property::{Memory, Property, When};
+use crate::observe::cause::Cause;
+use crate::observe::story::{Moment, Topic, mentions};
+use crate::simulation::Engine;
+use crate::world::World;
+
+/// The max number of rows of a diagram. With the check and the headings above them, they fit a screen of 25 lines.
+const ROWS: usize = 18;
+/// All faults and edits of a case are drawn, if it has at most this many.
+const MAX_ITEMS: usize = 30;
+
+/// A run at its violation.
+pub(in crate::check) struct Ending<'e> {
+    pub(in crate::check) experiment: &'e Experiment<'e>,
+    pub(in crate::check) sim: &'e Engine,
+    pub(in crate::check) follower: &'e Follower,
+    /// When everything is repaired.
+    pub(in crate::check) healed: Time,
+    pub(in crate::check) violated: &'e Checked,
+    /// The memory with which the property is violated.
+    pub(in crate::check) memory: &'e Memory,
+    /// The case of the run, unless it is that of a seed.
+    pub(in crate::check) case: Option<&'e Case>,
+}
+
+impl Ending<'_> {
+    pub(in crate::check) fn cause(&self) -> Cause {
+        let Ending { experiment, sim, follower, healed, violated, memory, .. } = *self;
+        let (names, events, world) = (&follower.names, sim.observer(follower.events), sim.world());
+        let is_eventual = violated.must_hold(When::EventuallyAfterHeal);
+        let case = self.case.filter(|case| case.items() <= MAX_ITEMS);
+
+        // The words and the nodes of the violation. A panic cannot be asked again, so its message has ids.
+        let Breach { how, moments, .. } = violated.breach.clone().unwrap_or_default();
+        let property = experiment.properties.iter().find(|property| property.name == violated.name);
+        let reason = property.and_then(|property| Reason::of(property, memory, world));
+        let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };
+        let (error, blamed) = reason.map_or((how.clone(), ids.clone()), |it| (it.with_names, it.nodes));
+        // The numbers in a lack of progress are counts, and name nothing.
+        let error = if property.is_some_and(Property::is_progress) { "" } else { &error };
+        let topic = Topic::new(&violated.name, error, names);
+        let mut named = blamed.clone();
+        named.extend(world.ids().filter(|node| mentions(&how, world.name(*node))));
+
+        // The part of the run that it is about.
+        let parts = self.folded();
+        let Focus { shown, lines, ends } = events.at_responses(&moments, &parts).unwrap_or_else(|| {
+            let mut involved = property.map(|property| needed(property, memory, world)).unwrap_or_default();
+            involved.extend(blamed.iter().copied());
+            events.at_end(&involved, violated.must_hold(When::Always), world)
+        });
+        let mut story = events.story.clone();
+        story.fold(parts.clone(), &lines);
+
+        // The events. A property of the user may read the state of a part.
+        let is_opaque =
+            |node| world.is_workload(node) || parts.contains_key(&node) && !shown.contains_key(&node);
+        let changes = |node, line| if is_opaque(node) { Vec::new() } else { follower.changes(node, line) };
+        let moment = Moment {
+            topic: &topic,
+            named,
+            plan: case.map(Case::plan).unwrap_or_default(),
+            edits: case.map_or(&[], |case| &case.edits),
+            is_blocked: !world.is_whole(),
+            lines,
+            ends,
+            changed: follower.changed(),
+            services: world.ids().filter(|node| world.is_async(*node)).collect(),
+            changes: &changes,
+        };
+        let mut diagram = names.scope(|| match is_eventual {
+            true => story.draw_stall(&moment, healed..sim.now(), ROWS),
+            false => story.draw_past(&moment, ROWS),
+        });
+        names.scope(|| story.add_messages_in_flight(&moment, &mut diagram));
+
+        // The states. If something did not happen, any node may be the reason.
+        let others = world.ids().filter(|node| is_eventual && !shown.contains_key(node) && !is_opaque(*node));
+        let lines =
+            shown.iter().map(|(node, line)| (*node, *line)).chain(others.map(|node| (node, usize::MAX)));
+        let mut states = Vec::from_iter(lines.map(|(node, line)| follower.seen(node, line)));
+        states
+            .cold_sort_by_key(|Seen { node, .. }| (world.count() > ROWS && !shown.contains_key(node), *node));
+        // The last states that it knows are not the final ones.
+        states.retain(|_| !follower.is_full());
+
+        names.scope(|| Cause {
+            headline: how.lines().next().unwrap_or_default().to_string(),
+            check: violated.name.clone(),
+            ids: ids
+                .iter()
+                .map(|node| (format!("n{}", node.index()), world.name(*node).to_string()))
+                .collect(),
+            diagram,
+            waiting: is_eventual.then(|| world.waiting_tasks()).flatten(),
+            moment: if is_eventual { "final states" } else { "state at the violation" },
+            fields: summarize_nodes(world, &states, &topic, is_eventual),
+            state: describe_nodes(world, &states),
+            case: case.map(|case| case.describe(names)).unwrap_or_default(),
+        })
+    }
+
+    /// Returns the nodes of parts with the name of their part, except for a part that has violated its own check or has panicked.
+    fn folded(&self) -> Map<NodeId, String> {
+        let Ending { experiment, sim, follower, healed, violated, .. } = *self;
+        let last = sim.observer(follower.events).handled.last().map(|(node, _)| *node);
+        let properties = experiment.properties.iter().filter(|it| it.name == violated.name);
+        // The user's guarantee often has the same name as that of a store.
+        let ended = Ended { world: sim.world(), now: sim.now(), healed };
+        let promises = experiment.promises.iter().zip(&follower.promises).filter(|(promise, seen)| {
+            promise.name() == violated.name
+                && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))
+        });
+        let failed: Vec<&String> =
+            properties.flat_map(|it| &it.part).chain(promises.flat_map(|(it, _)| &it.part)).collect();
+        let panicked = last.filter(|_| violated.name == NO_PANIC);
+
+        sim.parts()
+            .filter(|(name, nodes)| {
+                failed.iter().all(|it| it != name) && panicked.is_none_or(|it| !nodes.contains(&it))
+            })
+            .flat_map(|(name, nodes)| nodes.iter().map(move |node| (*node, name.to_string())))
+            .collect()
+    }
+}
+
+/// The part of a run that a violation is about.
+#[derive(Default)]
+struct Focus {
+    /// The nodes whose state is shown, each with the line up to which it is followed.
+    shown: Map<NodeId, usize>,
+    /// See [`Moment::lines`].
+    lines: Set<usize>,
+    /// See [`Moment::ends`].
+    ends: Map<NodeId, usize>,
+}
+
+impl Events {
+    /// Focuses on the responses that clients got at these moments, and on their senders outside of `parts`.
+    /// Returns `None` if there are none.
+    fn at_responses(&self, moments: &[(NodeId, Time)], parts: &Map<NodeId, String>) -> Option<Focus> {
+        let mut focus = Focus::default();
+        for &(client, time) in moments.iter().filter(|moment| !self.pending.contains(moment)) {
+            let end = self.story.lines_until(time);
+            focus.ends.entry(client).and_modify(|known| *known = end.max(*known)).or_insert(end);
+            if let Some((line, server, handled)) = self.story.last_received(client, end) {
+                focus.lines.insert(line);
+                focus.shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
+            }
+        }
+        focus.shown.retain(|node, _| !parts.contains_key(node));
+        Some(focus).filter(|focus| !focus.ends.is_empty())
+    }
+
+    /// Focuses on these nodes at the end of the run, and on the last event if that violated the check.
+    fn at_end(&self, involved: &Set<NodeId>, is_by_event: bool, world: &World) -> Focus {
+        let last = self.handled.last().map_or(0, |(_, line)| *line);
+        let changed = self.handled.iter().rev().take_while(|(_, line)| *line == last).copied();
+        let mut shown: Map<NodeId, usize> = involved.iter().map(|node| (*node, usize::MAX)).collect();
+        shown.extend(changed.filter(|(node, _)| is_by_event || involved.contains(node)));
+
+        // If something did not happen, any node may be the reason.
+        let ends = world.ids().filter(|node| !is_by_event || shown.contains_key(node));
+        let ends = ends.map(|node| (node, self.story.len())).collect();
+        Focus { shown, lines: is_by_event.then_some(last).into_iter().collect(), ends }
+    }
+}

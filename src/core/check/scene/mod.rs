@@ -1,0 +1,73 @@
+//! The scene of a violation: the state of the nodes involved, and what led to it.
+//!
+//! The failing run is repeated up to the violation, and the state of every node that handles an event is compared with
+//! its state before. So the drawing can leave out what changed nothing, such as most heartbeats.
+
+mod choice;
+mod follower;
+
+pub(super) use choice::Ending;
+pub(super) use follower::Follower;
+
+use super::experiment::{Experiment, Trial};
+use super::run::{Started, run_to_violation};
+use super::shrink::Case;
+use crate::base::time::Time;
+use crate::judging::judge::Checked;
+use crate::observe::cause::Cause;
+use crate::simulation::Engine;
+use std::fmt;
+
+/// The state of the nodes involved in a violation, and what led to it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scene {
+    /// A line or more for each node, with the fields that differ from its initial state. Those that the last event
+    /// changed have the old and the new value.
+    pub state: String,
+    /// A drawing of the events that led to the violation.
+    pub story: String,
+}
+
+impl fmt::Display for Scene {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Scene { state, story } = self;
+        let story = (!story.is_empty()).then(|| format!("  what led to it:\n{story}"));
+        let state = (!state.is_empty())
+            .then(|| format!("  state of the nodes involved, with what the last event changed:\n{state}"));
+        f.write_str(&story.into_iter().chain(state).collect::<Vec<_>>().join("\n"))
+    }
+}
+
+#[doc(hidden)]
+impl From<&Cause> for Scene {
+    fn from(cause: &Cause) -> Scene {
+        Scene { state: cause.state.clone(), story: cause.events().render(None) }
+    }
+}
+
+impl Cause {
+    /// Repeats a run that violates `violated`, and returns what led to the violation.
+    pub(super) fn of_trial(experiment: &Experiment<'_>, trial: &Trial<'_>, violated: &Checked) -> Cause {
+        let started = Started::new(experiment, trial, &mut Engine::detach_all);
+        let of_run = |it: Started| Cause::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
+        started.map(of_run).unwrap_or_default()
+    }
+
+    /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
+    pub(super) fn of_run(
+        experiment: &Experiment<'_>,
+        mut sim: Engine,
+        healed: Time,
+        violated: &Checked,
+        case: Option<&Case>,
+    ) -> Cause {
+        let mut follower = Follower::attach(experiment, &mut sim, usize::MAX);
+        let names = follower.names.clone();
+        let mut follow = |sim: &Engine| {
+            follower.follow(sim);
+            false
+        };
+        let memory = names.in_notes(|| run_to_violation(experiment, &mut sim, healed, violated, &mut follow));
+        Ending { experiment, sim: &sim, follower: &follower, healed, violated, memory: &memory, case }.cause()
+    }
+}

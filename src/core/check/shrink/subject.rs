@@ -1,0 +1,86 @@
+//! The scenario that is shrunk, and the events that its runs may take.
+
+use super::{Case, Failure, Heard};
+use crate::base::time::Time;
+use crate::faults::fault::Fault;
+use crate::judging::property::Phase;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+/// How a case is run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// Liveness checks wait briefly, so a violation needs a full run to confirm it.
+    Hasty,
+    Full,
+    /// Like `Full`, and records the run.
+    Listening,
+}
+
+/// The result of a case.
+#[derive(Default)]
+pub(crate) struct Ran {
+    pub(crate) failure: Option<Failure>,
+    /// Empty without [`Mode::Listening`].
+    pub(crate) heard: Heard,
+    pub(crate) events: u64,
+}
+
+impl Ran {
+    /// Drops the failure unless it `counts`.
+    pub(crate) fn only_if(self, counts: impl Fn(&Failure) -> bool) -> Ran {
+        Ran { failure: self.failure.filter(counts), ..self }
+    }
+}
+
+/// A budget of events. Unlike one of time, it gives the same result on each machine.
+pub(crate) struct Budget {
+    max: u64,
+    spent: AtomicU64,
+}
+
+impl Budget {
+    pub(crate) fn new(max: u64) -> Budget {
+        Budget { max, spent: AtomicU64::new(0) }
+    }
+
+    pub(crate) fn spend(&self, events: u64) {
+        self.spent.fetch_add(events, Relaxed);
+    }
+
+    pub(crate) fn has_spent(&self, percent: u64) -> bool {
+        self.spent.load(Relaxed) >= self.max / 100 * percent
+    }
+}
+
+/// The scenario to shrink.
+#[derive(Clone, Copy)]
+pub(crate) struct Subject<'s> {
+    /// Runs a case. The caller spends its events, unless it has run the case ahead and in vain.
+    pub(crate) run: &'s (dyn Fn(&Case, Mode) -> Ran + Sync + 's),
+    pub(crate) budget: &'s Budget,
+    /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
+    pub(crate) is_eventual: bool,
+    /// Whether [`Mode::Hasty`] saves time.
+    pub(crate) waits: bool,
+    /// Whether the check needs time to recover, before a fixed end of the run.
+    pub(crate) needs_recovery: bool,
+    /// The phase of a liveness property.
+    pub(crate) phase: Option<Phase>,
+    /// Returns whether a fault may take the place of others.
+    pub(crate) permits: &'s (dyn Fn(&Fault) -> bool + Sync),
+    /// Set if runs are as costly as those of programs. It is told when the next candidates should fail, and can end them sooner.
+    pub(crate) expect: Option<&'s (dyn Fn(Time) + Sync)>,
+}
+
+impl Subject<'_> {
+    /// Runs a case, and spends its events.
+    pub(crate) fn spend(&self, case: &Case, mode: Mode) -> Ran {
+        let ran = (self.run)(case, mode);
+        self.budget.spend(ran.events);
+        ran
+    }
+
+    pub(super) fn expect(&self, failure: &Failure) {
+        self.expect.inspect(|expect| expect(failure.time));
+    }
+}

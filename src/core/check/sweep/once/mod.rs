@@ -1,0 +1,182 @@
+//! Replays a seed or a case in place of a sweep. It runs once: its events are printed as they happen, and its report and its page
+//! come from the same run.
+
+mod comparison;
+mod printer;
+mod run;
+mod selection;
+
+pub(super) use comparison::record;
+pub(super) use selection::trace_up_to;
+
+use super::kept::Place;
+use super::page;
+use super::replay::{self, Replay, Reported};
+use crate::base::node::Names;
+use crate::base::warning::warn;
+use crate::check::experiment::{Reporting, Run, Stop, Trial};
+use crate::check::finding::{Finding, Trace};
+use crate::check::report::{Document, terminal};
+use crate::check::run::{Naming, healed};
+use crate::check::scene::Ending;
+use crate::check::shrink::{Case, Failure};
+use crate::check::tally::{Allowed, Extent};
+use crate::check::variables::{CASE, KEEP, SEED, SHRINK, is_set, shrinks};
+use crate::check::{Sweep, Way};
+use crate::faults::fault::FaultPlan;
+use crate::judging::judge::Checked;
+use crate::simulation::Engine;
+use printer::BREAK;
+use run::Replayed;
+use selection::TRACE;
+
+/// Warns of variables that only a replay reads.
+#[track_caller]
+pub(super) fn warn_of_unused_variables() {
+    for name in [TRACE, BREAK, SHRINK].into_iter().filter(|name| is_set(name)) {
+        warn(&format!("{name} has no effect without {SEED} or {CASE}"));
+    }
+}
+
+impl Sweep<'_> {
+    /// No simulation is alive when this panics, because each would print its last events.
+    #[track_caller]
+    pub(super) fn run_once(mut self, replay: &Replay, place: &Place) {
+        let mut check = None;
+        let trial = match replay {
+            Replay::Seed(seed) => Trial::of(*seed),
+            Replay::Case(reported) if !reported.is_of(place.number) => {
+                return warn(&format!(
+                    "this sweep does not run: {CASE} is of sweep {} of its test",
+                    reported.sweep
+                ));
+            }
+            Replay::Case(reported) => {
+                check = reported.check.as_deref().map(|check| self.full_name(check));
+                self = self.adapted_to(reported);
+                Trial::case(&reported.case)
+            }
+        };
+        let trial = Trial { stop: check.as_deref().map_or(Stop::AtFirst, Stop::At), ..trial };
+        self.seeds = trial.seed..trial.seed.saturating_add(1);
+        self.assert_valid();
+
+        let find = || {
+            let run = self.experiment.run(&trial, &mut Engine::detach_all).ok()?;
+            Some(self.finding(&trial, &run, violation(&run, &trial)?))
+        };
+        if let Some(finding) = shrinks().then(find).flatten() {
+            self.fail(finding, place, None);
+        }
+
+        let replayed = match Replayed::run(&self.experiment, &trial, comparison::path(replay, place)) {
+            Ok(replayed) => replayed,
+            Err(check) => panic!("netsplit: the replay cannot begin: {}", Failure::of(&check).how),
+        };
+        match violation(&replayed.run, &trial) {
+            Some(violated) => terminal::fail(&self.report_replay(&trial, replayed, violated)),
+            None => self.pass_replay(replayed),
+        }
+    }
+
+    #[track_caller]
+    fn adapted_to(mut self, reported: &Reported) -> Self {
+        if std::env::var_os(SEED).is_some() {
+            warn(&format!("{SEED} has no effect beside {CASE}"));
+        }
+        // The few operations of a shrunk case may get no answer, also once its bug is fixed.
+        self.allowed.push(Allowed::Unanswered);
+
+        // The duration includes that of the plan, which proptest generates anew.
+        let Some(duration) = reported.duration else { return self };
+        self.experiment.faults.plan = FaultPlan::default();
+        self.duration(duration)
+    }
+
+    /// Returns the name of the check that a replay line means.
+    fn full_name(&self, item: &str) -> String {
+        let mut names = self.experiment.properties.iter().map(|property| &*property.name);
+        names.find(|name| replay::as_item(name) == item).unwrap_or(item).to_string()
+    }
+
+    fn finding(&self, trial: &Trial<'_>, run: &Run, violated: Checked) -> Finding {
+        match trial.as_case() {
+            Some(case) => Finding::new(&self.experiment, None, case.clone(), violated),
+            None => Finding::new(
+                &self.experiment,
+                Some(Way::Seed),
+                Case::new(trial.seed, &run.plan, &[]),
+                violated,
+            ),
+        }
+    }
+
+    fn report_replay(&self, trial: &Trial<'_>, replayed: Replayed, mut violated: Checked) -> Document {
+        let Replayed { run, tally, follower, memories, .. } = &replayed;
+        let (experiment, sim) = (&self.experiment, &run.sim);
+        let index = experiment.properties.iter().position(|property| property.name == violated.name);
+        let memory = &index.and_then(|index| memories.get(index)).cloned().unwrap_or_default();
+        Naming { experiment, reporting: Reporting::AT_END }.with_memory(sim.world(), memory, &mut violated);
+
+        let mut finding = self.finding(trial, run, violated.clone());
+        if sim.programs().are_costly {
+            // The account of programs needs a run that knows the check in advance.
+            finding.describe(experiment);
+        } else {
+            let (healed, case) = (healed(experiment, &run.plan, &run.drawn, trial), trial.as_case());
+            let ending = Ending { experiment, sim, follower, healed, violated: &violated, memory, case };
+            finding.trace = Some(Trace::Cause(Box::new(ending.cause())));
+        }
+
+        let mut report = finding.numbered().document(true).after("netsplit: ");
+        report.prose(format!("\n{}  seed    {} (engine {})", sim.caveats(), trial.seed, crate::ENGINE));
+        let comparison = sim.observer(replayed.comparison);
+        comparison.keep_if_first();
+        let notes = [
+            ("differs", comparison.difference().or_else(|| stale(run))),
+            ("viewer", {
+                let recorded = page::recorded("Replay", trial, run, tally, replayed.recording);
+                page::write(&finding, vec![recorded], "-replay").map(|path| path.display().to_string())
+            }),
+            ("states", follower.is_full().then(|| "too large to follow to the end".to_string())),
+            ("trace", sim.observer(replayed.printer).left_out()),
+            ("debug", Some(format!("with {BREAK}=N, a debugger can stop before event #N"))),
+            ("shrink", Some(format!("add {SHRINK}=1, or {KEEP}=1 to keep the result, too"))),
+        ];
+        for (label, note) in notes {
+            note.inspect(|note| report.prose(format!("  {label:<7} {note}")));
+        }
+        // The line ends here, because proptest appends its own text.
+        report.prose("");
+        report
+    }
+
+    #[track_caller]
+    fn pass_replay(&self, Replayed { run, tally, printer, comparison, .. }: Replayed) {
+        run.sim.observer(printer).left_out().inspect(|hint| eprintln!("netsplit: {hint}"));
+        let difference = run.sim.observer(comparison).difference_of_pass().or_else(|| stale(&run));
+        drop(run);
+        self.assert_evidence(&tally, Extent::Sample, &|_| None);
+
+        let difference = difference.map(|difference| format!("; {difference}")).unwrap_or_default();
+        let unkept = if is_set(KEEP) { ", nothing is kept," } else { "," };
+        warn(&format!(
+            "the replay violates no check{unkept} and the rest of the sweep has not run{difference}"
+        ));
+        for warning in self.warnings(&tally, Extent::Sample) {
+            warn(&warning);
+        }
+    }
+}
+
+/// Returns the violation that has ended a trial, or else the first one.
+fn violation(run: &Run, trial: &Trial<'_>) -> Option<Checked> {
+    let meant = run.checks.iter().find(|check| !check.holds() && trial.stop == Stop::At(&check.name));
+    meant.or(run.violated()).cloned()
+}
+
+/// Names an edit of the case that fits no message. This needs no record of the reported run.
+fn stale(run: &Run) -> Option<String> {
+    let edit = run.stale().into_iter().next()?;
+    Some(format!("the case has `{}`, and the run no such message", Names::of(run.sim.world()).show(edit)))
+}

@@ -1,0 +1,40 @@
+//! The environment variables that replace a sweep by a replay.
+
+use std::env;
+
+// Environment: `NETSPLIT_SEED=N` makes `check()` run this seed once, and print its events.
+pub(super) const SEED: &str = "NETSPLIT_SEED";
+// Environment: `NETSPLIT_PLAN` passes the faults that proptest has found to that run. The replay line of a failure that is not shrunk sets it.
+pub(super) const PLAN: &str = "NETSPLIT_PLAN";
+// Environment: `NETSPLIT_CASE` makes `check()` run a case once, or the one in a file, and print its events. The replay line of a failure sets it.
+pub(super) const CASE: &str = "NETSPLIT_CASE";
+// Environment: `NETSPLIT_SHRINK=1` makes a replay that fails shrink its failure, in place of printing its events.
+pub(super) const SHRINK: &str = "NETSPLIT_SHRINK";
+// Environment: `NETSPLIT_KEEP=1` makes `check()` save its failure in `regressions/`, and rewrite older files there.
+pub(super) const KEEP: &str = "NETSPLIT_KEEP";
+
+/// Returns whether a switch is on.
+pub(super) fn is_set(name: &str) -> bool {
+    env::var_os(name).is_some_and(|value| !value.is_empty() && value != "0")
+}
+
+/// Returns whether the environment asks to shrink the failure of a replay.
+pub(super) fn shrinks() -> bool {
+    is_set(SHRINK) || is_set(KEEP)
+}
+
+/// Returns whether the environment asks for a single run.
+pub(super) fn is_single_run() -> bool {
+    [SEED, CASE].iter().any(|name| env::var_os(name).is_some()) && !shrinks()
+}
+
+/// Makes runs without faults, to find out `what`. During a replay it says so, since they print the user's lines, too.
+pub(super) fn dry_run<T>(what: &str, run: impl FnOnce() -> T) -> T {
+    if !is_single_run() {
+        return run();
+    }
+    eprintln!("netsplit: a dry run without faults begins, to find out {what}");
+    let result = run();
+    eprintln!("netsplit: the dry run ends");
+    result
+}

@@ -1,0 +1,61 @@
+//! The JSON of the cause with which the page of a failure opens.
+
+use super::json::Json;
+use super::recording::{Kind, Recording};
+use crate::observe::cause::Cause;
+use crate::observe::diagram::{Row, Shape};
+
+impl Recording {
+    pub(super) fn write_cause(&self, json: &mut Json) {
+        let Some(Cause { check, ids, diagram, waiting, moment, fields, case, .. }) = &self.cause else {
+            return json.plain("null");
+        };
+        let events = self.rows_of_events();
+        let pairs = |json: &mut Json, pairs: &[(String, String)]| {
+            json.list(pairs, |json, (name, text)| json.list([&**name, text], Json::text));
+        };
+        json.object(&[
+            ("check", &|json| json.text(check)),
+            ("ids", &|json| pairs(json, ids)),
+            ("lanes", &|json| json.list(&diagram.lanes, |json, name| json.text(name))),
+            ("hasNumbers", &|json| json.plain(diagram.has_numbers)),
+            ("rows", &|json| {
+                let rows = diagram.rows.iter().zip(diagram.clocks());
+                json.list(rows, |json, (row, clock)| write_row(json, row, &clock, &events));
+            }),
+            ("footnote", &|json| json.text(diagram.footnote.as_deref().unwrap_or_default())),
+            ("waiting", &|json| json.text(waiting.as_deref().unwrap_or_default())),
+            ("moment", &|json| json.text(moment)),
+            ("fields", &|json| pairs(json, fields)),
+            ("case", &|json| json.list(case, |json, line| json.text(line))),
+        ]);
+    }
+
+    /// Returns the row of each [event](crate::observe::record::What::is_event).
+    fn rows_of_events(&self) -> Vec<usize> {
+        let is_event = |row: &usize| {
+            use Kind::{Delivered, Dropped, Fault, Fired, Started, Synced};
+            matches!(self.rows[*row].kind, Started | Delivered | Dropped | Fired | Synced | Fault)
+        };
+        (0..self.rows.len()).filter(is_event).collect()
+    }
+}
+
+fn write_row(json: &mut Json, row: &Row, clock: &str, events: &[usize]) {
+    let (kind, ends) = match &row.shape {
+        Shape::Arrows { ends, is_lost, .. } => (if *is_lost { "lost" } else { "message" }, ends.clone()),
+        Shape::Point(lane) => ("local", vec![(*lane, *lane)]),
+        Shape::Fault => ("fault", Vec::new()),
+        Shape::Heading => ("heading", Vec::new()),
+    };
+    // The recording of a scenario ends before its liveness phases.
+    let recorded = || row.events.iter().filter_map(|number| events.get((*number as usize).checked_sub(1)?));
+    json.object(&[
+        ("kind", &|json| json.text(kind)),
+        ("clock", &|json| json.text(clock)),
+        ("ends", &|json| json.list(&ends, |json, (from, to)| json.list([from, to], Json::plain))),
+        ("text", &|json| json.text(&row.text)),
+        ("changes", &|json| json.text(&row.changes)),
+        ("rows", &|json| json.list(recorded(), Json::plain)),
+    ]);
+}
