@@ -184,8 +184,9 @@ const OF_A_CHANGE = {
 /** What all pages have in common. @type {Tests} */
 const OF_A_PAGE = {
   async "a failure opens with the rows, nodes and fields of its report, and a row leads to its event"(page) {
-    if (!(await page.locator("#cause").isVisible())) return;
     const { cause } = await page.evaluate(() => JSON.parse(document.getElementById("data")?.textContent ?? "").runs[0]);
+    assert.equal(await page.locator("#cause").isVisible(), cause !== null);
+    if (cause === null) return;
     assert.deepEqual(await page.locator("#cause .name").allInnerTexts(), cause.lanes);
     const text = (await page.locator("#cause").textContent()) ?? "";
     for (const row of cause.rows) assert.ok(text.includes(row.text) && text.includes(row.changes), row.text);

@@ -5,7 +5,7 @@ use super::diagram::Diagram;
 /// The events that led to a violation, and the state of the nodes involved.
 #[derive(Clone, Debug, Default)]
 pub struct Cause {
-    /// What happened, in one line.
+    /// A summary of the violation, in one line.
     #[cfg_attr(
         not(feature = "plot"),
         expect(dead_code, reason = "the other views take it from the verdict")

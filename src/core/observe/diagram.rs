@@ -29,7 +29,7 @@ pub(crate) struct Row {
     pub(crate) events: Vec<u64>,
     pub(crate) shape: Shape,
     pub(crate) text: String,
-    /// What the events have changed, or an empty string.
+    /// The changes of state in these events, or an empty string.
     pub(crate) changes: String,
 }
 

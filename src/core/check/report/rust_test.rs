@@ -51,8 +51,7 @@ impl Sweep<'_> {
         }
 
         // The first phase lasts as long as the plan of the sweep, which the test does not have.
-        let planned = self.experiment.faults.plan.iter().map(|planned| planned.at - Time::ZERO);
-        let duration = planned.fold(self.duration, Ord::max);
+        let duration = self.first_phase();
         lines.push(format!(".seeds({}..{})", case.seed, case.seed.saturating_add(1)));
         lines.push(format!(".duration({})", span(duration)));
         lines.extend(self.within.map(|within| format!(".within({})", span(within))));

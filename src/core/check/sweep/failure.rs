@@ -3,7 +3,7 @@
 use super::kept::Place;
 use super::once;
 use super::replay::{Replay, Reported};
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time};
 use crate::check::driver::TimeLimit;
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Trace};
@@ -118,14 +118,19 @@ impl Sweep<'_> {
         }
     }
 
+    /// Returns the length of the first phase, which includes the whole plan.
+    pub(in crate::check) fn first_phase(&self) -> Duration {
+        let planned = self.experiment.faults.plan.iter().map(|planned| planned.at - Time::ZERO);
+        planned.fold(self.duration, Ord::max)
+    }
+
     fn replay_of_case(&self, case: &Case, check: Option<&str>, place: &Place) -> Replay {
         let FaultSchedule { nemesis, plan, .. } = &self.experiment.faults;
         let replaces_faults = (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none();
-        let duration = plan.iter().map(|planned| planned.at - Time::ZERO).fold(self.duration, Ord::max);
         Replay::Case(Box::new(Reported {
             case: case.clone(),
             sweep: place.number,
-            duration: replaces_faults.then_some(duration),
+            duration: replaces_faults.then(|| self.first_phase()),
             check: check.map(str::to_string),
         }))
     }

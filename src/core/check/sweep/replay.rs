@@ -27,7 +27,7 @@ pub(in crate::check) struct Reported {
     pub(super) sweep: u64,
     /// The length of the first phase, which depends on a dry run for the nemesis, and on the plan.
     pub(super) duration: Option<Duration>,
-    /// The check whose violation ends the run, unless that is the first.
+    /// The violated check, if it is one of liveness or another one is violated before it.
     pub(super) check: Option<String>,
 }
 

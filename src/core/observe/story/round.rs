@@ -16,7 +16,7 @@ const COMPARED_ROUNDS: usize = 20;
 /// The max number of events with one name that are drawn for their own sake.
 pub(super) const MAX_ALIKE: usize = 2;
 
-/// What events have in common that repeat each other.
+/// The facts that are equal in events that repeat each other.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Kind {
     /// The kind of the message or timer, or the words of the note.

@@ -20,7 +20,7 @@ pub(super) struct Replayed {
     pub(super) run: Run,
     pub(super) tally: Tally,
     pub(super) follower: Follower,
-    /// What each property remembered before the last event.
+    /// The memory of each property before the last event.
     pub(super) memories: Vec<Memory>,
     pub(super) printer: Observed<Printer>,
     pub(super) comparison: Observed<Comparison>,
