@@ -29,8 +29,8 @@ struct Scope {
     names: Names,
     /// The names for [`note`].
     of_notes: Names,
-    /// The indices of the nodes that were printed.
-    printed: BTreeSet<usize>,
+    /// The indices of the nodes that were printed, if they are wanted.
+    printed: Option<BTreeSet<usize>>,
 }
 
 thread_local! {
@@ -83,7 +83,8 @@ impl Names {
 
     /// Like [`scope`](Self::scope), and also returns the indices of the nodes that were printed.
     pub(crate) fn mentions<T>(&self, format: impl FnOnce() -> T) -> (T, BTreeSet<usize>) {
-        self.scope(|| (format(), SCOPE.take().printed))
+        let scope = Scope { names: self.clone(), printed: Some(BTreeSet::new()), ..Scope::default() };
+        scope.enter(|| (format(), SCOPE.take().printed.unwrap_or_default()))
     }
 
     /// Calls `run`, in which only the notes of processes have names. Notes are part of the digest, so the run must not need one.
@@ -102,14 +103,18 @@ impl fmt::Debug for Names {
 ///
 /// A type that uses an id only to be unique, such as a ballot, can then print something that does not look like a node.
 pub fn prints_names() -> bool {
-    Names::current().0.is_some()
+    SCOPE.try_with(|scope| scope.borrow().names.0.is_some()).unwrap_or(false)
 }
 
-/// Returns the name of the node with this index, inside a [scope](Names::scope).
-pub(crate) fn mention(index: usize) -> Option<String> {
-    let name = Names::current().get(index)?.to_string();
-    SCOPE.with_borrow_mut(|scope| scope.printed.insert(index));
-    Some(name)
+/// Passes the name of the node with this index to `print`, inside a [scope](Names::scope).
+pub(crate) fn mention<T>(index: usize, print: impl FnOnce(&str) -> T) -> Option<T> {
+    let mentioned = SCOPE.try_with(|scope| {
+        let Scope { names, printed, .. } = &mut *scope.borrow_mut();
+        let name = names.get(index)?;
+        printed.iter_mut().for_each(|printed| _ = printed.insert(index));
+        Some(print(name))
+    });
+    mentioned.ok().flatten()
 }
 
 /// Returns the text of a note.

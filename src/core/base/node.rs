@@ -37,8 +37,8 @@ impl NodeId {
 
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(name) = names::mention(self.index()) {
-            return f.pad(&name);
+        if let Some(printed) = names::mention(self.index(), |name| f.pad(name)) {
+            return printed;
         }
 
         match f.width() {

@@ -125,7 +125,8 @@ impl Memory {
     /// Returns the value, after copying it if it is shared with another run or state.
     fn value<T: Value>(&mut self) -> &mut T {
         let value = self.0.as_mut().expect("a property that remembers has a value");
-        if Arc::get_mut(value).is_none() {
+        // Unlike `get_mut`, this only loads the count.
+        if Arc::strong_count(value) > 1 {
             *value = value.to_shared();
         }
         let value: &mut dyn Any = Arc::get_mut(value).expect("the copy is not shared");

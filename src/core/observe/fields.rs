@@ -16,18 +16,48 @@ pub(crate) fn visit_fields(text: &str, visit: &mut dyn FnMut(&str, &str)) {
     visit_inside(text, &mut String::new(), visit);
 }
 
+/// Like [`visit_fields`], but skips the top-level fields that are as in the `previous` text. `lengths` has those of its fields, or
+/// none, and gets those of `text`.
+pub(crate) fn visit_changed(
+    text: &str,
+    previous: &str,
+    lengths: &mut Vec<usize>,
+    visit: &mut dyn FnMut(&str, &str),
+) {
+    let count = lengths.len();
+    let Some((_, mut rest)) = as_struct(text) else {
+        lengths.clear();
+        return visit_fields(text, visit);
+    };
+
+    let mut before = as_struct(previous).map_or("", |(_, fields)| fields);
+    let mut path = String::new();
+    while !rest.is_empty() {
+        // Each field includes the comma after it.
+        let earlier;
+        (earlier, before) =
+            before.split_at(lengths[..count].get(lengths.len() - count).copied().unwrap_or(0));
+        let is_same = rest == earlier || earlier.ends_with(',') && rest.starts_with(earlier);
+        let length = if is_same { earlier.len() } else { comma(rest).map_or(rest.len(), |comma| comma + 1) };
+
+        let field;
+        (field, rest) = rest.split_at(length);
+        lengths.push(length);
+        if !is_same {
+            visit_field(field.trim_end_matches(',').trim(), &mut path, visit);
+        }
+    }
+    lengths.drain(..count);
+}
+
 /// `path` is the name of the field that has this text.
 fn visit_inside(text: &str, path: &mut String, visit: &mut dyn FnMut(&str, &str)) {
-    let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || c == '_');
     // `Leader(Leadership { .. })` is a variant that holds a struct.
-    let variant = text.strip_suffix(" })").and_then(|text| text.split_once('('));
+    let variant = after_name(text, "(").and_then(|(name, rest)| Some((name, rest.strip_suffix(')')?)));
     let variant = variant.filter(|(name, inside)| {
-        let is_struct = inside.split_once(" { ").is_some_and(|(name, _)| is_name(name));
-        is_name(name) && *name != "Some" && is_struct && split(inside).nth(1).is_none()
+        *name != "Some" && as_struct(inside).is_some() && split(inside).nth(1).is_none()
     });
-    let inside = variant.map_or(text, |(name, _)| &text[name.len() + 1..text.len() - 1]);
-    let named = inside.strip_suffix(" }").and_then(|text| text.split_once(" { "));
-    let Some((name, inner)) = named.filter(|(name, _)| is_name(name)) else {
+    let Some((name, inner)) = as_struct(variant.map_or(text, |(_, inside)| inside)) else {
         return visit(path, text);
     };
     let outer = path.len();
@@ -35,14 +65,30 @@ fn visit_inside(text: &str, path: &mut String, visit: &mut dyn FnMut(&str, &str)
         visit(path, variant.map_or(name, |(name, _)| name));
         path.push('.');
     }
-    for field in split(inner) {
-        let (name, value) = field.split_once(": ").unwrap_or(("", field));
-        let length = path.len();
-        path.push_str(name);
-        visit_inside(value, path, visit);
-        path.truncate(length);
-    }
+    split(inner).for_each(|field| visit_field(field, path, visit));
     path.truncate(outer);
+}
+
+/// Visits `name: value`, where `path` has the names of the structs around it.
+fn visit_field(field: &str, path: &mut String, visit: &mut dyn FnMut(&str, &str)) {
+    let (name, value) = after_name(field, ": ").or_else(|| field.split_once(": ")).unwrap_or(("", field));
+    let length = path.len();
+    path.push_str(name);
+    visit_inside(value, path, visit);
+    path.truncate(length);
+}
+
+/// Returns the name and the fields of a struct.
+fn as_struct(text: &str) -> Option<(&str, &str)> {
+    after_name(text.strip_suffix(" }")?, " { ")
+}
+
+/// Returns the name at the start of a text and the rest, if `separator` is between them.
+fn after_name<'t>(text: &'t str, separator: &str) -> Option<(&'t str, &'t str)> {
+    let end =
+        text.bytes().position(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric() && byte != b'_')?;
+    let (name, rest) = text.split_at(end);
+    Some((name, rest.strip_prefix(separator)?)).filter(|_| !name.is_empty())
 }
 
 /// Returns the elements of a list, a set or a map.
@@ -71,22 +117,57 @@ fn split(text: &str) -> impl Iterator<Item = &str> {
 
 /// Finds the first comma outside of brackets and strings.
 fn comma(text: &str) -> Option<usize> {
-    let mut depth = 0i32;
-    let mut quote = None;
-    let mut is_escaped = false;
     // Bytes suffice: in UTF-8, an ASCII byte is never part of another character.
-    text.bytes().position(|byte| {
-        match (quote, byte) {
-            _ if is_escaped => is_escaped = false,
-            (Some(_), b'\\') => is_escaped = true,
-            (Some(open), _) if byte == open => quote = None,
-            (Some(_), _) => {}
-            (None, b'"' | b'\'') => quote = Some(byte),
-            (None, b'(' | b'[' | b'{') => depth += 1,
-            (None, b')' | b']' | b'}') => depth -= 1,
-            (None, b',') => return depth == 0,
-            _ => {}
+    let mut bytes = text.bytes().enumerate();
+    let mut depth = 0i32;
+    while let Some((at, byte)) = bytes.find(|(_, byte)| IS_SYNTAX[usize::from(*byte)]) {
+        match byte {
+            b'(' | b'[' | b'{' => depth += 1,
+            b')' | b']' | b'}' => depth -= 1,
+            b',' if depth == 0 => return Some(at),
+            b',' => {}
+            quote => {
+                while bytes.find(|(_, byte)| [quote, b'\\'].contains(byte))?.1 != quote {
+                    bytes.next();
+                }
+            }
         }
-        false
-    })
+    }
+    None
+}
+
+/// Whether a byte is a bracket, a quote or a comma. A recording scans each state, and a table skips the other bytes fastest.
+static IS_SYNTAX: [bool; 256] = {
+    let mut table = [false; 256];
+    let mut rest: &[u8] = b"()[]{},\"'";
+    while let [byte, others @ ..] = rest {
+        table[*byte as usize] = true;
+        rest = others;
+    }
+    table
+};
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_fields_that_differ_from_the_previous_text_are_visited() {
+        let (mut previous, mut lengths) = ("", Vec::new());
+        for (text, expected) in [
+            ("S { a: 1, b: T { c: \",\" }, d: 2 }", "a=1 b=T b.c=\",\" d=2"),
+            ("S { a: 12, b: T { c: \",\" }, d: 2 }", "a=12"),
+            ("S { a: 12, b: [1, 2], d: 23 }", "b=[1, 2] d=23"),
+            ("U { a: 12 }", "a=12"),
+            ("Idle", "=Idle"),
+            ("U { a: 12, e: 0 }", "a=12 e=0"),
+        ] {
+            let mut visited = Vec::new();
+            visit_changed(text, previous, &mut lengths, &mut |name, value| {
+                visited.push(format!("{name}={value}"))
+            });
+            assert_eq!(visited.join(" "), expected, "{text}");
+            previous = text;
+        }
+    }
 }

@@ -14,13 +14,14 @@ struct Full;
 impl Write for Bounded<'_> {
     fn write_str(&mut self, part: &str) -> fmt::Result {
         let room = self.longest.saturating_sub(self.text.len());
-        self.text.push_str(&part[..part.floor_char_boundary(room)]);
-        match part.len() > room {
-            // After an error, lists and maps still visit all their entries. Unwinding ends that.
-            true if cfg!(panic = "unwind") => resume_unwind(Box::new(Full)),
-            true => Err(fmt::Error),
-            false => Ok(()),
+        if part.len() <= room {
+            self.text.push_str(part);
+            return Ok(());
         }
+
+        self.text.push_str(&part[..part.floor_char_boundary(room)]);
+        // After an error, lists and maps still visit all their entries. Unwinding ends that.
+        if cfg!(panic = "unwind") { resume_unwind(Box::new(Full)) } else { Err(fmt::Error) }
     }
 }
 

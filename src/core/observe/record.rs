@@ -288,6 +288,9 @@ pub(crate) fn write_kind(message: &(impl Debug + ?Sized), kind: &mut String) {
         fn write_str(&mut self, text: &str) -> fmt::Result {
             // Random walks call this for every event, and nearly all names are ASCII letters.
             let letters = text.bytes().take_while(u8::is_ascii_alphabetic).count();
+            if letters == text.len() {
+                return self.0.write_str(text);
+            }
             let rest = text[letters..].find(|c: char| !c.is_alphanumeric() && c != '_');
             let end = rest.map_or(text.len(), |rest| letters + rest);
             self.0.push_str(&text[..end]);

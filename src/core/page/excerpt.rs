@@ -11,6 +11,8 @@ use crate::observe::record::{Observer, Record, What};
 use crate::protocol::process::{AnyValue, Status};
 use std::fmt;
 use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The text of a message that is in flight during a whole excerpt.
 const UNKNOWN: &str = "Earlier";
@@ -30,6 +32,7 @@ pub struct Excerpts {
     /// The earlier events, each with its number and its time.
     past: Map<Topic, (u64, Time, Detail)>,
     records: u64,
+    is_complete: Arc<AtomicBool>,
 }
 
 /// A later event replaces an earlier one with the same topic.
@@ -69,7 +72,21 @@ impl Excerpts {
         let mut waiting = Vec::from_iter(intervals.enumerate());
         waiting.cold_sort_by_key(|(_, interval)| std::cmp::Reverse(interval.start));
         let (closed, blank) = (Map::new(), Recording::without_states());
-        Excerpts { waiting, open: Vec::new(), closed, max_rows, blank, past: Map::new(), records: 0 }
+        Excerpts {
+            waiting,
+            open: Vec::new(),
+            closed,
+            max_rows,
+            blank,
+            past: Map::new(),
+            records: 0,
+            is_complete: Arc::default(),
+        }
+    }
+
+    /// Returns a flag that is set once all excerpts have ended, so that the run can stop.
+    pub fn completion(&self) -> Arc<AtomicBool> {
+        self.is_complete.clone()
     }
 
     /// Returns the excerpt at `index` of a run that has ended at `end`, or `None` if the earlier events alone would fill it.
@@ -171,6 +188,9 @@ impl Observer for Excerpts {
             recording.end = to.min(record.time);
             self.closed.insert(index, recording);
         }
+        if self.open.is_empty() && self.waiting.is_empty() {
+            return self.is_complete.store(true, Ordering::Relaxed);
+        }
 
         for (.., recording) in &mut self.open {
             // The text of an earlier message becomes known when it arrives.
@@ -179,7 +199,7 @@ impl Observer for Excerpts {
                 && let Some(&row) = recording.sent.get(&address)
                 && *recording.texts.all[recording.rows[row].text as usize] == *UNKNOWN
             {
-                recording.rows[row].text = recording.text_of_event(message);
+                Arc::make_mut(&mut recording.rows)[row].text = recording.text_of_event(message);
             }
             recording.observe(record);
         }

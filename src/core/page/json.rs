@@ -46,6 +46,14 @@ impl Json {
         let _ = write!(self.0, "{value}");
     }
 
+    /// Writes a number faster than [`plain`](Self::plain). A recording has millions.
+    pub(super) fn number(&mut self, number: u64) {
+        if number >= 10 {
+            self.number(number / 10);
+        }
+        self.0.push(char::from(b'0' + (number % 10) as u8));
+    }
+
     /// Writes a string. `<` is escaped, so that no text can end the element that the document stands in.
     pub(super) fn text(&mut self, text: &str) {
         self.0.push('"');

@@ -4,13 +4,15 @@ use super::account::Entry;
 use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::{Caption, TaskControls};
+use crate::base::fingerprint::{Fingerprinter, fingerprint};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::{LargeMap, Map, Set};
+use crate::base::sorted::abridged::Abridged;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{InForce, describe};
 use crate::network::Address;
 use crate::observe::cause::Cause;
-use crate::observe::fields::visit_fields;
+use crate::observe::fields::{visit_changed, visit_fields};
 use crate::observe::metrics::{Band, GAUGE_LABELS, Metrics};
 use crate::observe::print::print;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
@@ -19,7 +21,12 @@ use crate::protocol::effect::QueueCapacity;
 use crate::protocol::process::{AnyValue, Mark, Outcome, Status};
 use std::borrow::Cow;
 use std::fmt::{self, Debug, Write};
+use std::hash::BuildHasherDefault;
 use std::sync::{Arc, OnceLock};
+
+/// A map that is only searched.
+#[expect(clippy::disallowed_types, reason = "it is never iterated, and its hasher is fixed")]
+type Index<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fingerprinter>>;
 
 /// A recorded run.
 ///
@@ -29,8 +36,9 @@ pub struct Recording {
     pub(super) nodes: Vec<Watched>,
     /// See [`naming`](Self::naming).
     naming: OnceLock<Names>,
-    pub(super) rows: Vec<Row>,
-    pub(super) texts: Texts,
+    /// These two are large, and a finished recording is cloned for its page.
+    pub(super) rows: Arc<Vec<Row>>,
+    pub(super) texts: Arc<Texts>,
     /// The texts of messages and timers, with ids for names. The steps of scenarios are written so.
     pub(super) with_ids: Map<u32, String>,
     pub(super) captions: Vec<Caption>,
@@ -45,9 +53,9 @@ pub struct Recording {
     /// The texts of [minor](is_minor) messages and timers.
     pub(super) minor: Set<u32>,
     /// The rows of messages that were sent.
-    pub(super) sent: LargeMap<Address, usize>,
+    pub(super) sent: Index<Address, usize>,
     /// The rows of operations that were invoked.
-    invoked: LargeMap<(NodeId, u64), usize>,
+    invoked: Index<(NodeId, u64), usize>,
     pub(super) end: Time,
     /// When it reached its bounds. Nothing later is recorded.
     full: Option<Time>,
@@ -80,8 +88,8 @@ pub(super) struct Watched {
     state: String,
     /// The fields of its state: the text of their names, and of their values.
     fields: Map<u32, u32>,
-    /// The names of the fields in the order in which they were last printed.
-    names: Vec<u32>,
+    /// The lengths of the top-level fields in `state`, unless that is cut off.
+    lengths: Vec<usize>,
     status: Option<Status>,
     /// The rows of timers that are set, by the text of the timer.
     timers: Map<u32, usize>,
@@ -102,8 +110,9 @@ pub(super) struct Row {
 /// Texts with their numbers. Number 0 is the empty text.
 #[derive(Clone)]
 pub(super) struct Texts {
-    numbers: LargeMap<Arc<str>, u32>,
-    pub(super) all: Vec<Arc<str>>,
+    /// The numbers by the fingerprints of the texts.
+    numbers: Index<u128, u32>,
+    pub(super) all: Vec<Box<str>>,
     /// The length of all texts.
     bytes: usize,
 }
@@ -140,6 +149,9 @@ kinds! {
 const MOST_ROWS: usize = 1_000_000;
 const MOST_TEXT: usize = 50_000_000;
 
+/// The steps of a scenario describe its first events, which are among so many rows.
+const ROWS_WITH_STEPS: usize = 20_000;
+
 /// The note that ends such a recording.
 const FULL: &str = "the recording is full: the run continues, but the trace viewer does not show the rest";
 
@@ -153,7 +165,7 @@ const LONGEST_FIELD: usize = 360;
 
 impl Default for Texts {
     fn default() -> Self {
-        let mut texts = Texts { numbers: LargeMap::new(), all: Vec::new(), bytes: 0 };
+        let mut texts = Texts { numbers: Default::default(), all: Vec::new(), bytes: 0 };
         texts.number("");
         texts
     }
@@ -161,14 +173,11 @@ impl Default for Texts {
 
 impl Texts {
     fn number(&mut self, text: &str) -> u32 {
-        if let Some(number) = self.numbers.get(text) {
-            return *number;
-        }
-        let (number, text) = (self.all.len() as u32, Arc::<str>::from(text));
-        self.numbers.insert(text.clone(), number);
-        self.bytes += text.len();
-        self.all.push(text);
-        number
+        *self.numbers.entry(fingerprint(&text)).or_insert_with(|| {
+            self.bytes += text.len();
+            self.all.push(text.into());
+            self.all.len() as u32 - 1
+        })
     }
 
     /// Returns the number of a text that is probably text `guess`, which saves a search.
@@ -179,7 +188,7 @@ impl Texts {
 }
 
 impl Recording {
-    /// Creates a recording without the states of nodes. It takes a fifth of the time, and half of the space.
+    /// Creates a recording without the states of nodes. It takes less time and space.
     pub fn without_states() -> Self {
         Recording { has_no_states: true, ..Recording::default() }
     }
@@ -194,7 +203,9 @@ impl Recording {
     pub(super) fn text_of_event(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
         let text = self.text(value);
         self.minor.extend(is_minor(value).then_some(text));
-        self.with_ids.entry(text).or_insert_with(|| shortened(&format!("{value:?}"), LONGEST).into());
+        if self.rows.len() < ROWS_WITH_STEPS {
+            self.with_ids.entry(text).or_insert_with(|| shortened(&format!("{value:?}"), LONGEST).into());
+        }
         text
     }
 
@@ -202,7 +213,11 @@ impl Recording {
     fn text(&mut self, value: &(impl Debug + ?Sized)) -> u32 {
         self.formatted.clear();
         let _ = self.naming().scope(|| write!(self.formatted, "{value:?}"));
-        self.texts.number(&shortened(&self.formatted, LONGEST))
+        Arc::make_mut(&mut self.texts).number(&shortened(&self.formatted, LONGEST))
+    }
+
+    fn number(&mut self, text: &str) -> u32 {
+        Arc::make_mut(&mut self.texts).number(text)
     }
 
     /// Sets the account with which the page of a failure begins.
@@ -269,13 +284,14 @@ impl Recording {
     }
 
     fn node(&mut self, node: NodeId) -> &mut Watched {
-        let count = self.nodes.len().max(node.index() + 1);
-        self.nodes.resize(count, Watched::default());
+        if node.index() >= self.nodes.len() {
+            self.nodes.resize_with(node.index() + 1, Watched::default);
+        }
         &mut self.nodes[node.index()]
     }
 
     fn add(&mut self, kind: Kind, node: NodeId, of: Option<usize>, text: u32, number: u64) -> usize {
-        self.rows.push(Row { time: self.end, kind, node, of, text, number });
+        Arc::make_mut(&mut self.rows).push(Row { time: self.end, kind, node, of, text, number });
         self.rows.len() - 1
     }
 
@@ -287,14 +303,14 @@ impl Recording {
         let status = status.filter(|status| !self.has_no_states || status.key != Status::ROUTINE);
         if self.node(node).status.as_ref() != status {
             self.node(node).status = status.cloned();
-            let (text, key) = status.map_or((0, 0), |status| (self.texts.number(&status.text), status.key));
+            let (text, key) = status.map_or((0, 0), |status| (self.number(&status.text), status.key));
             self.add(Kind::Status, node, None, text, key);
         }
     }
 
     fn fields_of(&mut self, node: NodeId, state: &dyn Debug) {
         let mut text = std::mem::take(&mut self.formatted);
-        let is_whole = self.naming().scope(|| print(state, &mut text, LONGEST_STATE));
+        let is_whole = self.naming().scope(|| print(&Abridged(state), &mut text, LONGEST_STATE));
         if !is_whole {
             // The last field is cut off, and those behind it are missing.
             text.push_str("… }");
@@ -307,30 +323,28 @@ impl Recording {
     }
 
     fn fields(&mut self, node: NodeId, state: &str, is_whole: bool) {
-        let Watched { fields, names, .. } = &mut self.nodes[node.index()];
-        let texts = &mut self.texts;
-        let (mut changed, mut place) = (Vec::new(), 0);
-        visit_fields(state, &mut |name, value| {
+        let Watched { fields, lengths, state: previous, .. } = &mut self.nodes[node.index()];
+        let texts = Arc::make_mut(&mut self.texts);
+        let (mut changed, mut shown) = (Vec::new(), Set::new());
+        let mut visit = |name: &str, value: &str| {
             // The name of the last field can be cut off, too.
-            if !is_whole && name.is_empty() && place > 0 {
+            if !is_whole && name.is_empty() && !shown.is_empty() {
                 return;
             }
-            let name = texts.number_near(names.get(place).copied(), name);
+            let name = texts.number(name);
             let before = fields.get(&name).copied();
             let value = texts.number_near(before, &shortened(value, LONGEST_FIELD));
-            if before != Some(value) {
-                changed.push((name, value));
-            }
-            match names.get_mut(place) {
-                Some(before) => *before = name,
-                None => names.push(name),
-            }
-            place += 1;
-        });
-        if !is_whole {
+            changed.extend((before != Some(value)).then_some((name, value)));
+            shown.extend((!is_whole).then_some(name));
+        };
+
+        if is_whole {
+            visit_changed(state, previous, lengths, &mut visit);
+        } else {
+            visit_fields(state, &mut visit);
+            lengths.clear();
             let unknown = texts.number("…");
-            let hidden =
-                fields.iter().filter(|(name, value)| **value != unknown && !names[..place].contains(name));
+            let hidden = fields.iter().filter(|(name, value)| **value != unknown && !shown.contains(name));
             changed.extend(hidden.map(|(name, _)| (*name, unknown)));
         }
         fields.extend(changed.iter().copied());
@@ -364,7 +378,7 @@ impl Recording {
     /// Writes the recording as fields of a JSON object.
     pub(super) fn write(&self, json: &mut Json) {
         let column = |json: &mut Json, value: &dyn Fn(&Row) -> u64| {
-            json.list(&self.rows, |json, row| json.plain(value(row)));
+            json.list(&*self.rows, |json, row| json.number(value(row)));
         };
         json.object(&[
             ("end", &|json| json.plain(self.end.as_nanoseconds())),
@@ -392,18 +406,18 @@ impl Recording {
             ("measures", &|json| super::measures::write(json, &self.metrics)),
             ("time", &|json| {
                 let mut before = 0;
-                json.list(&self.rows, |json, row| {
+                json.list(&*self.rows, |json, row| {
                     // The timers of a clock that drifts are rounded, and can fire a nanosecond before the last event.
                     let time = row.time.as_nanoseconds().max(before);
-                    json.plain(time - before);
+                    json.number(time - before);
                     before = time;
                 });
             }),
             ("kind", &|json| column(json, &|row| row.kind as u64)),
             ("node", &|json| column(json, &|row| row.node.index() as u64)),
             ("of", &|json| {
-                json.list(&self.rows, |json, row| match row.of {
-                    Some(of) => json.plain(of),
+                json.list(&*self.rows, |json, row| match row.of {
+                    Some(of) => json.number(of as u64),
                     None => json.plain(-1),
                 });
             }),
@@ -425,7 +439,7 @@ impl Observer for Recording {
         }
         if self.rows.len() >= MOST_ROWS || self.texts.bytes >= MOST_TEXT {
             self.full = Some(record.time);
-            let text = self.texts.number(FULL);
+            let text = self.number(FULL);
             self.add(Kind::Noted, NodeId::new(0), None, text, 0);
             return;
         }
@@ -456,7 +470,7 @@ impl Observer for Recording {
                     DropReason::Crash => "crash",
                     DropReason::Edit => "edit",
                 };
-                let reason = self.texts.number(reason);
+                let reason = self.number(reason);
                 self.add(Kind::Dropped, address.to, of, reason, copy.into());
             }
             What::Delivered { address, copy, .. } => {
@@ -482,7 +496,7 @@ impl Observer for Recording {
                 self.add(Kind::Synced, node, of, 0, 0);
             }
             What::Fault { fault, lost_writes, .. } => {
-                let text = self.texts.number(&fault.to_string());
+                let text = self.number(&fault.to_string());
                 let node = fault.nodes().first().copied().unwrap_or(NodeId::new(0));
                 let row = self.add(Kind::Fault, node, None, text, lost_writes as u64);
                 self.faults.insert(row, RecordedFault { fault: fault.clone(), end: None });
@@ -491,7 +505,7 @@ impl Observer for Recording {
                 }
             }
             What::Noted { node, text } => {
-                let text = self.texts.number(&shortened(text, LONGEST));
+                let text = self.number(&shortened(text, LONGEST));
                 self.add(Kind::Noted, node, None, text, 0);
             }
             What::Invoked { client, operation, value } => {
@@ -513,7 +527,7 @@ impl Observer for Recording {
                 self.add(Kind::Waits, node, None, 0, 0);
             }
             What::Gauge { node, name, value } => {
-                let text = self.texts.number(name);
+                let text = self.number(name);
                 self.add(Kind::Gauge, node, None, text, value);
             }
             What::State { node, state, status } => self.state(node, state, status),

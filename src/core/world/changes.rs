@@ -53,10 +53,15 @@ impl Changes {
 
     /// Returns the nodes that have changed since change number `since`, sorted, and how many there are. Returns `None` if any
     /// node may have changed.
+    #[inline]
     fn since(&self, since: u64) -> Option<([NodeId; RECENT], usize)> {
         let missed = self.count.wrapping_sub(since);
         if self.are_unknown || missed > RECENT as u64 {
             return None;
+        }
+        // Nearly always, one event has changed one node.
+        if missed <= 1 {
+            return Some(([self.recent[since as usize % RECENT]; RECENT], missed as usize));
         }
         let (mut nodes, mut count) = ([NodeId::new(0); RECENT], 0);
         for change in since..self.count {
@@ -101,6 +106,7 @@ impl World {
     ///     })
     /// }
     /// ```
+    #[inline]
     pub fn changed<P: Process>(
         &self,
         since: &mut Checkpoint,

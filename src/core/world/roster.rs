@@ -273,6 +273,7 @@ impl Roster {
     }
 
     /// Returns whether the node runs a process of type `P`.
+    #[inline]
     pub(super) fn runs<P: Process>(&self, node: usize) -> bool {
         self.placed(node).runs == TypeId::of::<P>()
     }
@@ -287,6 +288,7 @@ impl Roster {
         (group, node - nodes.start)
     }
 
+    #[inline]
     fn placed(&self, node: usize) -> &Placed {
         let after = self.groups.partition_point(|placed| placed.nodes.start <= node);
         &self.groups[after - 1]

@@ -42,13 +42,13 @@ pub(super) const READ: Tells = |operation, response| match (*operation, *respons
 /// This runs after every event, so it only looks at what is new: the latest answers to clients that have changed, what changed
 /// replicas store, or all keys if a replica has just restarted.
 pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Result<(), String> {
-    let Some(options) = world.each::<Replica>().next().map(Replica::options) else { return Ok(()) };
-    let members = world.each::<Replica>().next().map_or(&[][..], Replica::replicas);
+    let Some(first) = world.each::<Replica>().next() else { return Ok(()) };
+    let members = first.replicas();
     let replicas = || members.iter().map(|&node| (node, world.get::<Replica>(node)));
     let Told { newest, down, answers, clients, seen } = told;
     let mut has_restarted = false;
     // Answers whose value may be the newest now.
-    let mut answered: LargeSet<(u64, RequestId)> = LargeSet::new();
+    let mut answered: Vec<(u64, RequestId)> = Vec::new();
     for node in world.changed::<Replica>(&mut seen[0]) {
         let Some(replica) = world.get::<Replica>(node) else {
             down.extend(members.contains(&node.id()).then_some(node.id()));
@@ -64,7 +64,7 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
             }
             let mut told = clients.range((*key, stored.value, NodeId::new(0))..);
             if told.next().is_some_and(|(of, value, _)| (of, value) == (key, &stored.value)) {
-                answered.insert((*key, stored.value));
+                answered.push((*key, stored.value));
             }
         }
     }
@@ -81,6 +81,11 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
             answered.extend(now);
         }
     }
+    if answered.is_empty() && !has_restarted {
+        return Ok(());
+    }
+
+    answered.sort_unstable();
     let mut keys = if has_restarted { newest.keys().copied().collect() } else { Set::new() };
     for (key, value) in answered {
         if newest.get(&key).is_none_or(|known| known.value != value) {
@@ -98,7 +103,7 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
         let stores = |replica: Option<&Replica>| replica.is_none_or(|it| it.stored(key) >= Some(value));
         let storing: Vec<NodeId> =
             replicas().filter(|(_, replica)| stores(*replica)).map(|(node, _)| node).collect();
-        if storing.len() < options.write_quorum {
+        if storing.len() < first.options().write_quorum {
             let Numbered { value, .. } = value;
             return Err(format!(
                 "a client was told that key {key} is {value:?}, which only {storing:?} store"

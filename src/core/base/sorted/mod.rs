@@ -4,6 +4,7 @@
 //! goes moves all those behind it, so use a [`LargeMap`] for what can grow to many thousands of entries. Use a `BTreeMap` for JSON, where
 //! both are lists of pairs, and where searches in a large map are hot.
 
+pub(crate) mod abridged;
 mod large;
 mod order;
 mod traits;
@@ -11,6 +12,7 @@ mod traits;
 pub use large::{LargeEntry, LargeIter, LargeMap, LargeSet};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;
+use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 use std::ops::{Bound, RangeBounds};
 
@@ -35,11 +37,13 @@ pub struct Entry<'m, K, V> {
 }
 
 /// Returns the place of a key in a sorted list, or where to insert it.
+#[inline]
 fn place<T, Q: Ord + ?Sized>(items: &[T], wanted: &Q, key: impl Fn(&T) -> &Q) -> Result<usize, usize> {
-    // Most new keys are the highest.
-    match items.last() {
-        Some(last) if key(last) < wanted => Err(items.len()),
-        _ => items.binary_search_by(|item| key(item).cmp(wanted)),
+    // Most keys that are sought are new, or the highest.
+    match items.last().map(|last| key(last).cmp(wanted)) {
+        None | Some(Ordering::Less) => Err(items.len()),
+        Some(Ordering::Equal) => Ok(items.len() - 1),
+        Some(Ordering::Greater) => items.binary_search_by(|item| key(item).cmp(wanted)),
     }
 }
 
@@ -49,14 +53,16 @@ fn places<T, Q: Ord + ?Sized>(
     range: &impl RangeBounds<Q>,
     key: impl Fn(&T) -> &Q,
 ) -> std::ops::Range<usize> {
+    let at = |wanted: &Q| place(items, wanted, &key).unwrap_or_else(|place| place);
+    let after = |wanted: &Q| place(items, wanted, &key).map_or_else(|place| place, |place| place + 1);
     let start = match range.start_bound() {
-        Bound::Included(start) => items.partition_point(|item| key(item) < start),
-        Bound::Excluded(start) => items.partition_point(|item| key(item) <= start),
+        Bound::Included(start) => at(start),
+        Bound::Excluded(start) => after(start),
         Bound::Unbounded => 0,
     };
     let end = match range.end_bound() {
-        Bound::Included(end) => items.partition_point(|item| key(item) <= end),
-        Bound::Excluded(end) => items.partition_point(|item| key(item) < end),
+        Bound::Included(end) => after(end),
+        Bound::Excluded(end) => at(end),
         Bound::Unbounded => items.len(),
     };
     start..end.max(start)
@@ -80,6 +86,7 @@ impl<K, V> Map<K, V> {
         self.entries.clear();
     }
 
+    #[inline]
     pub fn iter(&self) -> Iter<'_, K, V> {
         self.entries.iter().map(|(key, value)| (key, value))
     }
@@ -123,6 +130,7 @@ impl<K, V> Map<K, V> {
 
 #[allow(missing_docs, reason = "the methods are those of BTreeMap")]
 impl<K: Ord, V> Map<K, V> {
+    #[inline]
     fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
@@ -172,6 +180,7 @@ impl<K: Ord, V> Map<K, V> {
         Entry { place: self.place(&key), map: self, key }
     }
 
+    #[inline]
     pub fn range(&self, range: impl RangeBounds<K>) -> Iter<'_, K, V> {
         let places = places(&self.entries, &range, |(key, _)| key);
         self.entries[places].iter().map(|(key, value)| (key, value))
@@ -254,6 +263,7 @@ impl<T> Set<T> {
 
 #[allow(missing_docs, reason = "the methods are those of BTreeSet")]
 impl<T: Ord> Set<T> {
+    #[inline]
     fn place<Q: Ord + ?Sized>(&self, item: &Q) -> Result<usize, usize>
     where
         T: Borrow<Q>,
@@ -346,6 +356,7 @@ impl<'m, K, V> IntoIterator for &'m Map<K, V> {
     type Item = (&'m K, &'m V);
     type IntoIter = Iter<'m, K, V>;
 
+    #[inline]
     fn into_iter(self) -> Self::IntoIter {
         self.iter()
     }
@@ -364,6 +375,7 @@ impl<'s, T> IntoIterator for &'s Set<T> {
     type Item = &'s T;
     type IntoIter = std::slice::Iter<'s, T>;
 
+    #[inline]
     fn into_iter(self) -> Self::IntoIter {
         self.iter()
     }

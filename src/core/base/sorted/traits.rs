@@ -1,5 +1,6 @@
 //! The traits that small and large collections implement in the same way.
 
+use super::abridged::{abridge, is_abridged};
 use super::{LargeMap, LargeSet, Map, Set};
 use std::borrow::Borrow;
 use std::fmt;
@@ -21,12 +22,18 @@ macro_rules! implement {
 
         impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for $map<K, V> {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                if is_abridged(self.len(), f) {
+                    return abridge(&mut self.iter().map(|(key, value)| (key as _, Some(value as _))), f);
+                }
                 f.debug_map().entries(self.iter()).finish()
             }
         }
 
         impl<T: fmt::Debug> fmt::Debug for $set<T> {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                if is_abridged(self.len(), f) {
+                    return abridge(&mut self.iter().map(|item| (item as _, None)), f);
+                }
                 f.debug_set().entries(self.iter()).finish()
             }
         }

@@ -48,7 +48,7 @@ impl From<u64> for ClientId {
 impl ClientId {
     /// Returns the name of the client's node, in a failure report.
     pub(crate) fn node_name(self) -> Option<String> {
-        names::mention(usize::try_from(self.node).ok()?)
+        names::mention(usize::try_from(self.node).ok()?, str::to_string)
     }
 
     /// Returns the client as the subject of a sentence: its name, or `client 3`.

@@ -31,6 +31,9 @@ impl Stoppages {
 
 /// Marks those of a client's operations that a fault has held up.
 pub(super) fn mark(own: &mut [&mut Probe], stoppages: &Stoppages) {
+    if stoppages.0[0].is_empty() {
+        return;
+    }
     own.sort_by_number(|probe| probe.details.kind as u64);
     for alike in own.chunk_by_mut(|a, b| a.details.kind == b.details.kind) {
         let Some(usual) = usual_p90(alike, stoppages) else { continue };

@@ -17,6 +17,9 @@ use std::ops::Range;
 pub(crate) struct Timeline {
     pub probes: Vec<Probe>,
     pub end: Time,
+    /// Whether any client has a second operation.
+    #[cfg_attr(not(feature = "plot"), expect(dead_code))]
+    pub has_repeats: bool,
     closed_loops: u64,
 }
 
@@ -53,14 +56,15 @@ impl Metrics {
         let closed_loops = repeating.filter(|own| !own[0].details.is_open_loop).count() as u64;
 
         // If no client has a second operation, as in Paxos, each stands for the rest of the run.
-        if clients.values().any(|own| own.len() > 1) {
+        let has_repeats = clients.values().any(|own| own.len() > 1);
+        if has_repeats {
             let stoppages = Stoppages::of(self.stoppages.iter().map(|index| &self.bands[*index]));
             for (client, own) in &mut clients {
                 divide_time(own, self.halts.get(client).map_or(&[], Vec::as_slice));
                 stalls::mark(own, &stoppages);
             }
         }
-        Timeline { probes, end, closed_loops }
+        Timeline { probes, end, has_repeats, closed_loops }
     }
 
     fn answer(&self, operation: &Operation, details: &Details) -> Answer {
