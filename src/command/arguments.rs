@@ -38,9 +38,10 @@ impl ScenarioArguments {
         let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
 
         // Only the model tells whether a short key is another name of a long one.
-        for (short, long) in
-            SHORT_KEYS.into_iter().filter(|(short, _)| !scenario.content.parameters.contains_key(*short))
-        {
+        let is_own = |key: &str| {
+            scenario.content.parameters.contains_key(key) || scenario.variable_names().any(|it| it == key)
+        };
+        for (short, long) in SHORT_KEYS.into_iter().filter(|(short, _)| !is_own(short)) {
             let both = settings.iter().filter(|setting| [short, long].contains(&setting.key()));
             let texts = Vec::from_iter(both.map(|setting| setting.with_key(long).to_string()));
             if let Some(problem) =

@@ -98,7 +98,7 @@ pub(crate) fn read(
     Ok(scenario)
 }
 
-/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters of its model, reads it again with the long ones.
+/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads it again with the long ones.
 fn with_short_keys(
     models: &Models,
     settings: &[Setting],
@@ -106,7 +106,8 @@ fn with_short_keys(
 ) -> Result<Scenario> {
     let scenario = read(settings)?;
     let long_key = |setting: &Setting| {
-        SHORT_KEYS.iter().find(|(short, _)| *short == setting.key()).map(|(_, long)| *long)
+        let is_variable = scenario.variable_names().any(|name| name == setting.key());
+        SHORT_KEYS.iter().find(|(short, _)| *short == setting.key() && !is_variable).map(|(_, long)| *long)
     };
     if settings.iter().all(|setting| long_key(setting).is_none()) {
         return Ok(scenario);

@@ -24,7 +24,7 @@ use netsplit::metrics::{Band, Metrics};
 use netsplit::node::{Names, NodeId};
 use netsplit::page::Recording;
 use netsplit::promise::Promise;
-use netsplit::property::Property;
+use netsplit::property::{Property, When};
 use netsplit::simulation::programs::NO_CRASH_LOOP;
 use netsplit::simulation::{Engine, Observed};
 use netsplit::time::Time;
@@ -187,6 +187,7 @@ impl Runner {
         let metrics = Metrics::default()
             .with_deadline(content.deadline)
             .with_warm_up(content.warm_up)
+            .with_overload(content.overload)
             .with_prices(model.prices())
             .with_latency_label(model.latency(scenario));
         let runner = Runner {
@@ -257,6 +258,9 @@ impl Runner {
         let mut allowed = content.allow.clone();
         if content.checks.as_ref().is_some_and(Vec::is_empty) {
             allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
+        }
+        if content.overload && content.checks.is_none() {
+            allowed.extend([Allowed::Inconclusive, Allowed::Unanswered]);
         }
         tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
     }
@@ -553,7 +557,11 @@ type Checks = (Vec<Property<'static>>, Vec<Promise<'static>>);
 fn chosen(model: &dyn AnyModel, scenario: &Scenario) -> Result<(Checks, Checks)> {
     let (properties, mut promises) = (model.properties(Some(scenario)), model.promises(Some(scenario)));
     let Some(asked) = &scenario.content.checks else {
-        return Ok(((properties, promises), Checks::default()));
+        // A system that is meant to be overloaded need not catch up.
+        let is_liveness = |it: &Property<'_>| it.phase().is_some() || it.when == When::EventuallyAfterHeal;
+        let (others, asked) =
+            properties.into_iter().partition(|it| scenario.content.overload && is_liveness(it));
+        return Ok(((asked, promises), (others, Vec::new())));
     };
     let optional = optional_promises(model);
     let optional_names = names(&[], &optional);

@@ -2,6 +2,8 @@
 
 #[path = "plots/described.rs"]
 mod described;
+#[path = "plots/layout.rs"]
+mod layout;
 #[path = "plots/over_seeds.rs"]
 mod over_seeds;
 
@@ -297,11 +299,11 @@ fn titles_and_names_of_any_kind_leave_the_figure_well_formed() {
     let name = "<a> & \"b\" \u{7}";
     run.record(Duration::ZERO, What::Added { node: NodeId::new(9), name, client: false });
     run.fault(seconds(1), &Fault::Crash(NodeId::new(9)));
-    let long = "Überlang & <unbounded> ".repeat(20);
+    let long = "Überlang & <unbounded> ".repeat(30);
     let figure = preset("availability").draw(&run.metrics, &long, seconds(9), seconds(1)).expect("a figure");
     assert_well_formed(&figure.svg());
     assert!(figure.svg().contains("crash &lt;a&gt; &amp;") && !figure.svg().contains('\u{7}'));
-    assert!(figure.svg().contains('…'), "the title is cut to the width of the page");
+    assert!(figure.svg().contains('…'), "an endless title is cut");
 }
 
 #[test]

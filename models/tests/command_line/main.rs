@@ -3,6 +3,7 @@
 mod clients;
 mod command;
 mod course;
+mod default_figures;
 mod explore;
 mod exports;
 mod failures;
@@ -41,6 +42,7 @@ mod space_time;
 mod support;
 mod sweep;
 mod tallies;
+mod variables;
 mod verdicts;
 
 use netsplit_tests::skip;

@@ -7,10 +7,10 @@ use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
-use crate::results::operations::rate;
-use crate::results::operations::{Operations, percent, three_digits};
+use crate::results::operations::{Operations, percent, rate, rounded, three_digits};
 use crate::results::outcome;
 use crate::results::received::{Per, Received};
+use crate::results::timeouts;
 use crate::results::trace::TraceOptions;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
@@ -31,7 +31,6 @@ use netsplit::staleness::Staleness;
 use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::format_long;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
@@ -147,7 +146,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     gaps::warn_of_unused_keys(&[&finished.tally]);
     let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
     runs.add(&finished.metrics, None);
-    runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));
+    runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
+    let has_trouble = found.is_some() || Operations::of(&finished.metrics).has_trouble();
+    timeouts::too_short(&runner, has_trouble).inspect(|warning| warn(warning));
     let mut summary = summary_json(scenario, seed, &finished, &runs);
     summary["undecided"] = json!(gaps::undecided(&verdicts.gaps));
     if options.json {
@@ -522,15 +523,6 @@ fn by_side(metrics: &Metrics, band: &Band, sides: &[Side; 2]) -> String {
         }
     });
     format!("partition at {}: {smaller}, {larger}", band.from)
-}
-
-/// Formats a duration with four significant digits.
-pub(crate) fn rounded(span: Duration) -> String {
-    let nanoseconds = netsplit::time::nanoseconds_of(span);
-    let is_days = span.as_secs() >= 86_400;
-    let unit =
-        if is_days { 60_000_000_000 } else { 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3)) };
-    format_long(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
 }
 
 /// Explains a count of zero messages beside requests that succeed.

@@ -2,6 +2,7 @@
 
 use crate::system::terminal::{say_fitted, warn};
 use netsplit::check::tally::{Gap, Status, Tally};
+use netsplit::plot::sweep::Warning;
 
 /// Returns the gap, and the way to allow it.
 pub(crate) fn describe(gap: &Gap<'_>) -> String {
@@ -12,6 +13,12 @@ pub(crate) fn describe(gap: &Gap<'_>) -> String {
 pub(crate) fn advice(gap: &Gap<'_>) -> String {
     let Some(allowed) = gap.allowed_by() else { return String::new() };
     format!(". If this is intended, add allow = [\"{}\"] at the top of the scenario", allowed.name())
+}
+
+/// Returns the `text` of a warning about measures, and the way to accept it.
+pub(crate) fn with_advice(warning: &Warning, text: &str) -> String {
+    let advice = if *warning == Warning::Overload { ". If this is intended, set overload=true" } else { "" };
+    format!("{text}{advice}")
 }
 
 /// Returns its line among the verdicts.

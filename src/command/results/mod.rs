@@ -17,6 +17,7 @@ pub(crate) mod outcome;
 pub(crate) mod received;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod text;
+pub(crate) mod timeouts;
 pub(crate) mod trace;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod url;

@@ -2,7 +2,9 @@
 
 use netsplit::metrics::Metrics;
 use netsplit::process::Outcome;
+use netsplit_scenario::file::format_long;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// Numbers of operations by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +25,11 @@ impl Operations {
             unknown: metrics.count(Outcome::Unknown) as u64,
             open: open.count() as u64,
         }
+    }
+
+    /// Returns whether more than a hundredth of those that have ended did not succeed, or none has.
+    pub(crate) fn has_trouble(self) -> bool {
+        100 * (self.failed + self.unknown) > self.ok || self.ok == 0 && self.open > 0
     }
 
     pub(crate) fn add(&mut self, others: Operations) {
@@ -71,4 +78,13 @@ pub(crate) fn rate(per_second: f64) -> String {
 pub(crate) fn percent(fraction: f64) -> String {
     let fraction = if fraction > 0.0 && fraction < 1.0 { fraction.clamp(0.0001, 0.9999) } else { fraction };
     format!("{:.2} %", fraction * 100.0)
+}
+
+/// Formats a duration with four significant digits.
+pub(crate) fn rounded(span: Duration) -> String {
+    let nanoseconds = netsplit::time::nanoseconds_of(span);
+    let is_days = span.as_secs() >= 86_400;
+    let unit =
+        if is_days { 60_000_000_000 } else { 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3)) };
+    format_long(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
 }

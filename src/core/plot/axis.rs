@@ -3,8 +3,8 @@
 use super::chart::{Form, Quantity, significant};
 use super::values::{Scale, Unit};
 
-/// By default, an axis is logarithmic if its largest value is at least this many times the smallest.
-const LOGARITHMIC_FROM: f64 = 20.0;
+/// The margin at each end of an axis, as a fraction of the data's range. Marks stay clear of the frame.
+const MARGIN: f64 = 0.035;
 
 /// The keys of a description for one axis, after its name: `x` or `y`.
 pub(super) struct Keys<'a>(
@@ -70,7 +70,7 @@ impl Axis {
             Some((significant(low, 12), significant(high, 12)))
         };
         let (low, high) = range.or(extremes(&mut values.iter())).unwrap_or_default();
-        let is_wide = quantity.form == Form::Wide && low > 0.0 && high >= LOGARITHMIC_FROM * low;
+        let is_wide = quantity.form == Form::Wide && spans_decades(range, unit, values);
         let is_log = scale.map_or(is_wide, |scale| scale == Scale::Log);
         let (low, high) = match range {
             Some(_)
@@ -86,25 +86,45 @@ impl Axis {
             None if is_log => {
                 extremes(&mut values.iter().filter(|value| **value > 0.0)).unwrap_or((1.0, 10.0))
             }
-            None => extremes(&mut values.iter().chain(&quantity.includes)).unwrap_or_default(),
+            None => {
+                // Heights are compared with zero. Widths are not, so a horizontal axis only goes a little beyond its data.
+                let reach = (high - low) / 7.0;
+                let is_kept = name == 'y' || quantity.form == Form::Time || reach == 0.0;
+                let is_near =
+                    |value: &&f64| is_kept || (low - reach..=high + reach).contains(&(**value / unit));
+                extremes(&mut values.iter().chain(quantity.includes.iter().filter(is_near)))
+                    .unwrap_or_default()
+            }
         };
         let high = if high > low { high } else { low + low.abs().max(1.0) };
         let is_whole = quantity.form == Form::Whole && high - low >= 1.0 && unit == 1.0;
+        // A vertical axis has room for few ticks, so it needs finer choices.
+        let digits: &[f64] = if name == 'y' { &[1.0, 2.0, 2.5, 5.0] } else { &[1.0, 2.0, 5.0] };
         let mut ticks = match is_log && high >= 4.0 * low {
             true => logarithmic_ticks(low, high, most),
-            false => linear_ticks(low, high, most, is_whole),
+            false => linear_ticks(low, high, most, digits, is_whole),
         };
         ticks.retain(|tick| !is_log || *tick > 0.0);
-        let (low, high) = match range.is_some() || quantity.form == Form::Time {
-            true => (low, high),
-            false => (low.min(ticks[0]), high.max(ticks[ticks.len() - 1])),
-        };
-        ticks.retain(|tick| (low..=high).contains(tick));
+
+        let position = |value: f64| if is_log { libm::log10(value) } else { value };
+        let room = if quantity.form == Form::Time { 0.0 } else { (position(high) - position(low)) * MARGIN };
+        let mut ends = (position(low) - room, position(high) + room);
+        let is_inside =
+            |tick: &f64, (from, to): (f64, f64)| (from - 1e-9..=to + 1e-9).contains(&position(*tick));
+        // A single tick gives no scale.
+        if ticks.iter().filter(|tick| is_inside(tick, ends)).count() < 2 && range.is_none() {
+            ends =
+                (ends.0.min(position(ticks[0]) - room), ends.1.max(position(ticks[ticks.len() - 1]) + room));
+        }
+        ticks.retain(|tick| is_inside(tick, ends));
         let ticks = ticks.into_iter().map(|tick| (tick * unit, with_commas(tick))).collect();
-        let [low, high] = [low, high].map(|end| if is_log { libm::log10(end) } else { end });
-        // Marks at the ends stay clear of the frame.
-        let room = if quantity.form == Form::Time { 0.0 } else { (high - low) / 40.0 };
-        Ok(Axis { unit, is_log, ends: (low - room, high + room), ticks })
+        Ok(Axis { unit, is_log, ends, ticks })
+    }
+
+    /// Removes the margin below zero, so that bars stand on the other axis.
+    pub fn grounded(self) -> Axis {
+        let low = if self.is_log { self.ends.0 } else { self.ends.0.max(0.0) };
+        Axis { ends: (low, self.ends.1), ..self }
     }
 
     /// Returns the position of a value, which is from 0 to 1 if the axis includes it.
@@ -121,6 +141,16 @@ impl Axis {
     }
 }
 
+/// Returns whether values cover two decades, and a linear axis would crowd half of them into its first tenth.
+pub(super) fn spans_decades(range: Option<(f64, f64)>, unit: f64, values: &[f64]) -> bool {
+    let values = Vec::from_iter(values.iter().map(|value| value / unit).filter(|value| value.is_finite()));
+    let extremes = values.iter().fold((f64::MAX, 0.0), |(low, high), it| (it.min(low), it.max(high)));
+    let (low, high) = range.unwrap_or(extremes);
+
+    let crowded = values.iter().filter(|value| **value <= high / 10.0).count();
+    low > 0.0 && high >= 100.0 * low && 2 * crowded >= values.len()
+}
+
 /// Returns `digits` times every `step`th power of ten, in ascending order.
 fn round_numbers(digits: &[f64], step: usize) -> impl Iterator<Item = f64> {
     (-30..31).step_by(step).flat_map(move |power| {
@@ -129,10 +159,11 @@ fn round_numbers(digits: &[f64], step: usize) -> impl Iterator<Item = f64> {
 }
 
 /// Returns ticks at multiples of a round step, from at most `low` to at least `high`.
-fn linear_ticks(low: f64, high: f64, most: i32, is_whole: bool) -> Vec<f64> {
-    let fits =
-        |step: &f64| (high - low) / step <= f64::from(most.max(1)) + 1e-9 && (*step >= 1.0 || !is_whole);
-    let step = round_numbers(&[1.0, 2.0, 5.0], 1).find(fits).unwrap_or(high - low);
+fn linear_ticks(low: f64, high: f64, most: i32, digits: &[f64], is_whole: bool) -> Vec<f64> {
+    let fits = |step: &f64| {
+        (high - low) / step <= f64::from(most.max(1)) + 1e-9 && (step.fract() == 0.0 || !is_whole)
+    };
+    let step = round_numbers(digits, 1).find(fits).unwrap_or(high - low);
     let (first, last) = ((low / step + 1e-9).floor(), (high / step - 1e-9).ceil());
     (0..=(last - first) as u32).map(|index| significant((first + f64::from(index)) * step, 12)).collect()
 }

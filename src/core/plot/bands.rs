@@ -38,9 +38,22 @@ pub(super) fn by_kind(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
 
 /// Groups bands by label, or by kind if there are too many labels. Labels stay inside `room`.
 pub(super) fn by_label(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
-    let joined = joined(bands);
+    let mut joined = joined(bands);
+    shorten_partition(&mut joined);
     let lanes = lanes(joined.iter().map(|(label, span)| (label.as_str(), *span)).collect(), room);
     if lanes.iter().any(|lane| lane.row >= ROWS) { by_kind(bands, room) } else { lanes }
+}
+
+/// Leaves out the sides of a partition if they are longer than its bands, and no other partition must be told from it.
+fn shorten_partition(bands: &mut [(String, Span)]) {
+    let has_sides = |label: &str| kind(label) == "partition" && label.contains(" | ");
+    let partitions = Vec::from_iter(bands.iter_mut().filter(|(label, _)| has_sides(label)));
+
+    let is_single = partitions.windows(2).all(|pair| pair[0].0 == pair[1].0);
+    let fits = partitions.iter().any(|(label, (from, to))| text_width(label, LABEL_SIZE) <= to - from);
+    if is_single && !fits {
+        partitions.into_iter().for_each(|(label, _)| *label = kind(label).to_string());
+    }
 }
 
 /// Returns the kind of fault that a label names.
@@ -156,6 +169,16 @@ mod tests {
     use super::*;
 
     const ROOM: Span = (100, 960);
+
+    #[test]
+    fn a_single_partition_loses_sides_that_do_not_fit() {
+        let labels = |bands| Vec::from_iter(by_label(bands, (0, 900)).into_iter().map(|lane| lane.label));
+        let [one, other] = ["partition a | the rest", "partition b | the rest"];
+        let bands = [(one, (0, 400)), (one, (500, 550)), (other, (800, 850))];
+        assert_eq!(labels(&bands[..2]), [one]);
+        assert_eq!(labels(&bands[1..2]), ["partition"]);
+        assert_eq!(labels(&bands[1..]), [one, other]);
+    }
 
     #[test]
     fn overlapping_labels_are_in_different_rows() {

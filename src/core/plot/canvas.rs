@@ -1,11 +1,18 @@
 //! The shapes that a figure consists of, in any format.
 
 use super::colour::{BLACK, Colour};
-use super::text::outline;
+use super::text::{Borrowed, outline};
 use ab_glyph::{OutlineCurve, Point, point};
 
 /// A position from the upper left corner. The unit is a twentieth of the type size, so lines and marks grow with the type.
 pub(super) type Pixel = (i32, i32);
+
+/// A position between pixels. Data is not rounded, so that straight lines are straight.
+pub(super) type Position = (f32, f32);
+
+pub(super) fn position((x, y): Pixel) -> Position {
+    (x as f32, y as f32)
+}
 
 /// The distance of the control points from the ends of a quarter circle, in radii.
 const CIRCLE: f32 = 0.552_284_8;
@@ -13,10 +20,10 @@ const CIRCLE: f32 = 0.552_284_8;
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Shape {
     /// A line with its width.
-    Line(Vec<Pixel>, i32),
-    Polygon(Vec<Pixel>),
+    Line(Vec<Position>, i32),
+    Polygon(Vec<Position>),
     /// A disc with its radius.
-    Disc(Pixel, i32),
+    Disc(Position, i32),
     /// A text with its size, at a point of its baseline.
     Text(String, i32, Pixel, Anchor),
     /// A text with its size, the middle of its baseline, and the direction of that.
@@ -41,9 +48,14 @@ pub(super) struct Canvas {
     pub points: (f64, f64),
     /// Each shape with its colour and its opacity, from the bottom up.
     pub shapes: Vec<(Shape, Colour, f32)>,
+    pub borrowed: Borrowed,
 }
 
 impl Canvas {
+    pub fn new(size: Pixel, points: (f64, f64)) -> Canvas {
+        Canvas { size, points, shapes: Vec::new(), borrowed: Borrowed::default() }
+    }
+
     pub fn draw(&mut self, shape: Shape, colour: Colour) {
         self.shapes.push((shape, colour, 1.0));
     }
@@ -56,13 +68,25 @@ impl Canvas {
 }
 
 impl Shape {
+    pub fn line(path: Vec<Pixel>, width: i32) -> Shape {
+        Shape::Line(path.into_iter().map(position).collect(), width)
+    }
+
+    pub fn polygon(corners: Vec<Pixel>) -> Shape {
+        Shape::Polygon(corners.into_iter().map(position).collect())
+    }
+
+    pub fn disc(centre: Pixel, radius: i32) -> Shape {
+        Shape::Disc(position(centre), radius)
+    }
+
     pub fn rectangle((left, top): Pixel, (right, bottom): Pixel) -> Shape {
-        Shape::Polygon(vec![(left, top), (right, top), (right, bottom), (left, bottom)])
+        Shape::polygon(vec![(left, top), (right, top), (right, bottom), (left, bottom)])
     }
 
     /// Returns the closed curves around the shape, enlarged by `scale`.
-    pub fn outline(&self, scale: f32) -> Vec<OutlineCurve> {
-        let scaled = |&(x, y): &Pixel| point(x as f32 * scale, y as f32 * scale);
+    pub fn outline(&self, scale: f32, borrowed: &Borrowed) -> Vec<OutlineCurve> {
+        let scaled = |&(x, y): &Position| point(x * scale, y * scale);
         match self {
             Shape::Line(path, width) => {
                 stroke(&Vec::from_iter(path.iter().map(scaled)), *width as f32 * scale / 2.0)
@@ -70,15 +94,17 @@ impl Shape {
             Shape::Polygon(corners) => polygon(&Vec::from_iter(corners.iter().map(scaled))),
             Shape::Disc(centre, radius) => circle(scaled(centre), *radius as f32 * scale).into(),
             Shape::Text(text, size, at, anchor) => {
-                let (at, size) = (scaled(at), *size as f32 * scale);
-                outline(text, [0.0, 0.5, 1.0, 0.5][*anchor as usize], |x, y| match anchor {
+                let (at, size) = (scaled(&position(*at)), *size as f32 * scale);
+                outline(text, borrowed, [0.0, 0.5, 1.0, 0.5][*anchor as usize], |x, y| match anchor {
                     Anchor::Upright => at + point(-y * size, -x * size),
                     _ => at + point(x * size, -y * size),
                 })
             }
             Shape::Slanted(text, size, at, direction) => {
                 let [cos, sin] = unit(*direction).map(|part| part * *size as f32 * scale);
-                outline(text, 0.5, |x, y| scaled(at) + point(x * cos + y * sin, x * sin - y * cos))
+                outline(text, borrowed, 0.5, |x, y| {
+                    scaled(&position(*at)) + point(x * cos + y * sin, x * sin - y * cos)
+                })
             }
         }
     }

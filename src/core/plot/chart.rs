@@ -5,6 +5,7 @@ use super::empty::Missing;
 use super::measure::Measure;
 use super::spot::Datum;
 use super::values::Unit;
+use super::variables::Variables;
 use crate::base::time::{Duration, Time, format_span, seconds};
 use crate::observe::metrics::Band;
 
@@ -62,8 +63,8 @@ pub(super) type Link = (Point, Datum);
 pub(super) enum Mark {
     /// Only its name in the legend.
     Text,
-    /// A line with its width, and the number of its pattern of dashes, which is 0 for none.
-    Line(i32, usize),
+    /// A line with the number of its pattern of dashes, which is 0 for none.
+    Line(usize),
     /// A line with the number of the symbol at its points, and that of its pattern.
     Joined(usize, usize),
     /// A point with error bars, and the name beside it instead of in the legend.
@@ -78,6 +79,12 @@ pub(super) enum Mark {
     Cross,
     Stroke,
     Triangle,
+}
+
+impl Mark {
+    pub fn is_line(self) -> bool {
+        matches!(self, Mark::Line(..) | Mark::Joined(..))
+    }
 }
 
 /// Points with the same mark. A series with a name is in the legend, also without points.
@@ -120,6 +127,12 @@ pub(super) fn steps(steps: impl IntoIterator<Item = (Time, Time, Value)>) -> Vec
 pub(super) struct Quantity {
     /// The label without the unit.
     pub label: String,
+    /// The varied key that it shows, by the name that formulas use. Empty for a measure.
+    pub key: String,
+    /// Whether the key's values are per second.
+    pub is_rate: bool,
+    /// Values of the key that the axis shows although they have no point.
+    pub without_points: Vec<f64>,
     pub unit: Unit,
     /// Values that a linear axis includes beside those of the data.
     pub includes: Vec<f64>,
@@ -131,7 +144,7 @@ pub(super) struct Quantity {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Form {
     Linear,
-    /// It ends where the data does, and not at a tick.
+    /// It ends where the data does, without a margin.
     Time,
     /// It has ticks at whole numbers only.
     Whole,
@@ -141,10 +154,16 @@ pub(super) enum Form {
 
 impl Quantity {
     pub fn new(label: &str, unit: Unit, form: Form) -> Quantity {
-        let mut rest = label.chars();
-        let label =
-            rest.next().into_iter().flat_map(|first| [first.to_ascii_uppercase()]).chain(rest).collect();
-        Quantity { label, unit, includes: vec![0.0], names: Vec::new(), form }
+        Quantity {
+            label: capitalized(label),
+            key: String::new(),
+            is_rate: false,
+            without_points: Vec::new(),
+            unit,
+            includes: vec![0.0],
+            names: Vec::new(),
+            form,
+        }
     }
 
     pub fn names(label: &str, names: Vec<String>) -> Quantity {
@@ -179,6 +198,8 @@ impl Quantity {
         let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
         match (measures.first().map_or("gauge", Measure::quantity), &*label) {
             ("latency", "" | "latency") => Quantity::new("latency", Unit::Milliseconds, Form::Wide),
+            ("latency", "mean") => Quantity::new("mean latency", Unit::Milliseconds, Form::Wide),
+            ("latency", "p50") => Quantity::new("median latency", Unit::Milliseconds, Form::Wide),
             ("latency", _) => {
                 Quantity { label: format!("Latency, {label}"), ..Quantity::of(&[Measure::Latency], None) }
             }
@@ -220,6 +241,15 @@ pub(super) enum Caption {
     Warning(String),
 }
 
+/// The variables that have one value along a line. Reference curves can use them.
+#[derive(Clone, Default)]
+pub(super) struct Scope {
+    pub variables: Variables,
+    /// The colour and the panel of the line.
+    pub colour: Colour,
+    pub panel: usize,
+}
+
 pub(super) struct Chart {
     pub x: Quantity,
     pub y: Quantity,
@@ -229,6 +259,12 @@ pub(super) struct Chart {
     /// The faults and the leaders that are named above the plot. The horizontal axis is time.
     pub lanes: Vec<Band>,
     pub captions: Vec<Caption>,
+    /// At least one.
+    pub scopes: Vec<Scope>,
+    /// The words for the key in which lines differ, if their names do not say it.
+    pub heading: String,
+    /// Earlier names of lines and bars, each with the current one.
+    pub aliases: Vec<(String, String)>,
     /// The reason that is shown instead of data.
     pub why_empty: Option<Missing>,
     pub csv: String,
@@ -243,6 +279,9 @@ impl Chart {
             panels: vec![Panel::default()],
             lanes: Vec::new(),
             captions: Vec::new(),
+            scopes: vec![Scope::default()],
+            heading: String::new(),
+            aliases: Vec::new(),
             why_empty: None,
             csv,
         }
@@ -263,6 +302,11 @@ impl Chart {
         };
         Chart { why_empty: self.series.iter().all(|series| series.points.is_empty()).then_some(why), ..self }
     }
+}
+
+pub(super) fn capitalized(text: &str) -> String {
+    let mut rest = text.chars();
+    rest.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(rest).collect()
 }
 
 /// Rounds to a number of significant digits.

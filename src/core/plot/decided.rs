@@ -22,7 +22,7 @@ impl Drawing {
         let share = |moment: &Moment| moment.failed as f64 / moment.runs.max(1) as f64;
         let points = decided.moments.iter().map(|moment| Point::new(moment.at.as_seconds(), share(moment)));
         let name = format!("violated: {}", decided.failure.property);
-        let mut series = vec![Series::new(name, Mark::Line(6, 0), VERMILLION, points.collect())];
+        let mut series = vec![Series::new(name, Mark::Line(0), VERMILLION, points.collect())];
         if let Some([before, after]) = decided.between() {
             let middle = before.at + (after.at - before.at) / 2;
             let at = Time::from_nanoseconds(middle.as_nanoseconds() / 1_000_000 * 1_000_000);

@@ -1,8 +1,10 @@
 //! The description of a figure, which is the same in a scenario, on the command line and in Rust.
 
 use super::drawing::PlotError;
+use super::fonts::is_file;
+use super::formula::{Amount, FormulaError, evaluate};
 use super::measure::Measure;
-use super::reference::Reference;
+use super::reference::{Reference, Source};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
 use std::str::FromStr;
 
@@ -69,6 +71,10 @@ keys! {
     y: Vec<Measure>,
     /// A line for each `region`, `side`, `operation` or `stage`. If `x` is a measure, also a varied key; default: all but the first with numbers.
     lines: String,
+    /// Over time, whether each setting has a panel. Default: if they have several lines or different faults, unless `lines` is a varied key.
+    panels: bool,
+    /// In queues, the end of a latency: `confirmation` or `processing`. Default: `processing` if the sweep chooses the figure, and else `confirmation`.
+    stage: String,
     /// The regions, sides, operations or stages to show, in this order. Default: all.
     only: Names,
     /// `line`, `points`, `bars`, `cdf` or `heat-map`. Default: `bars` if `x` has names as values, and else `line`.
@@ -83,7 +89,7 @@ keys! {
     x_unit: Unit,
     /// Like `x_unit`. Default: `ms` for latencies, `%` for fractions.
     y_unit: Unit,
-    /// `linear` or `log`. Default: `log` for latencies and keys that span a factor of 20.
+    /// `linear` or `log`. Default: `log` for latencies and keys that span two decades, with half of the values in the first tenth.
     x_scale: Scale,
     /// Like `x_scale`.
     y_scale: Scale,
@@ -103,8 +109,10 @@ keys! {
     reference: Vec<Reference>,
     /// `screen`, `slide`, `column`, or `[WIDTH, HEIGHT]` in points. Default: `screen`.
     size: Size,
-    /// The type size in points. Lines and marks grow with it.
+    /// The type size in points. Lines and marks grow with it. Default: that of `size`, or less if the plot needs the room.
     font_size: f64,
+    /// The font for characters that the built-in one lacks, such as Chinese: an installed family, or a file. Default: any of the system.
+    font: String,
 }
 
 impl Plot {
@@ -116,6 +124,22 @@ impl Plot {
     /// Returns whether the description names no data, and so can only change the looks of another.
     pub fn is_style(&self) -> bool {
         self.preset.is_none() && self.x.is_none() && self.y.is_none() && self.kind.is_none()
+    }
+
+    /// Returns the path of its font, if that is a file.
+    #[doc(hidden)]
+    pub fn font_file(&mut self) -> Option<&mut String> {
+        self.font.as_mut().filter(|font| is_file(font))
+    }
+
+    /// Returns the first name in a reference's formula that is neither `x` nor `known`.
+    #[doc(hidden)]
+    pub fn unknown_variable(&self, known: &[&str]) -> Option<String> {
+        let lookup = |name: &str| (name == "x" || known.contains(&name)).then_some(Amount::ANY);
+        self.reference.iter().flatten().find_map(|reference| {
+            let Source::Formula(formula) = &reference.source else { return None };
+            if let Err(FormulaError::Unknown(name)) = evaluate(formula, &lookup) { Some(name) } else { None }
+        })
     }
 
     /// Reads the CSV files of the reference curves. `read` returns the text of a file.

@@ -1,73 +1,294 @@
-//! Evaluates the formula of a reference curve, with the same result on every machine.
+//! Evaluates formulas of numbers, durations and names, with the same result on every machine.
+
+use crate::base::time::nanoseconds_in;
+use std::fmt;
 
 /// Longer formulas could overflow the stack.
 const LONGEST: usize = 500;
 
-/// The rest of a formula, and the value of its variable.
-struct Reader<'a>(&'a str, f64);
+/// A function of one argument, and what it makes of the power of time. `None` takes only numbers.
+type Function = (&'static str, fn(f64) -> f64, Option<f64>);
 
-/// Returns the value of a formula at `x`. Whether it is an error does not depend on `x`.
-pub(super) fn evaluate(formula: &str, x: f64) -> Result<f64, String> {
-    if formula.len() > LONGEST {
-        return Err(format!("expected a formula of at most {LONGEST} characters"));
-    }
-    let mut reader = Reader(formula, x);
-    let value = reader.sum().filter(|_| reader.0.trim().is_empty());
-    let place =
-        if reader.0.trim().is_empty() { "its end".to_string() } else { format!("`{}`", reader.0.trim()) };
-    value.ok_or(format!(
-        "the formula is invalid at {place}: expected numbers, x, + - * / ^, brackets, ln, log2, log10, exp, sqrt, min or max"
-    ))
+const FUNCTIONS: [Function; 9] = [
+    ("", |x| x, Some(1.0)),
+    ("ln", libm::log, None),
+    ("log2", libm::log2, None),
+    ("log10", libm::log10, None),
+    ("exp", libm::exp, None),
+    ("sqrt", f64::sqrt, Some(0.5)),
+    ("floor", f64::floor, None),
+    ("ceil", f64::ceil, None),
+    ("round", f64::round, None),
+];
+
+/// A number with its unit, which is a power of seconds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Amount {
+    /// The value in that unit.
+    pub value: f64,
+    /// 0 for a number, 1 for a duration, and -1 for a rate.
+    pub power: f64,
 }
 
-impl Reader<'_> {
-    fn takes(&mut self, token: &str) -> bool {
-        self.0.trim_start().strip_prefix(token).map(|rest| self.0 = rest).is_some()
+impl Amount {
+    /// Stands in for a name while only the syntax is checked. It agrees with every unit.
+    pub(super) const ANY: Amount = Amount { value: 1.0, power: f64::NAN };
+
+    pub(super) fn number(value: f64) -> Amount {
+        Amount { value, power: 0.0 }
     }
 
-    fn sum(&mut self) -> Option<f64> {
+    pub(super) fn seconds(value: f64) -> Amount {
+        Amount { value, power: 1.0 }
+    }
+
+    /// Returns whether its unit is this power of seconds.
+    pub fn has_power(self, power: f64) -> bool {
+        self.power.is_nan() || power.is_nan() || (self.power - power).abs() < 1e-9
+    }
+
+    /// Describes its unit: `a duration`.
+    pub fn kind(self) -> String {
+        let named = [(0.0, "a number"), (1.0, "a duration"), (-1.0, "a rate")];
+        let name = named.iter().find(|(power, _)| self.has_power(*power));
+        name.map_or(format!("a value in s^{}", self.power), |(_, name)| name.to_string())
+    }
+}
+
+/// The reason why a formula has no value.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum FormulaError {
+    /// It uses this name, which has no value.
+    Unknown(String),
+    /// Its syntax or a unit is wrong.
+    Invalid(String),
+}
+
+impl fmt::Display for FormulaError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            FormulaError::Unknown(name) => write!(f, "unknown variable `{name}`"),
+            FormulaError::Invalid(why) => f.write_str(why),
+        }
+    }
+}
+
+type Evaluated = Result<Amount, FormulaError>;
+
+/// Returns the value of a formula. `lookup` returns that of a name.
+pub(super) fn evaluate(formula: &str, lookup: &dyn Fn(&str) -> Option<Amount>) -> Evaluated {
+    if formula.len() > LONGEST {
+        return Err(FormulaError::Invalid(format!("expected a formula of at most {LONGEST} characters")));
+    }
+    let mut reader = Reader { rest: formula, lookup };
+    let value = reader.sum()?;
+    if reader.rest.trim().is_empty() { Ok(value) } else { Err(reader.syntax_error()) }
+}
+
+struct Reader<'a> {
+    rest: &'a str,
+    lookup: &'a dyn Fn(&str) -> Option<Amount>,
+}
+
+impl<'a> Reader<'a> {
+    fn takes(&mut self, token: &str) -> bool {
+        self.rest.trim_start().strip_prefix(token).map(|rest| self.rest = rest).is_some()
+    }
+
+    fn expect(&mut self, token: &str) -> Result<(), FormulaError> {
+        if self.takes(token) { Ok(()) } else { Err(self.syntax_error()) }
+    }
+
+    fn syntax_error(&self) -> FormulaError {
+        let rest = self.rest.trim();
+        let place = if rest.is_empty() { "its end".to_string() } else { format!("`{rest}`") };
+        FormulaError::Invalid(format!(
+            "the formula is invalid at {place}: expected numbers, durations, names, + - * / ^, brackets, ln, log2, log10, exp, \
+             sqrt, floor, ceil, round, min or max"
+        ))
+    }
+
+    fn sum(&mut self) -> Evaluated {
         let mut sum = self.product()?;
         while let Some(sign) = ["+", "-"].into_iter().find(|sign| self.takes(sign)) {
-            sum += if sign == "+" { self.product()? } else { -self.product()? };
+            let term = alike(sign, sum, self.product()?)?;
+            sum.value += if sign == "+" { term } else { -term };
         }
-        Some(sum)
+        Ok(sum)
     }
 
-    fn product(&mut self) -> Option<f64> {
+    fn product(&mut self) -> Evaluated {
         let mut product = self.power()?;
         while let Some(sign) = ["*", "/"].into_iter().find(|sign| self.takes(sign)) {
-            product = if sign == "*" { product * self.power()? } else { product / self.power()? };
+            let Amount { value, power } = self.per_unit(sign).map_or_else(|| self.power(), Ok)?;
+            product = match sign {
+                "*" => Amount { value: product.value * value, power: product.power + power },
+                _ => Amount { value: product.value / value, power: product.power - power },
+            };
         }
-        Some(product)
+        Ok(product)
     }
 
-    fn power(&mut self) -> Option<f64> {
+    /// Takes the unit of a rate such as `50/s`, unless a variable has its name.
+    fn per_unit(&mut self, sign: &str) -> Option<Amount> {
+        let mut ahead = Reader { rest: self.rest.trim_start(), lookup: self.lookup };
+        let unit = ahead.name();
+        let nanoseconds = nanoseconds_in(unit).filter(|_| sign == "/" && !ahead.takes("("))?;
+        // A letter such as `d` is more often a variable that is not defined.
+        if (self.lookup)(unit).is_some() || !["ms", "s", "min", "h"].contains(&unit) {
+            return None;
+        }
+        self.rest = ahead.rest;
+        Some(Amount::seconds(nanoseconds as f64 / 1e9))
+    }
+
+    fn power(&mut self) -> Evaluated {
         if self.takes("-") {
-            return Some(-self.power()?);
+            return self.power().map(|positive| Amount { value: -positive.value, ..positive });
         }
         let base = self.operand()?;
-        Some(if self.takes("^") { libm::pow(base, self.power()?) } else { base })
+        if !self.takes("^") {
+            return Ok(base);
+        }
+
+        let exponent = number("an exponent", self.power()?)?;
+        let power = if base.power == 0.0 { 0.0 } else { base.power * exponent };
+        Ok(Amount { value: libm::pow(base.value, exponent), power })
     }
 
-    fn operand(&mut self) -> Option<f64> {
-        let functions: [fn(f64) -> f64; 6] =
-            [|x| x, libm::log, libm::log2, libm::log10, libm::exp, f64::sqrt];
-        let names = ["(", "ln(", "log2(", "log10(", "exp(", "sqrt("];
-        if let Some(place) = names.iter().position(|name| self.takes(name)) {
-            return self.sum().filter(|_| self.takes(")")).map(functions[place]);
+    fn operand(&mut self) -> Evaluated {
+        self.rest = self.rest.trim_start();
+        let start = self.rest;
+        let name = self.name();
+        if name.is_empty() && !self.rest.starts_with('(') {
+            return self.literal();
         }
-        if let Some(name) = ["min(", "max("].into_iter().find(|name| self.takes(name)) {
-            let (a, b) = (self.sum().filter(|_| self.takes(","))?, self.sum().filter(|_| self.takes(")"))?);
-            return Some(if name == "min(" { a.min(b) } else { a.max(b) });
+        if !self.takes("(") {
+            return (self.lookup)(name).ok_or_else(|| FormulaError::Unknown(name.to_string()));
         }
-        if self.takes("x") {
-            return Some(self.1);
+
+        if let "min" | "max" = name {
+            let first = self.sum()?;
+            self.expect(",")?;
+            let second = alike(name, first, self.sum()?)?;
+            self.expect(")")?;
+            let value = if name == "min" { first.value.min(second) } else { first.value.max(second) };
+            return Ok(Amount { value, ..first });
         }
-        let rest = self.0.trim_start();
-        let number =
-            |end| Some((rest.get(..end)?.parse().ok().filter(|it: &f64| it.is_finite())?, &rest[end..]));
-        let value;
-        (value, self.0) = (1..=rest.len().min(32)).rev().find_map(number)?;
-        Some(value)
+
+        let Some((_, function, factor)) = FUNCTIONS.iter().find(|(known, ..)| *known == name) else {
+            self.rest = start;
+            return Err(self.syntax_error());
+        };
+        let argument = self.sum()?;
+        self.expect(")")?;
+        Ok(match factor {
+            Some(factor) => Amount { value: function(argument.value), power: argument.power * factor },
+            None => Amount::number(function(number(&format!("the argument of {name}"), argument)?)),
+        })
+    }
+
+    /// Takes the name at the start, which may be empty. That of a key can have dots.
+    fn name(&mut self) -> &'a str {
+        if !self.rest.starts_with(|first: char| first.is_alphabetic() || first == '_') {
+            return "";
+        }
+        let end = self.rest.find(|c: char| !c.is_alphanumeric() && !"_.".contains(c));
+        let name;
+        (name, self.rest) = self.rest.split_at(end.unwrap_or(self.rest.len()));
+        name
+    }
+
+    /// Takes a number with its unit: `3`, `10%` or `1.5ms`.
+    fn literal(&mut self) -> Evaluated {
+        let start = self.rest;
+        let prefix = |end| Some((start.get(..end)?.parse().ok().filter(|it: &f64| it.is_finite())?, end));
+        let Some((value, end)) = (1..=start.len().min(32)).rev().find_map(prefix) else {
+            return Err(self.syntax_error());
+        };
+        self.rest = &start[end..];
+        if self.takes("%") {
+            return Ok(Amount::number(value / 100.0));
+        }
+
+        let unit = self.name();
+        if unit.is_empty() {
+            return Ok(Amount::number(value));
+        }
+
+        // With a variable `d`, `6d` is hardly six days.
+        let is_variable = (self.lookup)(unit).is_some_and(|amount| !amount.power.is_nan());
+        match nanoseconds_in(unit).filter(|_| !is_variable) {
+            Some(nanoseconds) => Ok(Amount::seconds(value * nanoseconds as f64 / 1e9)),
+            None => Err(FormulaError::Invalid(format!(
+                "the formula is invalid at `{}`: a product needs its sign, as in {value} * {unit}",
+                start.trim_end()
+            ))),
+        }
+    }
+}
+
+/// Returns the value of the second operand of `operator`, if it has the unit of the first.
+fn alike(operator: &str, first: Amount, second: Amount) -> Result<f64, FormulaError> {
+    match first.has_power(second.power) {
+        true => Ok(second.value),
+        false => Err(FormulaError::Invalid(format!(
+            "`{operator}` needs equal units, but has {} and {}",
+            first.kind(),
+            second.kind()
+        ))),
+    }
+}
+
+fn number(role: &str, amount: Amount) -> Result<f64, FormulaError> {
+    match amount.has_power(0.0) {
+        true => Ok(amount.value),
+        false => Err(FormulaError::Invalid(format!("{role} is {}: expected a number", amount.kind()))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(formula: &str) -> Result<(f64, f64), String> {
+        let lookup = |name: &str| match name {
+            "d" => Some(Amount::seconds(0.25)),
+            "n" => Some(Amount::number(5.0)),
+            _ => None,
+        };
+        evaluate(formula, &lookup).map(|it| (it.value, it.power)).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn units_follow_the_operations() {
+        for (formula, expected) in [
+            ("floor(n / 2) + 1", (3.0, 0.0)),
+            ("4 * d + 500ms", (1.5, 1.0)),
+            ("50% / d", (2.0, -1.0)),
+            ("120/min * 1/min(n, 1)", (2.0, -1.0)),
+            ("sqrt(d^2) / 1s", (0.25, 0.0)),
+            ("max(d, 1min)", (60.0, 1.0)),
+            ("-2^2 + 1e1", (6.0, 0.0)),
+        ] {
+            assert_eq!(of(formula), Ok(expected), "{formula}");
+        }
+    }
+
+    #[test]
+    fn errors_name_their_cause() {
+        for (formula, cause) in [
+            ("d + 1", "`+` needs equal units, but has a duration and a number"),
+            ("ln(d)", "the argument of ln is a duration"),
+            ("2^d", "an exponent is a duration"),
+            ("6d", "as in 6 * d"),
+            ("2 * m", "unknown variable `m`"),
+            ("sin(n)", "invalid at `sin(n)`"),
+            ("(n", "invalid at its end"),
+        ] {
+            assert!(of(formula).expect_err(formula).contains(cause), "{formula}: {:?}", of(formula));
+        }
     }
 }

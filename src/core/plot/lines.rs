@@ -1,6 +1,6 @@
 //! The lines that the charts of a run and of a sweep have in common: distributions, and measures over time.
 
-use super::chart::{Chart, LINE, Mark, Point, Quantity, Series, milliseconds};
+use super::chart::{Chart, Mark, Point, Quantity, Series, milliseconds};
 use super::colour::BLACK;
 use super::drawing::PlotError;
 use super::measure::Measure;
@@ -36,11 +36,6 @@ pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) ->
         }));
     }
     Chart::new(Quantity::of(&[Measure::Latency], None), Quantity::share("operations completed"), series, csv)
-}
-
-/// Returns the width of a line over time that has so many others `above` it. Fractions are often equal, and must stay visible.
-pub(super) fn line_width(measure: &Measure, above: usize) -> i32 {
-    if measure.quantity() == "fraction" { LINE + [0, 3, 7, 9][above.min(3)] } else { LINE }
 }
 
 /// Returns the column of measures over time, and how many billionths its unit has.

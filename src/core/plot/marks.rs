@@ -1,7 +1,7 @@
 //! Draws series of points inside the axes, and their symbols in the legend.
 
 use super::axis::{Axis, number};
-use super::canvas::{Anchor, Canvas, Pixel, Shape};
+use super::canvas::{Anchor, Canvas, Pixel, Position, Shape, position};
 use super::chart::{LINE, Mark, Point, Series};
 use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
 use super::labels::{self, Rect};
@@ -13,13 +13,15 @@ use crate::base::sorted::Map;
 /// The opacity of confidence bands.
 const BAND: f32 = 0.2;
 /// The length of a dash, and that with the gap after it, for each pattern but the solid line.
-const DASHES: [(f64, f64); 3] = [(11.0, 18.0), (3.0, 8.0), (24.0, 30.0)];
+const DASHES: [(f32, f32); 3] = [(11.0, 18.0), (3.0, 8.0), (24.0, 30.0)];
 /// The corners of the symbols after the disc: a square, a triangle and a diamond.
 const SYMBOLS: [&[Pixel]; 3] = [
     &[(-6, -6), (6, -6), (6, 6), (-6, 6)],
     &[(0, -10), (8, 6), (-8, 6)],
     &[(0, -9), (9, 0), (0, 9), (-9, 0)],
 ];
+/// The widths of a line below one, two and three others.
+const COVERED: [i32; 3] = [7, 11, 14];
 /// A scatter plot shows at most two points in a cell of this width and height.
 const CELL: i32 = 4;
 
@@ -34,11 +36,15 @@ pub(super) struct Area<'a> {
 }
 
 impl Area<'_> {
-    /// Returns the pixel of a position, or the nearest one inside the area.
-    pub fn pixel(&self, (x, y): Shares) -> Pixel {
+    /// Returns the place of a position on the canvas, or the nearest one inside the area.
+    fn exact(&self, (x, y): Shares) -> Position {
         let ((left, top), (right, bottom)) = self.rect;
-        let along = |share: f64, length: i32| (share.clamp(0.0, 1.0) * f64::from(length)).round() as i32;
-        (left + along(x, right - left), bottom - along(y, bottom - top))
+        let along = |share: f64, length: i32| (share.clamp(0.0, 1.0) * f64::from(length)) as f32;
+        (left as f32 + along(x, right - left), bottom as f32 - along(y, bottom - top))
+    }
+
+    pub fn pixel(&self, shares: Shares) -> Pixel {
+        nearest(self.exact(shares))
     }
 
     fn shares(&self, x: f64, y: f64) -> Shares {
@@ -85,23 +91,23 @@ impl Area<'_> {
 
     /// Reduces a path to the first, the lowest, the highest and the last point in each column of pixels (Jugel et al.,
     /// "M4: A Visualization-Oriented Time Series Data Aggregation", VLDB 2014).
-    fn pixels(&self, path: &[Shares]) -> Vec<Pixel> {
-        let pixels: Vec<Pixel> = path.iter().map(|shares| self.pixel(*shares)).collect();
+    fn reduced(&self, path: &[Shares]) -> Vec<Position> {
+        let positions: Vec<Position> = path.iter().map(|shares| self.exact(*shares)).collect();
         let mut kept = Vec::new();
-        for column in pixels.chunk_by(|a, b| a.0 == b.0) {
+        for column in positions.chunk_by(|a, b| nearest(*a).0 == nearest(*b).0) {
             let all = 0..column.len();
-            let height = |index: &usize| column[*index].1;
+            let height = |index: &usize| nearest(column[*index]).1;
             let highest = all.clone().max_by_key(height);
             let lowest = all.clone().min_by_key(height);
             let indices = [Some(0), highest.min(lowest), highest.max(lowest), all.last()];
             kept.extend(indices.into_iter().flatten().map(|index| column[index]));
         }
-        kept.dedup();
+        kept.dedup_by_key(|at| nearest(*at));
         kept
     }
 
     /// Returns the parts of a line between its gaps. Gaps narrower than a pixel are closed.
-    fn lines(&self, points: &[Point]) -> Vec<Vec<Pixel>> {
+    fn lines(&self, points: &[Point]) -> Vec<Vec<Position>> {
         let mut lines: Vec<Vec<Shares>> = Vec::new();
         for part in
             self.path(points, |point| point.y.middle).split(|at| !is_inside(at)).filter(|it| !it.is_empty())
@@ -112,15 +118,15 @@ impl Area<'_> {
                 None => lines.push(part.to_vec()),
             }
         }
-        lines.iter().map(|line| self.pixels(line)).collect()
+        lines.iter().map(|line| self.reduced(line)).collect()
     }
 
     /// Draws the confidence bands, then the series, and then the names of single points where they cover nothing.
     pub fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
-        for series in all.iter().filter(|series| matches!(series.mark, Mark::Line(..) | Mark::Joined(..))) {
+        for series in all.iter().filter(|series| series.mark.is_line()) {
             let parts = series.points.split(|point| point.y.middle.is_nan());
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
-                let [low, high] = [0, 1].map(|end| self.pixels(&self.path(part, |point| point.y.ends[end])));
+                let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
                 canvas.shapes.push((
                     Shape::Polygon(high.into_iter().chain(low.into_iter().rev()).collect()),
                     series.colour,
@@ -129,12 +135,12 @@ impl Area<'_> {
             }
         }
         let mut taken: Vec<Rect> = Vec::new();
-        for series in all {
-            if let Mark::Line(_, pattern) | Mark::Joined(_, pattern) = series.mark {
+        for (place, series) in all.iter().enumerate() {
+            self.draw_edges(canvas, series, &all[place + 1..]);
+            if let Mark::Line(pattern) | Mark::Joined(_, pattern) = series.mark {
                 for line in self.lines(&series.points) {
-                    taken.extend(line.windows(2).map(|ends| around(ends[0], ends[1], 2)));
-                    let width = if let Mark::Line(width, _) = series.mark { width } else { LINE };
-                    dashed(canvas, line, width, pattern, series.colour);
+                    taken.extend(line.windows(2).map(|ends| around(nearest(ends[0]), nearest(ends[1]), 2)));
+                    dashed(canvas, line, LINE, pattern, series.colour);
                 }
             }
             for (at, point) in self.marked(series) {
@@ -150,10 +156,41 @@ impl Area<'_> {
             let middle = top + size.1 / 2;
             if (middle - y).abs() > size.1 {
                 let end = if left > x { left - 2 } else { left + size.0 + 2 };
-                canvas.draw(Shape::Line(vec![(x, y), (end, middle)], 1), GREY);
+                canvas.draw(Shape::line(vec![(x, y), (end, middle)], 1), GREY);
             }
             canvas.write(&name, EM, (left, middle), Anchor::Start);
         }
+    }
+
+    /// Widens a solid line where those `above` it have the same points, so that it shows at their edges.
+    fn draw_edges(&self, canvas: &mut Canvas, series: &Series, above: &[&Series]) {
+        let is_solid = |series: &Series| matches!(series.mark, Mark::Line(0) | Mark::Joined(_, 0));
+        if !is_solid(series) {
+            return;
+        }
+        let depth =
+            |point: &Point| above.iter().filter(|upper| is_solid(upper) && self.has(upper, point)).count();
+        let depths = Vec::from_iter(series.points.iter().map(depth));
+
+        for (lines, width) in (1..).zip(COVERED) {
+            let covered = |(point, depth): (&Point, &usize)| {
+                if *depth >= lines { *point } else { Point::new(point.x, f64::NAN) }
+            };
+            let parts = self.lines(&Vec::from_iter(series.points.iter().zip(&depths).map(covered)));
+            for part in
+                parts.into_iter().filter(|part| (part[part.len() - 1].0 - part[0].0).abs() > EM as f32)
+            {
+                canvas.draw(Shape::Line(part, width), series.colour);
+            }
+        }
+    }
+
+    /// Returns whether a series has a point at the same x, and within the width of a line.
+    fn has(&self, series: &Series, point: &Point) -> bool {
+        let later = &series.points[series.points.partition_point(|other| other.x.middle < point.x.middle)..];
+        let mut others = later.iter().take_while(|other| other.x.middle == point.x.middle);
+        let height = |point: &Point| self.place(point).map(|(_, y)| y);
+        others.any(|other| height(other).zip(height(point)).is_some_and(|(a, b)| (a - b).abs() < LINE))
     }
 
     /// Returns the points that get a mark: in each cell, the highest and the lowest.
@@ -176,6 +213,7 @@ impl Area<'_> {
     fn draw_point(&self, canvas: &mut Canvas, series: &Series, point: &Point, (x, y): Pixel) -> Vec<Rect> {
         let [(left, low), (right, high)] =
             [0, 1].map(|end| self.pixel(self.shares(point.x.ends[end], point.y.ends[end])));
+        let centre = self.exact(self.shares(point.x.middle, point.y.middle));
         let error_bar = |canvas: &mut Canvas, from: Pixel, to: Pixel, colour| {
             let (across, up) = if from.1 == to.1 { (0, 5) } else { (5, 0) };
             let stop = |(x, y): Pixel| vec![(x - across, y - up), (x + across, y + up)];
@@ -189,7 +227,7 @@ impl Area<'_> {
                 .into_iter()
                 .filter(|_| from != to)
             {
-                canvas.draw(Shape::Line(line, 2), colour);
+                canvas.draw(Shape::line(line, 2), colour);
             }
             around(from, to, 8)
         };
@@ -201,18 +239,19 @@ impl Area<'_> {
         match series.mark {
             Mark::Bar => {
                 let ground = self.pixel(self.shares(0.0, 0.0)).1;
-                canvas.draw(
-                    Shape::rectangle((left + 1, y.min(ground - 2)), (right - 1, ground)),
-                    series.colour,
-                );
+                let top = y.min(ground - 2);
+                canvas.draw(Shape::rectangle((left + 1, top), (right - 1, ground)), series.colour);
+                if point.is_hollow && right - left > 8 && ground - top > 3 {
+                    canvas.draw(Shape::rectangle((left + 4, top + 3), (right - 4, ground)), WHITE);
+                }
                 error_bar(canvas, (x, low), (x, high), BLACK);
                 let text = number(point.y.middle / self.y.unit);
-                canvas.write(
-                    &text,
-                    fitting(&text, i32::MAX).unwrap_or(10),
-                    (x, high.min(y) - EM + 2),
-                    Anchor::Middle,
-                );
+                // An open error bar reaches the top of the plot, so the number stands beside it.
+                let (at, anchor) = match point.y.is_open() {
+                    true => ((x + 8, y - EM + 2), Anchor::Start),
+                    false => ((x, high.min(y) - EM + 2), Anchor::Middle),
+                };
+                canvas.write(&text, fitting(&text, i32::MAX).unwrap_or(10), at, anchor);
             }
             Mark::Cell => {
                 canvas.draw(Shape::rectangle((left + 1, high + 1), (right - 1, low - 1)), series.colour);
@@ -222,18 +261,22 @@ impl Area<'_> {
                 }
             }
             Mark::Named => {
-                canvas.draw(Shape::Disc((x, y), 7), series.colour);
+                canvas.draw(Shape::Disc(centre, 7), series.colour);
                 let bars = [((left, y), (right, y)), ((x, low), (x, high))];
                 return bars.map(|(from, to)| error_bar(canvas, from, to, series.colour)).into();
             }
             mark @ Mark::Joined(..) if point.y.is_open() || series.points.len() == 1 => {
                 error_bar(canvas, (x, low), (x, high), series.colour);
-                symbol(canvas, mark, series.colour, (x, y), point.is_hollow);
+                symbol(canvas, mark, series.colour, centre, point.is_hollow);
             }
-            mark => symbol(canvas, mark, series.colour, (x, y), point.is_hollow),
+            mark => symbol(canvas, mark, series.colour, centre, point.is_hollow),
         }
         Vec::new()
     }
+}
+
+fn nearest((x, y): Position) -> Pixel {
+    (x.round() as i32, y.round() as i32)
 }
 
 fn is_inside(&(x, y): &Shares) -> bool {
@@ -245,8 +288,8 @@ fn around(a: Pixel, b: Pixel, margin: i32) -> Rect {
 }
 
 /// Draws a line with a pattern of dashes. A line of one pixel is widened to be visible.
-fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, colour: Colour) {
-    let line = if let [(x, y)] = line[..] { vec![(x - 1, y), (x + 1, y)] } else { line };
+fn dashed(canvas: &mut Canvas, line: Vec<Position>, width: i32, pattern: usize, colour: Colour) {
+    let line = if let [(x, y)] = line[..] { vec![(x - 1.0, y), (x + 1.0, y)] } else { line };
     if pattern == 0 {
         return canvas.draw(Shape::Line(line, width), colour);
     }
@@ -254,11 +297,11 @@ fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, col
     // How much of a dash and its gap the line has used when it turns.
     let mut used = 0.0;
     for ends in line.windows(2) {
-        let (x, y) = (f64::from(ends[1].0 - ends[0].0), f64::from(ends[1].1 - ends[0].1));
+        let (x, y) = (ends[1].0 - ends[0].0, ends[1].1 - ends[0].1);
         let length = (x * x + y * y).sqrt();
-        let at = |way: f64| {
-            let share = way.clamp(0.0, length) / length;
-            (ends[0].0 + (x * share).round() as i32, ends[0].1 + (y * share).round() as i32)
+        let at = |way: f32| match way.max(0.0) / length {
+            share if share < 1.0 => (ends[0].0 + x * share, ends[0].1 + y * share),
+            _ => ends[1],
         };
         let mut begin = -used;
         while begin < length {
@@ -275,20 +318,21 @@ fn dashed(canvas: &mut Canvas, line: Vec<Pixel>, width: i32, pattern: usize, col
     }
 }
 
-/// Extends a dash. Leaves out its last corner if that is only due to rounding, which would make a curve jagged.
-fn extend(dash: &mut Vec<Pixel>, end: Pixel) {
+/// Extends a dash. Leaves out its last corner if that is less than a tenth of a pixel off the straight line.
+fn extend(dash: &mut Vec<Position>, end: Position) {
     if let [.., start, corner] = dash[..] {
         let (x, y) = (end.0 - start.0, end.1 - start.1);
         let twice_the_area = x * (corner.1 - start.1) - y * (corner.0 - start.0);
-        dash.truncate(dash.len() - usize::from(twice_the_area.abs() <= x.abs().max(y.abs())));
+        dash.truncate(dash.len() - usize::from(10.0 * twice_the_area.abs() <= x.abs().max(y.abs())));
     }
     dash.push(end);
 }
 
 /// Draws the sample of a series in the legend, 30 wide.
-pub(super) fn sample(canvas: &mut Canvas, series: &Series, (x, y): Pixel) {
-    if let Mark::Line(_, pattern) | Mark::Joined(_, pattern) = series.mark {
-        dashed(canvas, vec![(x - 15, y), (x + 15, y)], LINE + 1, pattern, series.colour);
+pub(super) fn sample(canvas: &mut Canvas, series: &Series, centre: Pixel) {
+    let (x, y) = position(centre);
+    if let Mark::Line(pattern) | Mark::Joined(_, pattern) = series.mark {
+        dashed(canvas, vec![(x - 15.0, y), (x + 15.0, y)], LINE + 1, pattern, series.colour);
         // A symbol would cover the gap between the dashes.
         if pattern > 0 {
             return;
@@ -297,13 +341,12 @@ pub(super) fn sample(canvas: &mut Canvas, series: &Series, (x, y): Pixel) {
     symbol(canvas, series.mark, series.colour, (x, y), series.mark == Mark::Ring);
 }
 
-fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Pixel, is_hollow: bool) {
-    let moved = |corners: &[Pixel]| corners.iter().map(|corner| (x + corner.0, y + corner.1)).collect();
-    let square = Shape::rectangle((x - 10, y - 9), (x + 10, y + 9));
+fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Position, is_hollow: bool) {
+    let moved =
+        |corners: &[Pixel]| corners.iter().map(|corner| (x + corner.0 as f32, y + corner.1 as f32)).collect();
     let shape = match mark {
-        Mark::Text | Mark::Line(..) | Mark::Named | Mark::Cell => return,
-        Mark::Band => return canvas.shapes.push((square, colour, BAND)),
-        Mark::Bar => square,
+        Mark::Text | Mark::Line(..) | Mark::Named | Mark::Cell | Mark::Band => return,
+        Mark::Bar => Shape::Polygon(moved(&[(-10, -9), (10, -9), (10, 9), (-10, 9)])),
         Mark::Joined(symbol, _) if symbol % 4 > 0 => Shape::Polygon(moved(SYMBOLS[symbol % 4 - 1])),
         Mark::Joined(..) | Mark::Ring => Shape::Disc((x, y), 7),
         Mark::Dot => Shape::Disc((x, y), 3),

@@ -3,22 +3,28 @@
 //! A [`Plot`] describes a figure, and [`Sweep`] runs a model with several settings to draw one. The page
 //! [`figures`](crate::guide::figures) of the manual has examples.
 //!
-//! The same data gives the same bytes on every machine: drawing uses no fonts, files or libraries of the system. Figures stay
-//! small, however long the run: they leave out the points that change no pixel. [`Drawing::csv`] has the complete data.
+//! The same data gives the same bytes on every machine. Only scripts that the embedded font lacks, such as Chinese, take their glyphs
+//! from the system. Figures stay small, however long the run: they leave out the points that change no pixel. [`Drawing::csv`] has
+//! the complete data.
 
 mod axis;
 mod bands;
 mod canvas;
 mod chart;
 mod colour;
+mod curves;
 mod decided;
 mod description;
 mod drawing;
 mod empty;
+mod fonts;
 mod formula;
 mod frame;
+mod free_space;
 mod grouping;
 mod labels;
+mod layout;
+mod legend;
 mod lines;
 mod marks;
 mod measure;
@@ -35,6 +41,7 @@ mod svg;
 pub mod sweep;
 mod text;
 mod values;
+mod variables;
 
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
@@ -46,3 +53,7 @@ pub use released::*;
 pub use spacetime::{SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};
+#[doc(hidden)]
+pub use {
+    formula::Amount, formula::FormulaError, variables::Values, variables::Variables, variables::names_in,
+};

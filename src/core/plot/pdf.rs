@@ -20,12 +20,9 @@ pub(super) fn pdf(canvas: &Canvas) -> Vec<u8> {
         opacities.insert(name, *opacity);
         if let Shape::Line(points, width) = shape {
             content.set_stroke_rgb(red, green, blue).set_line_width(*width as f32);
-            content.move_to(points[0].0 as f32, points[0].1 as f32);
-            points[1..]
-                .iter()
-                .fold(&mut content, |content, (x, y)| content.line_to(*x as f32, *y as f32))
-                .stroke();
-        } else if let curves @ [_, ..] = &shape.outline(1.0)[..] {
+            content.move_to(points[0].0, points[0].1);
+            points[1..].iter().fold(&mut content, |content, (x, y)| content.line_to(*x, *y)).stroke();
+        } else if let curves @ [_, ..] = &shape.outline(1.0, &canvas.borrowed)[..] {
             trace(content.set_fill_rgb(red, green, blue), curves);
             content.fill_nonzero();
         }

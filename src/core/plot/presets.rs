@@ -62,6 +62,9 @@ fn grouping(plot: &Plot, keys: &[(&str, bool)]) -> Result<Option<Grouping>, Plot
         ([], _) if plot.only.is_some() => {
             "only needs region, side, operation or stage as x or lines".to_string()
         }
+        ([one, ..], _) if plot.stage.is_some() => {
+            format!("stage cannot be combined with {} as x or lines", one.name())
+        }
         ([one], Some(measure)) => format!("{measure} has no value for each {}", one.name()),
         ([one, other], _) => format!("a figure cannot divide by both {} and {}", one.name(), other.name()),
         _ => return Ok(named.first().copied()),

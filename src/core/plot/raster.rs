@@ -12,21 +12,25 @@ use ab_glyph_rasterizer::Rasterizer;
 const LENGTH: f32 = 2000.0;
 /// Levels of anti-aliasing: few enough for the colours of most figures to fit into a palette.
 const SHADES: f32 = 8.0;
+/// Higher levels take much longer, and save little on flat colours.
+const COMPRESSION: u8 = 3;
 
 /// Returns a PNG file, with a palette if the image has at most 256 colours, which cuts the size to a third.
 pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
     let scale = LENGTH / canvas.size.0.max(canvas.size.1) as f32;
     let [width, height] = [canvas.size.0, canvas.size.1].map(|size| (size as f32 * scale).round() as usize);
     let mut rgb = vec![WHITE; width * height];
+    // A long line covers most of the image, so its memory is reused.
+    let mut coverage = Rasterizer::new(0, 0);
     for (shape, colour, opacity) in &canvas.shapes {
-        paint(&mut rgb, width, &shape.outline(scale), *colour, *opacity);
+        paint(&mut rgb, width, &mut coverage, &shape.outline(scale, &canvas.borrowed), *colour, *opacity);
     }
     // Equal neighbours are grouped first: most pixels equal the one before.
     let areas: Vec<&[Colour]> = rgb.chunk_by(|one, next| one == next).collect();
     let palette = Vec::from_iter(areas.iter().map(|area| area[0]).collect::<Set<_>>());
     let (mut bytes, mut indices) = (Vec::new(), Vec::new());
     let mut encoder = png::Encoder::new(&mut bytes, width as u32, height as u32);
-    encoder.set_compression(png::Compression::High);
+    encoder.set_deflate_compression(png::DeflateCompression::Level(COMPRESSION));
     encoder.set_filter(png::Filter::NoFilter);
     encoder.set_color(png::ColorType::Rgb);
     if palette.len() <= 256 {
@@ -46,7 +50,14 @@ pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
 }
 
 /// Fills closed curves, each pixel in proportion to the part of it that they cover.
-fn paint(rgb: &mut [Colour], width: usize, outline: &[OutlineCurve], colour: Colour, opacity: f32) {
+fn paint(
+    rgb: &mut [Colour],
+    width: usize,
+    coverage: &mut Rasterizer,
+    outline: &[OutlineCurve],
+    colour: Colour,
+    opacity: f32,
+) {
     let points = outline.iter().flat_map(|curve| match *curve {
         OutlineCurve::Line(a, b) => [a, b, b, b],
         OutlineCurve::Quad(a, b, c) => [a, b, c, c],
@@ -57,7 +68,8 @@ fn paint(rgb: &mut [Colour], width: usize, outline: &[OutlineCurve], colour: Col
         (low, (points.clone().map(of).fold(low, f32::max) - low) as usize + 2)
     };
     let ((left, columns), (top, rows)) = (bounds(|p| p.x), bounds(|p| p.y));
-    let (mut coverage, local) = (Rasterizer::new(columns, rows), |p: Point| p - point(left, top));
+    let local = |p: Point| p - point(left, top);
+    coverage.reset(columns, rows);
     for curve in outline {
         match *curve {
             OutlineCurve::Line(a, b) => coverage.draw_line(local(a), local(b)),

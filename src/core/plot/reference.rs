@@ -1,6 +1,6 @@
 //! Reference curves: a formula, or the points of a CSV file.
 
-use super::formula::evaluate;
+use super::formula::{Amount, evaluate};
 use super::reference_table::Table;
 use super::values::Parse;
 
@@ -21,7 +21,7 @@ pub(super) enum Source {
 }
 
 impl Reference {
-    /// Creates a curve from a formula of `x`, such as `100 / (1 - x)`. Drawing fails if it is invalid.
+    /// Creates a curve from a formula of `x` or of varied parameters, such as `100 / (1 - x)`. Drawing fails if it is invalid.
     pub fn formula(label: &str, formula: &str) -> Reference {
         Reference { label: label.to_string(), source: Source::Formula(formula.to_string()) }
     }
@@ -50,7 +50,10 @@ impl Parse for Reference {
         let (label, source) = (label.trim(), source.trim());
         match [".csv", ".tsv", ".txt"].iter().any(|end| source.to_lowercase().ends_with(end)) {
             true => Ok(Reference { label: label.to_string(), source: Source::File(source.to_string()) }),
-            false => evaluate(source, 1.0).map(|_| Reference::formula(label, source)),
+            false => match evaluate(source, &|_| Some(Amount::ANY)) {
+                Ok(_) => Ok(Reference::formula(label, source)),
+                Err(error) => Err(error.to_string()),
+            },
         }
     }
 }

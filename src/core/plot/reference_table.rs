@@ -37,7 +37,8 @@ pub(super) fn axes_of(
     (x_unit, y_unit): (f64, f64),
 ) -> [Wanted; 2] {
     let wanted = |letter, quantity: &Quantity, label: &Option<String>, unit| {
-        let labels = format!("{letter} {} {}", quantity.label, label.as_deref().unwrap_or_default());
+        let labels =
+            format!("{letter} {} {} {}", quantity.key, quantity.label, label.as_deref().unwrap_or_default());
         Wanted { letter, words: words(&labels), own_columns: None, usual_unit: quantity.unit, unit }
     };
     let header = Vec::from_iter(chart.csv.lines().next().unwrap_or_default().split(','));

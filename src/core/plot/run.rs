@@ -1,15 +1,16 @@
 //! The charts of a single run.
 
-use super::chart::{Chart, LINE, Mark, Panel, Point, Quantity, Series, significant, steps};
+use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError, csv_cell};
 use super::frame::draw;
-use super::lines::{cdf, cumulative, each_named, gap, line_width, time_column};
+use super::lines::{cdf, cumulative, each_named, gap, time_column};
 use super::measure::Measure;
 use super::presets::complete;
 use super::sweep::{Runs, SweepData};
 use super::values::Kind;
+use super::variables::Variables;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::protocol::process::Outcome;
@@ -34,15 +35,27 @@ impl Plot {
         duration: Duration,
         window: Duration,
     ) -> Result<Drawing, PlotError> {
+        self.draw_with(metrics, title, duration, window, &Variables::default())
+    }
+
+    /// Like [`draw`](Self::draw), where references can use these variables.
+    #[doc(hidden)]
+    pub fn draw_with(
+        &self,
+        metrics: &Metrics,
+        title: &str,
+        duration: Duration,
+        window: Duration,
+        variables: &Variables,
+    ) -> Result<Drawing, PlotError> {
         let it = complete(self, &[])?;
+        let is_divided = it.grouping.is_some() || it.plot.stage.is_some();
         let (name, kind, y) = (&it.name, it.kind, &it.y);
         let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
         let end = last.max(Time::ZERO + duration);
-        let mut runs = Runs::new(
-            &[],
-            end - Time::ZERO,
-            Some(window).filter(|_| it.grouping.is_some() && !window.is_zero()),
-        );
+        let mut runs =
+            Runs::new(&[], end - Time::ZERO, Some(window).filter(|_| is_divided && !window.is_zero()))
+                .with_variables(variables.clone());
         runs.add(metrics, None);
         let alone = SweepData { title, keys: &[], settings: vec![&runs] };
 
@@ -50,8 +63,8 @@ impl Plot {
             _ if !self.shows_a_run() => {
                 return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
             }
-            _ if it.grouping.is_some() && window.is_zero() => return Err(PlotError::EmptyWindow),
-            _ if it.grouping.is_some() || *y == [Measure::Recovery] => return alone.draw(self),
+            _ if is_divided && window.is_zero() => return Err(PlotError::EmptyWindow),
+            _ if is_divided || *y == [Measure::Recovery] => return alone.draw(self),
             _ if kind == Kind::Cdf => distribution(metrics),
             [Measure::Latency] => each_operation(metrics, end),
             [Measure::Gauge(_) | Measure::Gauges, ..] => gauges(metrics, y, end)?,
@@ -84,13 +97,14 @@ impl Plot {
             };
             chart.series.push(Series::new(
                 format!("limit: {text}"),
-                Mark::Line(LINE, 1),
+                Mark::Line(1),
                 BLACK,
                 [0.0, 1.0].map(point).into(),
             ));
         }
         let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
         chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
+        chart.scopes[0].variables = variables.clone();
         chart.captions.extend(alone.method(&it).into_iter().chain(alone.cautions(&it)));
         draw(chart, &it.plot, name, title)
     }
@@ -101,7 +115,7 @@ fn distribution(metrics: &Metrics) -> Chart {
     let counts =
         latencies.chunk_by(|a, b| a == b).map(|equal| (nanoseconds_of(equal[0]), equal.len() as u64));
     let (points, rows) = cumulative(counts, metrics.measured_operations().len() as u64, "");
-    let series = vec![Series::new("", Mark::Line(LINE, 0), BLUE, points)];
+    let series = vec![Series::new("", Mark::Line(0), BLUE, points)];
     cdf(series, format!("latency_ms,share\n{rows}"), |rank| percentile(&latencies, rank))
 }
 
@@ -170,8 +184,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> C
             (1..end.as_nanoseconds().div_ceil(nanoseconds_of(window))).contains(&(windows.len() as u64));
         let points =
             steps(windows.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
-        let width = line_width(measure, lines.len() - 1 - index);
-        series.push(Series::new(name, Mark::Line(width, 0), line_colour(index, lines.len()), points));
+        series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
     }
     series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
     Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(y, metrics.deadline()), series, csv)
@@ -193,7 +206,7 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
         }
         points.push(Point::new(end.as_seconds(), before));
         let name = if y.len() > 1 { gauge.label() } else { String::new() };
-        series.push(Series::new(name, Mark::Line(LINE, 0), line_colour(index, y.len()), points));
+        series.push(Series::new(name, Mark::Line(0), line_colour(index, y.len()), points));
     }
     Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, None), series, csv))
 }

@@ -19,7 +19,7 @@ pub struct Datum {
     pub period: Option<Range<Time>>,
     /// Whether the period has several windows, of which the worst has this value.
     pub is_worst: bool,
-    /// Whether it is one of many points along a line. These accept an example within 1 %, so that few seeds serve them all.
+    /// Whether it is one of many points along a line. These are the last to get excerpts.
     pub is_on_line: bool,
     pub(super) group: Option<(Grouping, String)>,
     /// The types of operation that it is about, unless it is about all.

@@ -1,6 +1,6 @@
 //! Writes a canvas as SVG, with plotters.
 
-use super::canvas::{Anchor, Canvas, Shape, unit};
+use super::canvas::{Anchor, Canvas, Position, Shape, unit};
 use super::colour::{Colour, WHITE};
 use plotters::prelude::{Color, DrawingBackend, FontTransform, IntoFont, RGBColor, SVGBackend};
 use plotters::style::text_anchor::{HPos, Pos, VPos};
@@ -29,12 +29,37 @@ pub(super) fn svg(canvas: &Canvas, more: &str) -> String {
         .split_inclusive('\n')
         .map(|line| {
             if line.starts_with('<') && !line.starts_with("<text") {
-                line
+                with_decimals(line)
             } else {
-                line.trim_end_matches('\n')
+                line.trim_end_matches('\n').to_string()
             }
         })
         .collect()
+}
+
+/// The backend takes only whole coordinates, so it gets them in tenths.
+fn in_tenths((x, y): &Position) -> (i32, i32) {
+    ((x * 10.0).round() as i32, (y * 10.0).round() as i32)
+}
+
+/// Undoes [`in_tenths`] in the attributes of an element.
+fn with_decimals(element: &str) -> String {
+    let mut text = String::new();
+    let mut has_tenths = false;
+    for part in element.split_inclusive('"') {
+        if has_tenths {
+            text.extend(part.split_inclusive([' ', ',', '"']).map(|word| {
+                let (number, separator) = word.split_at(word.len() - 1);
+                number
+                    .parse::<f64>()
+                    .map_or(word.to_string(), |tenths| format!("{}{separator}", tenths / 10.0))
+            }));
+        } else {
+            text.push_str(part);
+        }
+        has_tenths = [" points=\"", " cx=\"", " cy=\""].iter().any(|attribute| part.ends_with(attribute));
+    }
+    text
 }
 
 /// Returns the element of a slanted text, which goes on top of all other shapes. The backend turns texts only by right angles.
@@ -52,10 +77,12 @@ fn draw(backend: &mut SVGBackend<'_>, shape: &Shape, [red, green, blue]: Colour,
     let colour = RGBColor(red, green, blue).mix((f64::from(opacity) * 100.0).round() / 100.0);
     let drawn = match shape {
         Shape::Line(points, width) => {
-            backend.draw_path(points.iter().copied(), &colour.stroke_width(*width as u32))
+            backend.draw_path(points.iter().map(in_tenths), &colour.stroke_width(*width as u32))
         }
-        Shape::Polygon(corners) => backend.fill_polygon(corners.iter().copied(), &colour.filled()),
-        Shape::Disc(centre, radius) => backend.draw_circle(*centre, *radius as u32, &colour.filled(), true),
+        Shape::Polygon(corners) => backend.fill_polygon(corners.iter().map(in_tenths), &colour.filled()),
+        Shape::Disc(centre, radius) => {
+            backend.draw_circle(in_tenths(centre), *radius as u32, &colour.filled(), true)
+        }
         Shape::Slanted(..) => Ok(()),
         Shape::Text(text, size, at, anchor) => {
             let (side, turn) = match anchor {

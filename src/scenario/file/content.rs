@@ -74,7 +74,7 @@ section! {
         /// The missing evidence that a sweep accepts: any of `"inconclusive"`, `"unanswered"`, `"unreadable"` and `"inert_faults"`. Default: none.
         #[serde(default)]
         pub allow: Vec<Allowed>,
-        /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run, all suitable ones for a sweep.
+        /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run; for a sweep, those against the varied key and all suitable presets.
         #[serde(default)]
         pub plots: Vec<Spanned<toml::Value>>,
         /// The width of a window in figures over time. Default: `"1s"`, and whole hours in runs of more than a million seconds.
@@ -92,6 +92,12 @@ section! {
         /// `true` ignores `faults`, `failures` and `nemesis`.
         #[serde(default)]
         pub no_faults: bool,
+        /// `true` says that the runs are meant to show an overload: there is no warning, and liveness is checked only if `checks` names it.
+        #[serde(default)]
+        pub overload: bool,
+        /// Named numbers and durations for formulas such as `"= 4 * delay"`, and choices among named sets of settings.
+        #[serde(default)]
+        pub(super) variables: BTreeMap<String, String>,
         /// The parameters of the model, as `netsplit list MODEL` shows them.
         #[serde(default)]
         pub parameters: toml::Table,

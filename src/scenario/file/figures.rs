@@ -1,12 +1,13 @@
 //! The `plots` of a scenario, and its section `figures`: the operations that figures show, and the limits that they draw.
 
 use super::keys::{section, some_span};
-use super::{Content, Scenario, format_long};
+use super::{Content, Scenario, format_long, inputs};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::metrics::{Limit, Metrics};
 use netsplit::plot::sweep::Key;
 use netsplit::plot::{Drawing, Plot, PlotError};
+use std::path::Path;
 use std::time::Duration;
 
 /// The max number of windows in a figure over time. Each takes about 200 bytes.
@@ -37,6 +38,10 @@ pub struct Plots {
     pub listed: Vec<(String, Plot)>,
     /// The looks of figures that are not listed.
     pub style: Plot,
+    /// Whether a flag has listed the figures, so that a sweep adds none.
+    pub is_chosen: bool,
+    /// The numbers and durations of the scenario.
+    variables: Vec<String>,
 }
 
 impl Plots {
@@ -47,6 +52,7 @@ impl Plots {
         self.style = style.clone().or(&self.style);
         self.listed.iter_mut().for_each(|(_, plot)| *plot = style.clone().or(plot));
         if !figures.is_empty() {
+            self.is_chosen = true;
             self.listed = figures.into_iter().map(|(place, plot)| (place, plot.or(&self.style))).collect();
         }
     }
@@ -58,9 +64,21 @@ impl Plots {
         self.listed.iter_mut().try_for_each(|(place, plot)| plot.read_files(read).context(place.clone()))
     }
 
+    /// Makes the paths of fonts relative to the `directory` of the scenario.
+    pub(super) fn locate_fonts(&mut self, directory: &Path) -> Result<()> {
+        let plots = self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]);
+        for file in plots.filter_map(Plot::font_file) {
+            let path = directory.join(&*file);
+            inputs::admit(&path)?;
+            *file = path.display().to_string();
+        }
+        Ok(())
+    }
+
     /// Removes the descriptions that would read a file. Returns whether there were any.
     pub(crate) fn remove_readers_of_files(&mut self) -> bool {
-        let reads_file = |plot: &mut Plot| plot.read_files(|_| Err(String::new())).is_err();
+        let reads_file =
+            |plot: &mut Plot| plot.font_file().is_some() || plot.read_files(|_| Err(String::new())).is_err();
         let removed = self.listed.extract_if(.., |(_, plot)| reads_file(plot)).count();
         if reads_file(&mut self.style) {
             self.style = Plot::default();
@@ -99,9 +117,22 @@ impl Plots {
             {
                 bail!("{place}: name is \"{name}\": expected letters, digits, - and _, without an extension");
             }
+            if is_drawn {
+                self.check_references(plot, keys.unwrap_or_default()).context(place.clone())?;
+            }
             names.push(name);
         }
+        keys.into_iter().try_for_each(|keys| self.check_references(&self.style, keys))?;
         Ok(names)
+    }
+
+    fn check_references(&self, plot: &Plot, keys: &[Key]) -> Result<()> {
+        let names = keys.iter().map(|key| &key.name).chain(&self.variables);
+        let known = Vec::from_iter(names.map(String::as_str).chain(["x"]));
+        match plot.unknown_variable(&known) {
+            Some(name) => bail!("reference: {}", unknown("variable", &name, &known)),
+            None => Ok(()),
+        }
     }
 }
 
@@ -133,6 +164,8 @@ impl Scenario {
         };
         let given = self.content.plots.iter().map(read).collect::<Result<_>>()?;
         self.plots.choose(given);
+        self.plots.is_chosen = self.text.find(&["plots"]).is_some_and(|plots| self.text.is_set(plots.start));
+        self.plots.variables = self.content.variables.keys().cloned().collect();
         Ok(())
     }
 
@@ -189,11 +222,12 @@ impl Scenario {
             if entry.operations.is_empty() { metrics.clone() } else { metrics.of_types(&entry.operations) };
         let shown = limits.into_iter().flatten().fold(shown, Metrics::with_limit);
         let draw = |(place, plot): &(String, Plot)| {
-            plot.draw(
+            plot.draw_with(
                 &shown,
                 self.title(),
                 content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
                 self.window()?,
+                &self.variables(),
             )
             .context(place.clone())
         };

@@ -29,6 +29,7 @@ pub mod steps;
 pub mod tasks;
 mod text_files;
 pub(crate) mod unused;
+mod variables;
 pub mod volumes;
 
 pub use content::{Content, SECTIONS};
@@ -132,9 +133,7 @@ impl Scenario {
         let mut text = Text::new(text);
         // Settings can only be applied to valid TOML.
         parse::<toml::Table>(&text, file)?;
-        for setting in settings {
-            text.set(setting, &Content::names())?;
-        }
+        variables::apply(&mut text, file, settings)?;
         Ok(text)
     }
 
@@ -151,6 +150,7 @@ impl Scenario {
         let matrix = |named: &str| read(named, "the round-trip times");
         let mut scenario = Scenario::parse_with_tables(file, name, text, matrix, &read, Some(directory))?;
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
+        scenario.plots.locate_fonts(directory)?;
         scenario.read_secrets(&[]);
         Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
     }
@@ -266,6 +266,16 @@ impl Scenario {
 
     /// Reads the section `parameters` into `fields`.
     pub fn read_parameters(&self, mut fields: Vec<Field<'_>>) -> Result<()> {
+        for name in self.text.unused_variables.iter().filter(|name| fields.iter().any(|it| it.name == *name))
+        {
+            let problem = format!(
+                "the variable {name} does not set the parameter; write {name} = \"= {name}\" in [parameters]"
+            );
+            if self.text.find(&["parameters", name]).is_none() {
+                self.refuse(&["variables", name], &problem)?;
+            }
+        }
+
         let text = &self.text.text;
         let document = DeTable::parse(text).map_err(|error| anyhow!("{}", error.message()))?;
         let Some(DeValue::Table(table)) = document.get_ref().get("parameters").map(Spanned::get_ref) else {
@@ -295,7 +305,8 @@ impl Scenario {
             return self.error(span, unknown("key", key, &names));
         }
 
-        let keys = settable::keys(&Vec::from_iter(fields.into_iter().map(Field::describe)));
+        let mut keys = settable::keys(&Vec::from_iter(fields.into_iter().map(Field::describe)));
+        keys.extend(self.variable_names().map(String::from));
         self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys))
     }
 

@@ -16,16 +16,44 @@ const RENAMED: [[&str; 2]; 3] =
 /// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
 pub const ADD_FAULT: &str = "faults+=";
 
-/// `KEY=VALUE` and the flag that sets it.
-#[derive(Clone, Debug)]
+/// `KEY=VALUE` and its source.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Setting {
-    flag: &'static str,
+    source: Source,
     text: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Source {
+    Flag(&'static str),
+    /// The place of a key in a set of settings, which a variable has chosen.
+    File(String),
 }
 
 impl Setting {
     pub fn new(flag: &'static str, text: &str) -> Setting {
-        Setting { flag, text: text.to_string() }
+        Setting { source: Source::Flag(flag), text: text.to_string() }
+    }
+
+    pub(super) fn of_file(place: String, text: String) -> Setting {
+        Setting { source: Source::File(place), text }
+    }
+
+    pub(super) fn is_flag(&self) -> bool {
+        matches!(self.source, Source::Flag(_))
+    }
+
+    /// Returns the flag or the line that errors name.
+    pub(super) fn place(&self) -> String {
+        match &self.source {
+            Source::Flag(flag) => format!("{flag} {}", self.text),
+            Source::File(place) => place.clone(),
+        }
+    }
+
+    /// Returns the value after the `=`.
+    pub(super) fn value(&self) -> &str {
+        self.text.split_once('=').map_or("", |(_, value)| value.trim())
     }
 
     /// Returns the key before the `=`.
@@ -36,7 +64,7 @@ impl Setting {
     /// Returns the setting of the same value under another key.
     pub fn with_key(&self, key: &str) -> Setting {
         let value = self.text.find('=').map_or("", |at| &self.text[at..]);
-        Setting { flag: self.flag, text: format!("{key}{value}") }
+        Setting { source: self.source.clone(), text: format!("{key}{value}") }
     }
 
     /// Returns the settings of `--set`.
@@ -55,26 +83,45 @@ impl std::fmt::Display for Setting {
 pub struct Text {
     pub text: String,
     origins: Vec<Origin>,
+    pub(super) is_changed: bool,
+    /// Each variable that chooses among sets of settings, with their names. The text has only the chosen settings.
+    pub(super) choices: Vec<(String, Vec<String>)>,
+    /// The variables that no formula of a key uses.
+    pub(super) unused_variables: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
-enum Origin {
-    Line(usize),
-    Flag(String),
+struct Origin {
+    line: Line,
+    /// Facts that an error in the line mentions, such as the values of its formulas.
+    remarks: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+enum Line {
+    /// Its number in the file.
+    Own(usize),
+    /// The place of the setting that has written it.
+    Set(String),
 }
 
 impl Text {
     /// Returns whether settings have changed the file.
     pub fn is_changed(&self) -> bool {
-        let is_in_place =
-            |(place, origin): (usize, &Origin)| matches!(origin, Origin::Line(line) if *line == place + 1);
-        !self.origins.iter().enumerate().all(is_in_place)
+        self.is_changed
     }
 
     pub fn new(text: String) -> Text {
         // One more than there are lines, for errors at the end of the file.
-        let origins = (1..=text.lines().count() + 1).map(Origin::Line).collect();
-        Text { text, origins }
+        let origins =
+            (1..=text.lines().count() + 1).map(|line| Origin { line: Line::Own(line), remarks: Vec::new() });
+        Text {
+            origins: origins.collect(),
+            text,
+            is_changed: false,
+            choices: Vec::new(),
+            unused_variables: Vec::new(),
+        }
     }
 
     fn origin(&self, offset: usize) -> Option<&Origin> {
@@ -83,16 +130,30 @@ impl Text {
 
     /// Returns whether a flag has set the text at `offset`.
     pub fn is_set(&self, offset: usize) -> bool {
-        matches!(self.origin(offset), Some(Origin::Flag(_)))
+        self.origin(offset).is_some_and(|origin| matches!(origin.line, Line::Set(_)))
     }
 
-    /// Returns `file:line` of the byte at `offset`, or the flag that has set it.
+    /// Returns `file:line` of the byte at `offset`, or the flag that has set it. The remarks on that line follow.
     pub fn place(&self, file: &str, offset: usize) -> String {
-        match self.origin(offset) {
-            Some(Origin::Flag(flag)) => flag.clone(),
-            Some(Origin::Line(line)) => format!("{file}:{line}"),
-            None => file.to_string(),
-        }
+        let Some(Origin { line, remarks }) = self.origin(offset) else { return file.to_string() };
+        let place = match line {
+            Line::Set(flag) => flag.clone(),
+            Line::Own(line) => format!("{file}:{line}"),
+        };
+        if remarks.is_empty() { place } else { format!("{place}, where {}", remarks.join(" and ")) }
+    }
+
+    /// Adds a remark to the line of the byte at `offset`.
+    pub(super) fn annotate(&mut self, offset: usize, remark: String) {
+        self.origins[count_lines(&self.text[..offset])].remarks.insert(0, remark);
+    }
+
+    /// Replaces the text of a formula by its value.
+    pub(super) fn compute(&mut self, range: Range<usize>, formula: &str, value: &str) {
+        let first = count_lines(&self.text[..range.start]);
+        self.origins.drain(first + 1..=first + count_lines(&self.text[range.clone()]));
+        self.annotate(range.start, format!("the formula `{formula}` is {value}"));
+        self.text.replace_range(range, value);
     }
 
     /// Returns the range of the value of the key at `path`.
@@ -107,7 +168,7 @@ impl Text {
             return self.add_fault(line, &flag).context(flag);
         }
 
-        let flag = format!("{} {}", setting.flag, setting.text);
+        let flag = setting.place();
         let Some((key, value)) = setting.text.split_once('=') else {
             bail!("{flag}: expected KEY=VALUE, such as replicas=5 or network.loss_probability=0.01");
         };
@@ -136,6 +197,8 @@ impl Text {
         const SECTIONS: [&str; 8] =
             ["parameters", "network", "topology", "requests", "storage", "processing", "nemesis", "grade"];
         match path[..] {
+            // Unlike a flag, a set of settings can replace a whole list.
+            [list @ ("faults" | "links")] if !setting.is_flag() => self.remove(list),
             ["faults" | "failures" | "links", ..] if path.len() < 3 || self.find(&path[..2]).is_none() => {
                 let example = if path[0] == "failures" { "failures.0.mttr" } else { "faults.0.for" };
                 bail!(
@@ -250,7 +313,9 @@ impl Text {
         let (removed, added) =
             (count_lines(&self.text[range.clone()]) + partial, count_lines(text) + partial);
         self.text.replace_range(range, text);
-        self.origins.splice(first..first + removed, vec![Origin::Flag(flag.to_string()); added]);
+        let origin = Origin { line: Line::Set(flag.to_string()), remarks: Vec::new() };
+        self.origins.splice(first..first + removed, vec![origin; added]);
+        self.is_changed = true;
     }
 
     /// Removes the lines of these ranges, none of which overlap.
@@ -261,6 +326,7 @@ impl Text {
             let first = count_lines(&self.text[..lines.start]);
             self.origins.drain(first..first + count_lines(&self.text[lines.clone()]));
             self.text.replace_range(lines, "");
+            self.is_changed = true;
         }
     }
 
@@ -311,7 +377,7 @@ fn count_lines(text: &str) -> usize {
 }
 
 /// Returns whether a value is a table that is written as sections or with dotted keys, and not in braces.
-fn is_spread(value: &Spanned<DeValue<'_>>, text: &str) -> bool {
+pub(super) fn is_spread(value: &Spanned<DeValue<'_>>, text: &str) -> bool {
     matches!(value.get_ref(), DeValue::Table(_)) && !text[value.span().start..].starts_with('{')
 }
 
@@ -331,7 +397,7 @@ fn add_entries(table: &Spanned<DeValue<'_>>, text: &str, ranges: &mut Vec<Range<
 pub fn path_of<'a>(key: &'a str, keys: &[&str]) -> Vec<&'a str> {
     let mut path: Vec<&str> = key.trim().split('.').collect();
     // Alone, these are parameters of models: `nodes=5`.
-    let is_parameter = path.len() == 1 && ["nodes", "files"].contains(&path[0])
+    let is_parameter = path.len() == 1 && ["nodes", "files", "variables"].contains(&path[0])
         // A model can have a parameter `failures`. Entries of the section have a number.
         || path[0] == "failures" && path.get(1).is_none_or(|index| index.parse::<usize>().is_err());
     if is_parameter || !keys.contains(&path[0]) {

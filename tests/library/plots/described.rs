@@ -44,16 +44,17 @@ fn lines(svg: &str, attribute: &str) -> Vec<Vec<(f64, f64)>> {
 #[test]
 fn each_key_has_its_effect() {
     for (keys, has, lacks) in [
-        ("", "Default|Clients|Availability (%)|a|b|100|95 % confidence", "simulation"),
+        ("", "Default|Clients|Availability (%)|a|b|100|Bands: 95 % confidence.", "simulation"),
         ("title=", "Clients", "Default"),
         ("title=\"ρ = λ/μ, <b>\", x_label=N, y_label=", "ρ = λ/μ, &lt;b&gt;|N", "Clients|Availability (%)"),
         ("legend=[Paxos, \"Two, phases\"]", "Paxos|Two, phases", "a|b"),
         ("rename=[b: Raft, c: absent]", "a|Raft", "b|absent"),
+        ("x=design, rename=[clients 5: few]", "few|clients 10", "5"),
         ("legend=[]", "Clients", "a|b"),
         ("y_unit=fraction", "Availability|0.8", "100"),
         ("y_range=[70, 100]", "70|75|100", "60"),
-        ("x_unit=20, x_scale=log", "Clients (× 20)|0.2|0.5|1", "0.4"),
-        ("x=design, x_names=[First]", "First|b|clients 5|80", "a"),
+        ("x_unit=20, x_scale=log", "Clients (× 20)|0.5|1", "0.4"),
+        ("x=design, x_names=[First]", "First|b|Clients|5|80", "a"),
         ("size=column", "Clients", "Default"),
         ("size=slide, reference=[goal: 99, 4 * x]", "Default|goal|4 * x", "99"),
     ] {
@@ -61,8 +62,9 @@ fn each_key_has_its_effect() {
         let is_there = |text: &str| svg.contains(&format!(">{text}</text>"));
         assert!(has.split('|').all(is_there) && !lacks.split('|').any(is_there), "{keys}: {:?}", texts(&svg));
     }
-    assert!(svg("x=load, y=p50").contains("<polygon opacity"));
-    assert!(!svg("x=load, y=p50, bands=false").contains("opacity"));
+    let band = r#"<polygon opacity="0.2""#;
+    assert!(svg("x=load, y=p50").contains(band));
+    assert!(!svg("x=load, y=p50, bands=false").contains(band));
     assert!(
         svg("y=p99, size=[400, 300], font_size=10")
             .contains(r#"width="400pt" height="300pt" stroke-linejoin="round" viewBox="0 0 800 600""#)
@@ -122,15 +124,17 @@ fn bad_descriptions_are_errors_that_name_the_cause() {
         ("y=p99, size=[1e9, 5]", "font_size"),
         ("y=p99, font_size=60", "no room"),
         ("y=p99, legend=[a, b, c, d, e]", "legend has 5 names"),
-        ("y=p99, reference=2x", "invalid at `x`"),
-        ("y=p99, reference=1/(1-rho)", "invalid at `rho)`"),
+        ("y=p99, reference=2x", "as in 2 * x"),
+        ("y=p99, reference=1/(1-rho)", "`rho` is unknown"),
     ] {
         let error = description.parse().and_then(|plot| draw(&plot)).expect_err(description).to_string();
         assert!(error.contains(cause), "{description}: {error}");
     }
-    for (keys, warning) in
-        [("reference=far: 1e6", "far: no point"), ("title=中", "no `中`"), ("reference=a.csv", "a.csv")]
-    {
+    for (keys, warning) in [
+        ("reference=far: 1e6", "far: no point"),
+        ("title=\u{10fffd}", "no font for PNG"),
+        ("reference=a.csv", "a.csv"),
+    ] {
         let warnings = draw(&format!("y=p99, {keys}").parse().expect(keys)).expect(keys).warnings;
         assert!(warnings.concat().contains(warning), "{warnings:?}");
     }
@@ -190,7 +194,7 @@ fn each_setting_shows_its_own_fault() {
     for (y, lengths) in [(Measure::Availability, &[1.0, 5.0][..]), (Measure::P99, &[1.0])] {
         let svg = sweep.draw(&Plot::new(Measure::Time, y)).expect("a figure").svg();
         assert!(
-            ["1s", "5s"].iter().all(|it| svg.contains(&format!("crash replica-0 (fault duration {it})")))
+            ["1 s", "5 s"].iter().all(|it| svg.contains(&format!("crash replica-0 (fault duration {it})")))
         );
         let shades = lines(&svg.replace("<polygon opacity", "<polyline"), "#E69F00");
         let widths = Vec::from_iter(shades.iter().map(|corners| corners[1].0 - corners[0].0));

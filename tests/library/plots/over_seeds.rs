@@ -132,7 +132,7 @@ fn a_heat_map_has_a_cell_with_its_number_for_each_pair_of_values() {
         assert_well_formed(&figure.svg());
         assert_nothing_overlaps(&figure.svg());
         let written: Vec<String> = texts(&figure.svg()).into_iter().map(|(text, _)| text).collect();
-        for text in ["exponential 40ms", "Clients"].into_iter().chain(cells) {
+        for text in ["exponential 40 ms", "Clients"].into_iter().chain(cells) {
             assert!(written.iter().any(|all| all.contains(text)), "{name}: {text} is not in {written:?}");
         }
         assert_eq!(figure.csv.lines().count(), 7);
@@ -164,7 +164,9 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     let sweep = SweepData { title: "Many", keys: &keys, settings: settings.iter().collect() };
     let figure = sweep.draw(&preset("availability")).expect("a figure");
     assert_nothing_overlaps(&figure.svg());
-    assert!(figure.svg().contains(" more"), "what does not fit is counted");
+    let written = Vec::from_iter(texts(&figure.svg()).into_iter().map(|(text, _)| text));
+    assert!(written.contains(&"A setting with the number".to_string()), "{written:?}");
+    assert!((0..40).all(|index| written.contains(&index.to_string())), "{written:?}");
     assert_eq!(sweep::suitable(&sweep), ["availability-against-staleness"]);
 }
 
@@ -251,7 +253,7 @@ fn a_setting_in_which_nothing_ended_and_a_gap_are_named() {
     for name in ["latency-cdf", "latency-over-time", "availability", "latency-against-load"] {
         let settings = [without_an_end("5ms"), runs(&["80ms"], 20, false, 0..6)];
         let figure = figure(name, back_off(), &settings);
-        assert!(figure.svg().contains("5ms: nothing finished"), "{name}");
+        assert!(figure.svg().contains("5 ms: nothing finished"), "{name}");
         let gap = figure.svg().contains("no line: nothing succeeded");
         assert_eq!(gap, name == "latency-over-time", "{name}: the crash leaves nothing to measure");
         assert_eq!(figure.svg().contains("Time (s)"), figure.csv.contains("window_start_s"));

@@ -5,16 +5,26 @@ use super::row::Row;
 use crate::system::output::Directory;
 use crate::system::terminal::report;
 use anyhow::{Context, Result};
-use netsplit::plot::Drawing;
-use netsplit::plot::sweep::{self, Runs, SweepData};
+use netsplit::plot::sweep::{self, Key, Runs, SweepData};
+use netsplit::plot::{Drawing, Plot};
 use netsplit::time::Time;
+use netsplit_scenario::file::Plots;
 use std::path::Path;
 
 /// Prepares a directory for these files, and for the figures of a sweep.
 pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> Result<Directory> {
-    let listed = rows[0].runner.scenario.plots.check(Some(&plan.free_keys()))?;
-    let presets = if files.is_empty() && !listed.is_empty() { Vec::new() } else { sweep::names() };
-    Directory::prepare(out, files, &Vec::from_iter(listed.iter().map(String::as_str).chain(presets)))
+    let (plots, keys) = (&rows[0].runner.scenario.plots, plan.free_keys());
+    let mut names = plots.check(Some(&keys))?;
+    let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { sweep::names() };
+    names.extend(against_key(plots, &keys).into_iter().map(|(name, _)| name));
+    Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
+}
+
+/// Returns the figures against the varied key that a sweep adds, with their names.
+fn against_key(plots: &Plots, keys: &[Key]) -> Vec<(String, Plot)> {
+    let listed = Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot));
+    let added = sweep::against_key(keys, &listed).into_iter().filter(|_| !plots.is_chosen);
+    added.filter_map(|plot| Some((plot.check(keys).ok()?, plot.or(&plots.style)))).collect()
 }
 
 pub(crate) struct Figures {
@@ -23,8 +33,8 @@ pub(crate) struct Figures {
     pub(super) others: Vec<&'static str>,
 }
 
-/// Draws the plots of the first scenario, or all suitable ones if it lists none. A figure that cannot be drawn is reported, and
-/// costs no other result.
+/// Draws the figures against the varied key, and the plots of the first scenario or all suitable ones if it lists none. A figure that
+/// cannot be drawn is reported, and costs no other result.
 pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
     let has_title =
@@ -32,17 +42,25 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let settings: Vec<Runs> = rows.iter().map(described).collect();
     let title = if has_title { scenario.title() } else { "" };
     let sweep = SweepData { title, keys: &keys, settings: settings.iter().collect() };
-    let (mut listed, mut suitable) = (scenario.plots.listed.clone(), sweep::suitable(&sweep));
-    if listed.is_empty() {
-        listed.extend(
+
+    let mut chosen = against_key(&scenario.plots, &keys);
+    chosen.retain(|_| settings.iter().any(|runs| runs.operations() > 0));
+    let mut suitable = sweep::suitable(&sweep);
+    if scenario.plots.listed.is_empty() {
+        chosen.extend(
             suitable.drain(..).map(|name| (name.to_string(), scenario.plots.style.clone().preset(name))),
         );
     }
+    let chosen = chosen.into_iter().filter_map(|(name, plot)| Some((name, sweep.fitted(plot)?)));
+
     let mut figures: Vec<Drawing> = Vec::new();
-    for (place, plot) in listed {
+    for (place, plot) in chosen.chain(scenario.plots.listed.clone()) {
         match sweep.draw(&plot).context(place) {
-            Ok(figure) if figures.contains(&figure) => {}
-            Ok(figure) => figures.push(figure),
+            // A preset or a listed figure can have the name of a figure against the key, and then takes its place.
+            Ok(figure) => match figures.iter_mut().find(|earlier| earlier.name == figure.name) {
+                Some(earlier) => *earlier = figure,
+                None => figures.push(figure),
+            },
             error => report(error),
         }
     }
@@ -65,4 +83,5 @@ fn described(Row { runner, measured, .. }: &Row) -> Runs {
         .clone()
         .with_victims(victims.collect())
         .with_counted(counted)
+        .with_variables(scenario.variables())
 }

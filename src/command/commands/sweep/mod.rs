@@ -64,6 +64,7 @@ pub(crate) struct Options {
 
 pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let Options { plan, part, resume, report, .. } = options;
+    let plan = &plan.with_all_sets(models)?;
     let out = report.out.as_deref();
     let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
     let rows = || preparing(|| plan.rows(models, out.is_some(), &report.plots));

@@ -3,11 +3,12 @@
 use crate::arguments::ScenarioArguments;
 use crate::consent::Consent;
 use crate::system::terminal::warn_once;
-use anyhow::{Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
 use netsplit::time::parse_span;
 use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::models::Models;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -18,6 +19,8 @@ const ENDLESS: &str = "0..1000000000000";
 
 /// The max number of combinations. Each is prepared before the first run, and stays in memory.
 const MAX_ROWS: u128 = 100_000;
+
+const EXPECTED_VALUES: &str = "expected KEY=A,B,C, such as replicas=3,5,7";
 
 /// What a sweep runs. All of its parts have the same plan.
 #[derive(Clone, clap::Args, Serialize, Deserialize)]
@@ -33,10 +36,10 @@ pub(crate) struct Plan {
     #[arg(long, value_name = "N|A..B", value_parser = seeds, default_value = "0..100")]
     #[arg(default_value_if("time", ArgPredicate::IsPresent, ENDLESS))]
     pub(crate) seeds: Range<u64>,
-    /// Sweep once for each value of a key: replicas=3,5,7, or replicas=3..7 with both ends. Several --vary sweep all combinations, unless they are --together
+    /// Sweep once for each value of a key: replicas=3,5,7, or replicas=3..7 with both ends. A variable with named sets needs no values. Several --vary sweep all combinations, unless they are --together
     #[arg(long, value_name = "KEY=A,B,C", value_parser = vary)]
     pub(crate) vary: Vec<Key>,
-    /// Vary these keys in step: their first values, then their second ones, and so on. Figures show the first key
+    /// Vary these keys in step: their first values, then their second ones, and so on. Figures show the first key. A variable of the scenario does the same, with names
     #[arg(long, value_name = "KEY,KEY")]
     #[serde(default)]
     together: Vec<String>,
@@ -48,6 +51,19 @@ impl Plan {
         let mut plan = self.clone();
         plan.input.consent = consent.clone();
         plan
+    }
+
+    /// Returns the plan in which each key without values has all the sets of its variable.
+    pub(super) fn with_all_sets(&self, models: &Models) -> Result<Plan> {
+        let mut plan = self.clone();
+        for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
+            let scenario = self.input.read(models, &[])?;
+            let sets = scenario.choice(name.trim_start_matches("variables.")).with_context(|| {
+                format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
+            })?;
+            *values = sets.to_vec();
+        }
+        Ok(plan)
     }
 
     /// Returns whether only `--time` limits the seeds.
@@ -75,9 +91,32 @@ impl Plan {
             .map(|(first, _)| first.trim())
     }
 
-    /// Returns the keys that vary on their own, which figures show.
+    /// Returns the keys that vary on their own, which figures show. One whose values repeat also shows those that vary with it.
     pub(crate) fn free_keys(&self) -> Vec<Key> {
-        self.keys().into_iter().filter(|key| self.leader_of(&key.name).is_none()).collect()
+        let keys = self.keys();
+        let shown = |key: &Key| {
+            let followers =
+                Vec::from_iter(keys.iter().filter(|other| self.leader_of(&other.name) == Some(&key.name)));
+            if followers.is_empty() || BTreeSet::from_iter(&key.values).len() == key.values.len() {
+                return key.clone();
+            }
+            let setting = |key: &Key, place: usize| Some(format!("{}={}", key.name, key.values.get(place)?));
+            let all =
+                |place| [key].into_iter().chain(followers.clone()).filter_map(move |key| setting(key, place));
+            let values = (0..key.values.len()).map(|place| Vec::from_iter(all(place)).join(", "));
+            Key { name: key.name.clone(), values: values.collect() }
+        };
+        keys.iter().filter(|key| self.leader_of(&key.name).is_none()).map(shown).collect()
+    }
+
+    /// Returns the values of the [free keys](Self::free_keys) in the row at `index` of the [combinations](Self::combinations).
+    pub(super) fn free_values(free: &[Key], mut index: usize) -> Vec<String> {
+        let mut values = Vec::new();
+        for key in free.iter().rev() {
+            values.insert(0, key.values[index % key.values.len()].clone());
+            index /= key.values.len();
+        }
+        values
     }
 
     /// Returns the keys and values of each row. Those of the last key change fastest.
@@ -177,8 +216,9 @@ pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {
 }
 
 fn vary(text: &str) -> Result<Key, String> {
-    const EXPECTED: &str = "expected KEY=A,B,C, such as replicas=3,5,7";
-    let (key, list) = text.split_once('=').ok_or(EXPECTED)?;
+    let Some((key, list)) = text.split_once('=') else {
+        return Ok(Key { name: text.trim().to_string(), values: Vec::new() });
+    };
     let mut values = vec![String::new()];
     // Commas in lists, tables and strings do not separate values.
     let (mut depth, mut quoted) = (0, false);
@@ -197,7 +237,7 @@ fn vary(text: &str) -> Result<Key, String> {
     }
     let values: Vec<String> = values.iter().map(|value| value.trim().to_string()).collect();
     if key.trim().is_empty() || values.iter().any(String::is_empty) {
-        return Err(format!("the key or a value is empty; {EXPECTED}"));
+        return Err(format!("the key or a value is empty; {EXPECTED_VALUES}"));
     }
 
     let key = Key { name: key.trim().to_string(), values };
@@ -237,7 +277,7 @@ mod tests {
         assert_eq!(values("replicas=3, 5,7"), ["3", "5", "7"]);
         let kinds = values(r#"nemesis.kinds=["crashes"],["crashes","pauses"]"#);
         assert_eq!(kinds, [r#"["crashes"]"#, r#"["crashes","pauses"]"#]);
-        for text in ["replicas", "=3", "replicas=", "replicas=3,,5"] {
+        for text in ["=3", "replicas=", "replicas=3,,5"] {
             assert!(vary(text).is_err(), "{text}");
         }
     }

@@ -8,7 +8,7 @@ use super::state::{Shared, SweepResults};
 use super::{cases, failures, figures, summary};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
-use crate::results::{gaps, junit};
+use crate::results::{gaps, junit, timeouts};
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
@@ -99,12 +99,10 @@ impl ReportOptions {
         // The warnings are about the measures, which the report of a failure leaves out.
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
             let settings = results.rows.iter().map(|row| &row.measured.runs).collect();
-            for (_, warning) in
-                (SweepData { title: "", keys: &results.plan.free_keys(), settings }).warnings()
-            {
-                warn(&warning);
-            }
+            let sweep = SweepData { title: "", keys: &results.plan.free_keys(), settings };
+            sweep.warnings().iter().for_each(|(warning, text)| warn(&gaps::with_advice(warning, text)));
         }
+        warn_of_timeouts(&results.rows);
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());
         if let Some(directory) = results.directory.take() {
@@ -144,5 +142,20 @@ impl ReportOptions {
             );
         }
         Ok(())
+    }
+}
+
+/// Names the timeouts that are too short for the delays. Of several rows, the first ones stand for the rest.
+fn warn_of_timeouts(rows: &[Row]) {
+    const MAX_WARNINGS: usize = 3;
+    let has_trouble = |row: &Row| !row.failures.is_empty() || row.measured.operations.has_trouble();
+    let mut warnings = rows
+        .iter()
+        .filter_map(|row| Some((row.settings(), timeouts::too_short(row.runner, has_trouble(row))?)));
+    for (settings, warning) in warnings.by_ref().take(MAX_WARNINGS) {
+        warn(&if settings.is_empty() { warning } else { format!("with {settings}, {warning}") });
+    }
+    if let more @ 1.. = warnings.count() {
+        warn(&format!("timeouts are also too short in {more} other rows"));
     }
 }

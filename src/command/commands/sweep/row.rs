@@ -73,13 +73,14 @@ impl Plan {
                 bail!("--vary {name}: --set gives the key a single value; leave one of them out");
             }
         }
-        let row = |values: Vec<(String, String)>| -> Result<Row> {
+        let free = self.free_keys();
+        let row = |index: usize, values: Vec<(String, String)>| -> Result<Row> {
             let (input, changes) = self.input_of(&values);
             let mut scenario = plots.apply(input.read(models, changes)?)?;
             if input.scenario != self.input.scenario {
                 scenario.plots.listed.clear();
             }
-            scenario.plots.check(Some(&self.free_keys()))?;
+            scenario.plots.check(Some(&free))?;
             let runner = Runner::new(models, scenario).map_err(|error| match error.downcast_ref::<UnknownRole>() {
                 Some(text) if changes.iter().any(|(key, _)| key == "model") => {
                     anyhow!("{text}; to compare models with different roles, sweep a scenario for each: a.toml b.toml")
@@ -88,10 +89,8 @@ impl Plan {
             })?;
             let scenario = &runner.scenario;
             let content = &scenario.content;
-            let free = values.iter().filter(|(key, _)| self.leader_of(key).is_none());
-            let varied: Vec<String> = free.map(|(_, value)| value.clone()).collect();
             let window = has_figures.then(|| scenario.window()).transpose()?;
-            let runs = Runs::new(&varied, content.duration, window);
+            let runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);
             Ok(Row {
                 values,
                 tally: runner.tally(),
@@ -113,7 +112,7 @@ impl Plan {
             |index: &usize| all[*index].iter().zip(&all[0]).filter(|(one, other)| one != other).count();
         let mut order = Vec::from_iter(0..all.len());
         order.sort_by_cached_key(differences);
-        let rows = order.into_iter().map(|index| Ok((index, row(all[index].clone())?)));
+        let rows = order.into_iter().map(|index| Ok((index, row(index, all[index].clone())?)));
         Ok(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values().collect())
     }
 }

@@ -5,10 +5,10 @@ use super::state::SweepResults;
 use super::table;
 use super::values::{Stated, latency, ok_per_second, with_band};
 use super::verdicts;
-use crate::commands::run::{NO_MESSAGES, RANKS, rounded};
+use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
-use crate::results::operations::{rate, three_digits};
+use crate::results::operations::{rate, rounded, three_digits};
 use crate::results::received::Per;
 use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_heading, say_under};
@@ -285,7 +285,9 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     let seeds =
         if sweep.plan.is_endless() { format!("seeds from {from}") } else { format!("seeds {from}..{to}") };
-    let mut names = Vec::from_iter(rows.iter().map(|row| row.runner.scenario.name.as_str()));
+    // The scenario changes fastest, so the first rows have each one once.
+    let first_rows = rows.iter().take(sweep.plan.others.len() + 1);
+    let mut names = Vec::from_iter(first_rows.map(|row| row.runner.scenario.name.as_str()));
     names.dedup();
     match names[..] {
         [_] => say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds),
@@ -343,11 +345,7 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     if measured.operations != Default::default() {
         say_under("operations", [format!("{}; {}", measured.operations, rate(ok_per_second(row)))]);
     }
-    let at_rank = |(name, rank)| Some(format!("{name} {}", rounded(runs.latency(rank)?)));
-    let latencies: Vec<String> = RANKS.into_iter().filter_map(at_rank).collect();
-    if !latencies.is_empty() {
-        say_under("latency", [latencies.join("   ")]);
-    }
+    say_under("latency", latencies(runs));
     let mut estimates = estimates(row, is_verbose);
     for (name, [_, above_zero]) in runs.gauges() {
         let name = gauge_label(name);
@@ -378,6 +376,20 @@ fn print_metrics(row: &Row, is_verbose: bool) {
     table::explain(std::slice::from_ref(row), estimates.iter());
 }
 
+/// Returns the percentiles of the latency. Those of a queue's processing come first.
+fn latencies(runs: &Runs) -> Vec<String> {
+    let line = |at_rank: &dyn Fn(f64) -> Option<Duration>| {
+        let ranks =
+            RANKS.into_iter().filter_map(|(name, rank)| Some(format!("{name} {}", rounded(at_rank(rank)?))));
+        Some(Vec::from_iter(ranks).join("   ")).filter(|line| !line.is_empty())
+    };
+    let of_processing = |rank: f64| runs.value_of_processing(&Measure::Percentile(100.0 * rank));
+
+    let processing = line(&|rank| Some(Duration::from_nanos(of_processing(rank)?.median)));
+    let processing = processing.map(|line| format!("{line}   (publish to processing)"));
+    processing.into_iter().chain(line(&|rank| runs.latency(rank))).collect()
+}
+
 /// Returns a line for each measure of a row. Unless `is_verbose`, it leaves out those that other lines have, or that are zero.
 fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
     let runs = &row.measured.runs;
@@ -390,11 +402,10 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
             Measure::LongestOutage | Measure::Refused | Measure::Errors | Measure::Unanswered => {
                 value.median > 0
             }
-            Measure::Percentile(_) => stated.is_of_processing,
             _ => false,
         };
         let text = with_band(Some(value), stated.text).filter(|_| is_brief || is_verbose)?;
         Some(format!("{} {text}", stated.label))
     };
-    Stated::all(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
+    Stated::for_readers(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
 }

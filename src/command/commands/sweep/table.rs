@@ -1,7 +1,7 @@
 //! The table that `netsplit sweep` prints: a line for each row of the sweep, and the columns in which the rows differ.
 
 use super::row::Row;
-use super::values::{DETAIL, Stated, latency, method, with_band};
+use super::values::{DETAIL, PROCESSING, Stated, latency, method, with_band};
 use crate::results::operations::percent;
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
@@ -60,12 +60,19 @@ pub(crate) fn print_brief(rows: &[Row]) {
         let mark = if cell.ends_with("open]") { "*" } else { "" };
         cell.replace_range(cell.find(" [").unwrap_or(cell.len()).., mark);
     }
-    let has_outage = |column: &Column| {
-        let is_partial = column.cells.iter().any(|cell| *cell != percent(1.0));
-        column.figure == "errors" || column.name.starts_with("available") && is_partial
+    let has_errors = columns.iter().any(|column| column.figure == "errors");
+    let has_outage = |column: &Column| match column.figure {
+        // Without the second, the fractions would not add up.
+        "errors" | "unanswered" => has_errors,
+        _ => column.name.starts_with("available") && column.cells.iter().any(|cell| *cell != percent(1.0)),
     };
     columns.sort_by_key(|column| {
-        (column.figure != VERDICT, !has_outage(column), place(column).unwrap_or(usize::MAX))
+        (
+            column.figure != VERDICT,
+            column.figure != PROCESSING,
+            !has_outage(column),
+            place(column).unwrap_or(usize::MAX),
+        )
     });
     if columns.iter().any(|column| column.common().is_none()) {
         columns.retain(|column| column.common().is_none() || has_outage(column));
@@ -136,7 +143,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         of_operations("unknown", &|row| Some(row.measured.operations.unknown.to_string())),
         of_operations("open", &|row| Some(row.measured.operations.open.to_string())),
     ];
-    for stated in Stated::all(rows) {
+    for stated in Stated::for_readers(rows) {
         let cell = |row: &Row| with_band(stated.value(&row.measured.runs), stated.text);
         columns.push(column(&stated.label, &cell).of(stated.figure));
     }

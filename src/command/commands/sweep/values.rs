@@ -1,8 +1,7 @@
 //! The measures that a sweep states, and how it prints them.
 
 use super::row::Row;
-use crate::commands::run::rounded;
-use crate::results::operations::{percent, three_digits};
+use crate::results::operations::{percent, rounded, three_digits};
 use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::{OverSeeds, Runs, Warning, share_text};
@@ -23,12 +22,15 @@ pub(super) struct Stated {
 /// Marks a measure that only `--verbose` prints.
 pub(super) const DETAIL: &str = "(detail)";
 
+/// Marks the latency of a queue that includes its waiting. It comes before all other measures.
+pub(super) const PROCESSING: &str = "(processing)";
+
 impl Stated {
     fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
         Stated { label: label.to_string(), text: text_of(&measure), measure, is_of_processing: false, figure }
     }
 
-    /// Returns the measures of these rows, in the order of a table.
+    /// Returns the measures of these rows, in the order of the columns of `sweep.csv`.
     pub(super) fn all(rows: &[Row]) -> Vec<Stated> {
         let new = Stated::new;
         let unless_zero = |label, measure: Measure, figure| {
@@ -60,10 +62,12 @@ impl Stated {
             new("syncs per operation", Measure::Syncs, DETAIL),
         ];
         if rows.iter().any(|row| row.measured.runs.value_of_processing(&Measure::Load).is_some()) {
-            for measure in [Measure::Mean, Measure::P50, Measure::P99] {
+            for (measure, figure) in
+                [(Measure::Mean, DETAIL), (Measure::P50, PROCESSING), (Measure::P99, PROCESSING)]
+            {
                 all.push(Stated {
                     is_of_processing: true,
-                    ..new(&format!("{measure} to processing"), measure, DETAIL)
+                    ..new(&format!("{measure} to processing"), measure, figure)
                 });
             }
         }
@@ -72,6 +76,13 @@ impl Stated {
             let label = format!("{} (mean)", gauge_label(name));
             all.push(new(&label, Measure::Gauge(name.to_string()), "gauge"));
         }
+        all
+    }
+
+    /// Returns the same in the order of a table.
+    pub(super) fn for_readers(rows: &[Row]) -> Vec<Stated> {
+        let mut all = Stated::all(rows);
+        all.sort_by_key(|stated| !stated.is_of_processing);
         all
     }
 
@@ -171,6 +182,11 @@ pub(super) fn method(rows: &[Row]) -> Option<String> {
         _ => "of the time for closed-loop clients, else of operations",
     };
     let estimate = if is_estimated(rows) { " with any answer, even an error" } else { "" };
+    let other = if all().any(|runs| runs.value_of_processing(&Measure::P50).is_some()) {
+        "other latencies"
+    } else {
+        "latency"
+    };
     (!latencies.is_empty())
-        .then(|| format!("available: % {basis}{estimate}; latency: {}", latencies.join(", or ")))
+        .then(|| format!("available: % {basis}{estimate}; {other}: {}", latencies.join(", or ")))
 }

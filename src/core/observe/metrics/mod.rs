@@ -144,6 +144,8 @@ pub struct Metrics {
     gauges: BTreeMap<(&'static str, NodeId), Gauge>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) prices: Vec<&'static str>,
+    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
+    pub(crate) shows_overload: bool,
 }
 
 impl Metrics {
@@ -181,6 +183,13 @@ impl Metrics {
     #[must_use]
     pub fn with_prices(self, prices: Vec<&'static str>) -> Self {
         Metrics { prices, ..self }
+    }
+
+    /// Says whether the run is meant to be overloaded.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_overload(self, shows_overload: bool) -> Self {
+        Metrics { shows_overload, ..self }
     }
 
     /// Returns what a latency measures.

@@ -31,7 +31,7 @@ pub(super) fn draw(cause: &Cause) -> Canvas {
     let lanes =
         Vec::from_iter((0..diagram.lanes.len() as i32).map(|lane| margin + SPACING / 2 + lane * SPACING));
     let beside = margin + SPACING * lanes.len().max(1) as i32;
-    let canvas = Canvas { size: (beside + TEXT + EM, 0), points: (0.0, 0.0), shapes: Vec::new() };
+    let canvas = Canvas::new((beside + TEXT + EM, 0), (0.0, 0.0));
     let mut sheet = Sheet { canvas, lanes, beside, y: EM / 2 };
 
     sheet.paragraph(&cause.headline, LARGE, EM, VERMILLION);
@@ -105,13 +105,13 @@ impl Sheet {
         let y = top + LINE / 2;
         self.canvas.write(clock, SMALL, (margin, y), Anchor::End);
         for x in &self.lanes {
-            self.canvas.draw(Shape::Line(vec![(*x, top), (*x, self.y)], 2), PALE);
+            self.canvas.draw(Shape::line(vec![(*x, top), (*x, self.y)], 2), PALE);
         }
         match &row.shape {
             Drawn::Arrows { ends, is_lost, .. } => {
                 ends.iter().for_each(|ends| self.arrow(*ends, y, *is_lost))
             }
-            Drawn::Point(lane) => self.canvas.draw(Shape::Disc((self.lanes[*lane], y), 5), BLACK),
+            Drawn::Point(lane) => self.canvas.draw(Shape::disc((self.lanes[*lane], y), 5), BLACK),
             Drawn::Fault | Drawn::Heading => {}
         }
     }
@@ -121,15 +121,15 @@ impl Sheet {
         let back = (from - to).signum();
         let (tip, colour) = if is_lost { (to + back * EM, VERMILLION) } else { (to, BLACK) };
 
-        self.canvas.draw(Shape::Disc((from, y), 3), colour);
-        self.canvas.draw(Shape::Line(vec![(from, y), (tip, y)], 2), colour);
+        self.canvas.draw(Shape::disc((from, y), 3), colour);
+        self.canvas.draw(Shape::line(vec![(from, y), (tip, y)], 2), colour);
         if is_lost {
             for slope in [-7, 7] {
-                self.canvas.draw(Shape::Line(vec![(tip - 7, y - slope), (tip + 7, y + slope)], 3), colour);
+                self.canvas.draw(Shape::line(vec![(tip - 7, y - slope), (tip + 7, y + slope)], 3), colour);
             }
         } else {
             let base = tip + back * 14;
-            self.canvas.draw(Shape::Polygon(vec![(tip, y), (base, y - 6), (base, y + 6)]), colour);
+            self.canvas.draw(Shape::polygon(vec![(tip, y), (base, y - 6), (base, y + 6)]), colour);
         }
     }
 }

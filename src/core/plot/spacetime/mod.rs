@@ -10,9 +10,8 @@ mod layout;
 mod paint;
 mod words;
 
-use super::canvas::{Canvas, Shape};
+use super::canvas::Canvas;
 use super::drawing::Drawing;
-use super::text::missing;
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::page::Recording;
@@ -114,17 +113,12 @@ impl<'r> SpaceTime<'r> {
     }
 }
 
-fn drawing(canvas: Canvas) -> Drawing {
-    let unknown = canvas.shapes.iter().find_map(|(shape, ..)| match shape {
-        Shape::Text(text, ..) | Shape::Slanted(text, ..) => missing(text),
-        _ => None,
-    });
-    let warning = unknown.map(|it| format!("the font of PNG and PDF has no `{it}`; SVG can show it"));
+fn drawing(mut canvas: Canvas) -> Drawing {
     Drawing {
         name: "space-time".to_string(),
         csv: String::new(),
         why_empty: None,
-        warnings: Vec::from_iter(warning),
+        warnings: canvas.borrow_glyphs(None),
         missing: None,
         spots: Vec::new(),
         canvas,

@@ -19,14 +19,14 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
     let legend = words::lines(&legend(layout), lanes.right - lanes.left);
     let size = (lanes.right + EM / 2, layout.bottom + LINE * (legend.len() as i32 + 1));
     let points = (f64::from(size.0) / 2.0, f64::from(size.1) / 2.0);
-    let mut canvas = Canvas { size, points, shapes: Vec::new() };
+    let mut canvas = Canvas::new(size, points);
 
     for (time, y) in lanes.times.iter().zip(&layout.ticks) {
-        canvas.draw(Shape::Line(vec![(lanes.left, *y), (lanes.right, *y)], 1), PALE);
+        canvas.draw(Shape::line(vec![(lanes.left, *y), (lanes.right, *y)], 1), PALE);
         canvas.write(time, SMALL, (lanes.left - EM / 2, *y), Anchor::End);
     }
     for lane in &lanes.all {
-        canvas.draw(Shape::Line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2), GREY);
+        canvas.draw(Shape::line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2), GREY);
         canvas.write(&lane.name, LARGE, (lane.x, LINE), Anchor::Middle);
     }
     for (line, text) in (1..).zip(&legend) {
@@ -46,7 +46,7 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
     );
     grounds.iter().for_each(|(quad, colour)| fill(&mut canvas, *quad, *colour));
     (0..layout.arrows.len()).for_each(|message| shaft(&mut canvas, layout, message));
-    canvas.shapes.extend(grounds.iter().map(|(quad, colour)| (Shape::Polygon(quad.0.into()), *colour, 0.7)));
+    canvas.shapes.extend(grounds.iter().map(|(quad, colour)| (Shape::polygon(quad.0.into()), *colour, 0.7)));
 
     layout.cards.iter().for_each(|it| card(&mut canvas, it));
     layout.syncs.iter().for_each(|sync| fill(&mut canvas, Quad::around(*sync, (6, 6)), BLACK));
@@ -74,7 +74,7 @@ fn legend(layout: &Layout<'_>) -> String {
 fn periods(canvas: &mut Canvas, layout: &Layout<'_>) {
     for card in layout.cards.iter().filter(|card| card.note.node.is_none()) {
         let rule = vec![(layout.lanes.left, card.centre.1), (layout.lanes.right, card.centre.1)];
-        canvas.draw(Shape::Line(rule, 2), VERMILLION);
+        canvas.draw(Shape::line(rule, 2), VERMILLION);
     }
 
     for (condition, top, bottom) in layout.periods() {
@@ -86,7 +86,7 @@ fn periods(canvas: &mut Canvas, layout: &Layout<'_>) {
             Condition::Partition(links) => {
                 for x in layout.lanes.walls(links) {
                     let corners = (top..=bottom).step_by(10).zip([x - BAR, x + BAR].into_iter().cycle());
-                    canvas.draw(Shape::Line(corners.map(|(y, x)| (x, y)).collect(), 2), VERMILLION);
+                    canvas.draw(Shape::line(corners.map(|(y, x)| (x, y)).collect(), 2), VERMILLION);
                 }
             }
         }
@@ -97,25 +97,25 @@ fn shaft(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {
     let path = layout.path(message);
     // The rest of the way shows whom a message was for.
     dashes(canvas, Segment(path[path.len() - 1], layout.arrows[message].1), 2, GREY);
-    canvas.draw(Shape::Line(path, 2), BLUE);
+    canvas.draw(Shape::line(path, 2), BLUE);
 }
 
 fn ends(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {
     let path = layout.path(message);
-    canvas.draw(Shape::Disc(path[0], 4), BLUE);
+    canvas.draw(Shape::disc(path[0], 4), BLUE);
 
     let back = Segment(path[path.len() - 1], path[path.len() - 2]);
     let head = vec![back.at(18, -6), back.0, back.at(18, 6)];
     match layout.sequence.messages[message].fate {
-        Fate::Delivered => canvas.draw(Shape::Polygon(head), BLUE),
-        Fate::InFlight => canvas.draw(Shape::Line(head, 2), GREY),
+        Fate::Delivered => canvas.draw(Shape::polygon(head), BLUE),
+        Fate::InFlight => canvas.draw(Shape::line(head, 2), GREY),
         Fate::Lost | Fate::Blocked => cross(canvas, back.0),
     }
 }
 
 fn cross(canvas: &mut Canvas, (x, y): Pixel) {
     for rise in [-8, 8] {
-        canvas.draw(Shape::Line(vec![(x - 8, y - rise), (x + 8, y + rise)], 4), BLACK);
+        canvas.draw(Shape::line(vec![(x - 8, y - rise), (x + 8, y + rise)], 4), BLACK);
     }
 }
 
@@ -133,18 +133,18 @@ fn card(canvas: &mut Canvas, card: &Card<'_>) {
 }
 
 fn fill(canvas: &mut Canvas, quad: Quad, colour: Colour) {
-    canvas.draw(Shape::Polygon(quad.0.into()), colour);
+    canvas.draw(Shape::polygon(quad.0.into()), colour);
 }
 
 fn frame(canvas: &mut Canvas, quad: Quad, colour: Colour, width: i32) {
     // The line begins in the middle of a side, so that all corners are joined.
     let [a, b, c, d] = quad.0;
     let middle = (a.0.midpoint(b.0), a.1.midpoint(b.1));
-    canvas.draw(Shape::Line(vec![middle, b, c, d, a, middle], width), colour);
+    canvas.draw(Shape::line(vec![middle, b, c, d, a, middle], width), colour);
 }
 
 fn dashes(canvas: &mut Canvas, line: Segment, width: i32, colour: Colour) {
     for along in (5..line.length()).step_by(12) {
-        canvas.draw(Shape::Line(vec![line.at(along - 5, 0), line.at(along, 0)], width), colour);
+        canvas.draw(Shape::line(vec![line.at(along - 5, 0), line.at(along, 0)], width), colour);
     }
 }

@@ -1,26 +1,32 @@
 //! The charts that compare settings by measures over whole runs: lines, bars, points, heat maps and distributions.
 
 use super::counts::estimate_cells;
-use super::data::SweepData;
+use super::data::{Key, SweepData};
 use super::runs::Runs;
+use super::words;
 use crate::base::sort::ColdSort;
+use crate::base::sorted::Map;
 use crate::base::time::Duration;
-use crate::plot::axis::{Keys, number};
+use crate::plot::axis::{Keys, number, spans_decades};
 use crate::plot::chart::{
-    Caption, Chart, Form, LINE, Mark, Point, Quantity, Series, Value, milliseconds, significant,
+    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, milliseconds, significant,
 };
 use crate::plot::colour::{GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::{PlotError, csv_cell};
 use crate::plot::lines::{cdf, cumulative};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
-use crate::plot::values::Kind;
+use crate::plot::values::{Kind, Unit};
 use std::fmt::Write;
 
 /// Below this availability, in billionths, latencies are marked as unreliable: the operations that failed have none.
 const RELIABLE_FROM: u64 = 990_000_000;
 /// With more points than this, only the Pareto-optimal ones are named.
 const MAX_NAMES: usize = 12;
+/// With more distributions than this, their percentiles would make the legend too large.
+const MAX_WITH_RANKS: usize = 2;
+/// The number of patterns of lines that are easy to tell apart, with the solid one.
+const PATTERNS: usize = 3;
 /// The share of the room of a value that its bars take.
 const FILLED: f64 = 0.8;
 
@@ -98,11 +104,9 @@ fn ordered<'a>(
 pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
     let ((y, mut y_axis), key) = (sweep.axis(&it.y)?, it.along.map(|key| &sweep.keys[key]));
     let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, &it.x, 0)).transpose()?;
-    let (x_axis, places) = match (&measured, key) {
+    let (mut x_axis, places) = match (&measured, key) {
         (Some((_, axis)), _) => (axis.clone(), Vec::new()),
-        (None, Some(key)) => {
-            key.numbers().filter(|_| it.kind == Kind::Line).unwrap_or_else(|| key.categories())
-        }
+        (None, Some(key)) => key_axis(sweep, key, it.kind),
         (None, None) => (Quantity::names("", vec![String::new()]), Vec::new()),
     };
     let measured = measured.map(|(x, _)| x);
@@ -143,24 +147,19 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
-    let unreliable =
-        Vec::from_iter(with.iter().filter(|runs| is_unreliable(runs)).map(|runs| sweep.label(runs, None)));
+    let has_hollow = with.iter().any(|runs| is_unreliable(runs));
     if it.kind == Kind::Bars {
         y_axis.form = if y_axis.form == Form::Wide { Form::Linear } else { y_axis.form };
-        series.extend(
-            (!unreliable.is_empty())
-                .then(|| Series::note(format!("under 99 % available: {}", unreliable.join("; ")))),
-        );
-    } else if !unreliable.is_empty() {
+        series.extend(has_hollow.then(|| Series::note("hollow: under 99 % available")));
+    } else if it.y[0].is_good() && it.y[0].quantity() == "fraction" {
+        fit_availability(&mut y_axis, series.iter().flat_map(|series| &series.points));
+    } else if has_hollow {
         series.push(Series::new("under 99 % available", Mark::Ring, GREY, Vec::new()));
     }
-    let why = |runs: &Runs| if is_latency { runs.why_no_latency() } else { "no value" };
-    series.extend(
-        without
-            .iter()
-            .filter(|_| !with.is_empty())
-            .map(|runs| Series::note(format!("{}: {}", sweep.label(runs, None), why(runs)))),
-    );
+    if measured.is_none() && !with.is_empty() {
+        x_axis.without_points = without.iter().filter_map(|runs| x(runs)).collect();
+    }
+    let captions = if with.is_empty() { Vec::new() } else { without_values(sweep, it, &with, &without) };
     let columns = Vec::from_iter(y.iter().cloned().chain(is_latency.then_some(Measure::Availability)));
     let mut csv = table(
         sweep,
@@ -177,7 +176,47 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             let _ = writeln!(csv, "{}{},{total},{}", runs.csv_values(), csv_cell(name), runs.count());
         }
     }
-    Ok(Chart::new(x_axis, y_axis, series, csv))
+    Ok(Chart { captions, ..Chart::new(x_axis, y_axis, series, csv) })
+}
+
+/// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough.
+fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&Runs]) -> Vec<Caption> {
+    let mut by_reason: Map<&str, Vec<String>> = Map::new();
+    for runs in without {
+        let is_alone = |key: &usize| with.iter().all(|other| other.values[*key] != runs.values[*key]);
+        let label = match it.along.filter(is_alone) {
+            Some(key) => words::of_setting(&sweep.keys[key].name, &runs.values[key]),
+            None => sweep.label(runs, None),
+        };
+        let why = if it.y[0].quantity() == "latency" { runs.why_no_latency() } else { "no value" };
+        let labels = by_reason.entry(why).or_default();
+        labels.extend((!labels.contains(&label)).then_some(label));
+    }
+    by_reason
+        .iter()
+        .map(|(why, labels)| Caption::Note(format!("With {}: {why}.", labels.join("; "))))
+        .collect()
+}
+
+/// Returns the horizontal axis of a key, and the place of each value.
+fn key_axis(sweep: &SweepData, key: &Key, kind: Kind) -> (Quantity, Vec<f64>) {
+    let Some((mut axis, places)) = key.numbers().filter(|_| kind == Kind::Line) else {
+        return key.categories();
+    };
+    // The name of a variable does not tell whether it is a fraction.
+    let is_variable = sweep.settings.iter().any(|runs| runs.variables.0.contains_key(key.variable()));
+    if is_variable && key.values.iter().all(|value| value.ends_with('%')) {
+        axis.unit = Unit::Percent;
+    }
+    (axis, places)
+}
+
+/// Lets an axis of availability begin at its data. One over less than 1 % would show differences that do not matter.
+fn fit_availability<'p>(axis: &mut Quantity, points: impl Iterator<Item = &'p Point>) {
+    let lowest = points.map(|point| point.y.middle).fold(1.0, f64::min);
+    if (0.25..0.99).contains(&lowest) {
+        axis.includes = vec![1.0];
+    }
 }
 
 /// Returns the room that the mark of a point takes, without its band.
@@ -232,9 +271,8 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
             equal => series[index].name += &format!(" and {equal} more"),
         }
     }
-    // An axis over less than 1 % would show differences that do not matter.
-    if y == Measure::Availability && all.iter().any(|point| point.1 < 0.99) {
-        y_axis.includes = vec![1.0];
+    if y == Measure::Availability {
+        fit_availability(&mut y_axis, series.iter().flat_map(|series| &series.points));
     }
     series.extend((all.len() > MAX_NAMES).then(|| Series::note("labelled: the Pareto front")));
     series.extend(notes.into_iter().filter(|_| !all.is_empty()));
@@ -248,10 +286,12 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
     let ((unit, _), label) =
         (keys.unit(&axis).map_err(PlotError::Invalid)?, keys.label(&axis).map_err(PlotError::Invalid)?);
     let value = |runs: &Runs| runs.value(&measure).map(|value| Value::from(value).middle / unit);
-    let values = sweep.settings.iter().filter_map(|runs| value(runs));
-    let (low, high) = values.fold((f64::MAX, f64::MIN), |(low, high), it| (low.min(it), high.max(it)));
+    let values = Vec::from_iter(sweep.settings.iter().filter_map(|runs| value(runs)));
+    let (low, high) =
+        values.iter().copied().fold((f64::MAX, f64::MIN), |(low, high), it| (low.min(it), high.max(it)));
+    let is_log = axis.form == Form::Wide && spans_decades(None, 1.0, &values);
     let position = |it: f64| {
-        if axis.form == Form::Wide && low > 0.0 && high >= 20.0 * low { libm::log10(it) } else { it }
+        if is_log { libm::log10(it) } else { it }
     };
     let mut series = vec![Series::note(label)];
     for runs in sweep.settings.iter().filter(|_| low <= high) {
@@ -287,7 +327,12 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
 }
 
 /// Returns the distribution of each setting's latencies, or of its times to recover.
-pub(super) fn distributions(sweep: &SweepData, measure: &Measure) -> Chart {
+pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
+    let measure = &it.y[0];
+    // Groups are the values of the last key. They differ in their dashes if settings need the colours.
+    let groups = sweep.keys.last().filter(|_| it.grouping.is_some()).map_or(1, |key| key.values.len());
+    let patterns = if groups < sweep.settings.len() && groups <= PATTERNS { groups } else { 1 };
+
     let is_recovery = *measure == Measure::Recovery;
     let at_rank = |runs: &Runs, rank: f64| {
         let value = match is_recovery {
@@ -314,6 +359,7 @@ pub(super) fn distributions(sweep: &SweepData, measure: &Measure) -> Chart {
         let [p50, p99] = [0.5, 0.99].map(|rank| at_rank(runs, rank).map(|it| milliseconds(it.as_secs_f64())));
         let name = match p50.zip(p99) {
             _ if count == 1 => sweep.label(runs, None),
+            Some(_) if count > MAX_WITH_RANKS => sweep.label(runs, None),
             Some((p50, p99)) => format!("{}: p50 {p50}, p99 {p99}", sweep.label(runs, None)),
             None if is_recovery => format!("{}: no recovery", sweep.label(runs, None)),
             None => format!("{}: {}", sweep.label(runs, None), runs.why_no_latency()),
@@ -321,7 +367,12 @@ pub(super) fn distributions(sweep: &SweepData, measure: &Measure) -> Chart {
         let links = sweep.links_by_rank(runs, measure, &points);
         series.push(Series {
             links,
-            ..Series::new(name, Mark::Line(LINE, 0), line_colour(index, count), points)
+            ..Series::new(
+                name,
+                Mark::Line(index % patterns),
+                line_colour(index / patterns, count / patterns),
+                points,
+            )
         });
         csv += &rows;
     }

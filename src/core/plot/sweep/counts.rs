@@ -57,7 +57,7 @@ impl Counts {
         others.iter().for_each(|(value, count)| self.add_times(value, count));
     }
 
-    fn add_times(&mut self, value: u64, count: u64) {
+    pub(super) fn add_times(&mut self, value: u64, count: u64) {
         let value = if self.is_rounded { rounded(value) } else { value };
         *self.counts.entry(value).or_default() += count;
         if self.counts.len() > MOST_EXACT {

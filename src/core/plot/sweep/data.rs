@@ -2,15 +2,19 @@
 
 use super::groups::MAX_GROUPS;
 use super::runs::Runs;
+use super::words::{self, is_quantity, plain};
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
 use crate::base::time::parse_span;
+use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity};
 use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::formula::evaluate;
 use crate::plot::grouping::Grouping;
 use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
 use crate::plot::values::{Names, Unit};
+use crate::plot::variables::Variables;
 
 /// A parameter that a sweep varies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,28 +38,35 @@ impl Key {
         self.values.iter().all(|value| is_quantity(value))
     }
 
-    /// Returns its name in words: `loss probability` for `network.loss_probability`.
-    fn words(&self) -> String {
-        match Vec::from_iter(self.name.split('.'))[..] {
-            ["faults", _, "for"] => "fault duration".to_string(),
-            ["faults", _, "at"] => "fault time".to_string(),
-            ["failures", _, key] => plain(key),
-            ["network" | "parameters" | "storage" | "workload", ref rest @ ..] if !rest.is_empty() => {
-                plain(&rest.join(" "))
-            }
-            ref all => plain(&all.join(" ")),
-        }
+    /// Returns its name in formulas.
+    pub(super) fn variable(&self) -> &str {
+        self.name.strip_prefix("variables.").unwrap_or(&self.name)
     }
 
     /// Returns an axis with the names of the values, and their positions.
     pub(super) fn categories(&self) -> (Quantity, Vec<f64>) {
-        let label = if self.name == "scenario" { String::new() } else { self.words() };
-        let names = self.values.iter().map(|value| plain(value)).collect();
-        (Quantity::names(&label, names), (1..=self.values.len()).map(|place| place as f64).collect())
+        let label = if self.name == "scenario" { String::new() } else { words::of_key(&self.name) };
+        let names = self.values.iter().map(|value| words::of_value(value)).collect();
+        (
+            Quantity { key: self.variable().to_string(), ..Quantity::names(&label, names) },
+            (1..=self.values.len()).map(|place| place as f64).collect(),
+        )
+    }
+
+    /// Returns the values per second, if all are rates such as `50/s`.
+    fn rates(&self) -> Option<Vec<f64>> {
+        let rate = |value: &String| evaluate(value, &|_| None).ok().filter(|it| it.has_power(-1.0));
+        self.values.iter().map(|value| Some(rate(value)?.value)).collect()
     }
 
     /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
     pub(super) fn numbers(&self) -> Option<(Quantity, Vec<f64>)> {
+        if let Some(rates) = self.rates() {
+            let axis =
+                Quantity::new(&format!("{} (1/s)", words::of_key(&self.name)), Unit::Fraction, Form::Wide);
+            return Some((Quantity { key: self.variable().to_string(), is_rate: true, ..axis }, rates));
+        }
+
         let (mut forms, mut numbers) = (Set::new(), Vec::new());
         for value in &self.values {
             let value = plain(&value.replace('_', "").replace('µ', "u"));
@@ -70,26 +81,17 @@ impl Key {
         let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;
         let is_share =
             self.name.ends_with("probability") || self.name.ends_with("share") || self.name == "loss";
-        let (least, most) =
-            numbers.iter().fold((f64::MAX, 0.0), |(least, most), it| (it.min(least), it.max(most)));
+        let most = numbers.iter().copied().fold(0.0, f64::max);
         let unit = match is_duration {
             true => Quantity::time("", most).unit,
             false => [Unit::Fraction, Unit::Percent][usize::from(is_share)],
         };
         let is_whole =
-            most < 20.0 * least.max(1.0) && !is_duration && numbers.iter().all(|it| it.fract() == 0.0);
-        Some((Quantity::new(&self.words(), unit, if is_whole { Form::Whole } else { Form::Wide }), numbers))
+            !is_duration && !spans_decades(None, 1.0, &numbers) && numbers.iter().all(|it| it.fract() == 0.0);
+        let axis =
+            Quantity::new(&words::of_key(&self.name), unit, if is_whole { Form::Whole } else { Form::Wide });
+        Some((Quantity { key: self.variable().to_string(), ..axis }, numbers))
     }
-}
-
-fn is_quantity(value: &str) -> bool {
-    value.trim_start_matches('"').starts_with(|c: char| c.is_ascii_digit() || "{.".contains(c))
-}
-
-/// Removes the TOML notation from a value: `{ exponential = "40ms" }` becomes `exponential 40ms`.
-fn plain(value: &str) -> String {
-    let plain = value.replace(['"', '{', '}', '[', ']'], "").replace(['=', '_'], " ");
-    plain.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// The data of a sweep's figures.
@@ -104,18 +106,44 @@ pub struct SweepData<'a> {
 }
 
 impl SweepData<'_> {
-    /// Returns the values of a setting, but that of the key at `without`. Those that say little alone follow the name of their
-    /// key: `replicas 5`.
+    /// Returns the words for the values of a setting, but that of the key at `without`.
     pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
         let values =
             self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
-        let named = values.map(|(_, (key, value))| {
-            match value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{') {
-                true if key.name != "scenario" => format!("{} {}", key.words(), plain(value)),
-                _ => plain(value),
+        Vec::from_iter(values.map(|(_, (key, value))| words::of_setting(&key.name, value))).join(", ")
+    }
+
+    /// Returns the words for the only key in which lines differ, if its values are names that need them, such as `acks`.
+    pub(super) fn heading(&self, along: Option<usize>) -> String {
+        let others =
+            self.keys.iter().enumerate().filter(|(place, key)| Some(*place) != along && key.values.len() > 1);
+        let [(_, key)] = Vec::from_iter(others)[..] else { return String::new() };
+
+        let is_group = Grouping::ALL.iter().any(|grouping| grouping.name() == key.name);
+        let is_clear =
+            is_group || ["model", "scenario"].contains(&&*key.name) || key.name.starts_with("faults.");
+        let is_named = key.values.iter().all(|value| words::needs_key(&key.name, value));
+        if is_clear || is_named { String::new() } else { words::of_key(&key.name) }
+    }
+
+    /// Returns the variables and varied keys that have the same formula in all these settings.
+    pub(super) fn common_variables(&self, settings: &[usize]) -> Variables {
+        let of_setting = |setting: &usize| {
+            let runs = self.settings[*setting];
+            let mut variables = runs.variables.clone();
+            for (key, value) in self.keys.iter().zip(&runs.values) {
+                variables
+                    .0
+                    .entry(key.variable().to_string())
+                    .or_insert_with(|| value.trim_matches('"').to_string());
             }
+            variables
+        };
+        let common = settings.iter().map(of_setting).reduce(|mut common, others| {
+            common.0.retain(|name, formula| others.0.get(name) == Some(formula));
+            common
         });
-        named.collect::<Vec<_>>().join(", ")
+        common.unwrap_or_default()
     }
 
     /// Divides each setting into its groups, or `only` some of them. Also returns a key with their names.
@@ -139,7 +167,7 @@ impl SweepData<'_> {
         let values = only.map_or(Vec::from_iter(known.clone()), |Names(names)| names.clone());
         if values.is_empty() || values.iter().any(|value| !known.contains(value)) {
             return Err(PlotError::Invalid(format!(
-                "only is {values:?}: expected some of {:?}",
+                "the figure asks for {values:?}: expected some of {:?}",
                 Vec::from_iter(known)
             )));
         }

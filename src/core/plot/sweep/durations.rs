@@ -87,22 +87,32 @@ impl Durations {
         self.steps.0.iter().map(|(value, [count, ..])| (*value, *count))
     }
 
-    /// Returns each value with the fraction up to it, and the index of the percentile at `rank`.
-    fn cumulative(&self, rank: f64) -> Option<(Vec<(u64, Ratio)>, usize)> {
+    /// Returns each value with the fraction up to it.
+    fn cumulative(&self) -> impl Iterator<Item = (u64, Ratio)> {
         let total = |place: usize| self.steps.0.iter().map(|(_, rise)| u128::from(rise[place])).sum::<u128>();
-        let mut below = Ratio([self.mean.runs().into(), 0, total(0), 0, 0, total(1)]);
-        let fractions = Vec::from_iter(self.steps.0.iter().map(|(value, [count, squares, products])| {
-            below.merge(&Ratio([0, *count, 0, *squares, *products, 0].map(u128::from)));
-            (*value, below)
-        }));
-        let index = fractions.iter().position(|(_, below)| below.0[1] as f64 >= rank * below.whole())?;
-        Some((fractions, index))
+        let mut below = [self.mean.runs().into(), 0, total(0), 0, 0, total(1)];
+        self.steps.0.iter().map(move |(value, [count, squares, products])| {
+            below[1] += u128::from(*count);
+            below[3] += u128::from(*squares);
+            below[4] += u128::from(*products);
+            (*value, Ratio(below))
+        })
+    }
+
+    /// Returns the index of the percentile at `rank`.
+    fn index(&self, rank: f64) -> Option<usize> {
+        let wanted = rank * self.counts().map(|(_, count)| count).sum::<u64>() as f64;
+        let mut below = 0;
+        self.counts().position(|(_, count)| {
+            below += count;
+            below as f64 >= wanted
+        })
     }
 
     /// Returns how many values are worth one independent sample, judging by how the slowest tenth cluster in runs.
     pub fn cluster_size(&self) -> f64 {
-        let size = self.cumulative(0.9).and_then(|(fractions, index)| {
-            let below = fractions[index].1;
+        let size = self.index(0.9).and_then(|index| {
+            let (_, below) = self.cumulative().nth(index)?;
             let fraction = below.value().filter(|fraction| *fraction < 1.0)?;
             Some(below.variance()? * below.whole() / (fraction * (1.0 - fraction)))
         });
@@ -111,7 +121,8 @@ impl Durations {
 
     /// Returns the percentile at `rank`, from 0 to 1. For `unseen`, see [`Ratio::fraction_band`].
     pub fn percentile(&self, rank: f64, unseen: f64) -> Option<OverSeeds> {
-        let (fractions, index) = self.cumulative(rank)?;
+        let index = self.index(rank)?;
+        let fractions = Vec::from_iter(self.cumulative());
         let band = |index: usize| fractions[index].1.fraction_band(unseen);
         let too_low = (0..index).rfind(|index| band(*index).is_some_and(|[_, high]| high < rank));
         let high = (index..fractions.len()).find(|index| band(*index).is_some_and(|[low, _]| low >= rank));

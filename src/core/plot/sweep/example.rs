@@ -1,6 +1,6 @@
 //! Chooses the example for a value of a figure, and describes it.
 
-use super::counts::{coarse, rounded};
+use super::counts::rounded;
 use super::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
 use super::groups::{SIDES, STAGES};
 use crate::base::node::NodeId;
@@ -156,10 +156,10 @@ fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
 
 /// Returns how far the value of a sample is from that of a datum, or `None` if it is too far.
 fn distance(value: u64, datum: &Datum) -> Option<u64> {
-    let round = if datum.is_on_line { coarse } else { rounded };
-    let apart = round(value).abs_diff(round(datum.value));
+    // All samples within 1 % are equally good. The lowest seed then wins, so that few runs have all examples.
+    let apart = value.abs_diff(datum.value).saturating_sub(datum.value / 100);
     match datum.measure {
-        Measure::Percentile(_) => (value.abs_diff(datum.value) <= datum.value / 100).then_some(apart),
+        Measure::Percentile(_) => (apart == 0).then_some(0),
         // No operation needs to be near a mean.
         Measure::Mean | Measure::Recovery => Some(apart),
         Measure::Gauge(_) => Some(magnitude(value).abs_diff(magnitude(datum.value)))

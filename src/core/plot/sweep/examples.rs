@@ -5,7 +5,7 @@
 
 use super::counts::coarse;
 use super::groups::{MAX_GROUPS, SIDES, STAGES};
-use crate::base::sorted::Map;
+use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
@@ -75,7 +75,7 @@ pub(super) type Sample = (u64, Event, Option<Event>);
 pub struct Examples {
     runs: u64,
     pub(super) period: u64,
-    pub(super) samples: Map<Subject, Map<Slot, Sample>>,
+    pub(super) samples: Map<Subject, LargeMap<Slot, Sample>>,
 }
 
 /// The form of [`Examples`] in files.
@@ -89,7 +89,7 @@ impl From<Examples> for Stored {
 
 impl From<Stored> for Examples {
     fn from((runs, period, samples): Stored) -> Examples {
-        let samples = samples.into_iter().map(|(subject, all)| (subject, Map::from_iter(all)));
+        let samples = samples.into_iter().map(|(subject, all)| (subject, LargeMap::from_iter(all)));
         Examples { runs, period, samples: samples.collect() }
     }
 }
@@ -134,7 +134,8 @@ impl Examples {
     fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
         let kept = self.samples.entry(subject).or_default();
         for (slot, sample) in samples {
-            kept.entry(slot).and_modify(|kept| *kept = sample.min(*kept)).or_insert(sample);
+            let best = kept.entry(slot).or_insert(sample);
+            *best = sample.min(*best);
         }
     }
 

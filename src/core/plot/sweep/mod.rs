@@ -7,6 +7,7 @@ mod captions;
 mod compare;
 mod counts;
 mod data;
+mod defaults;
 mod durations;
 mod earlier;
 mod example;
@@ -20,25 +21,29 @@ mod pooled;
 mod ratio;
 mod runs;
 mod trend;
+mod words;
 
 pub use super::drawing::csv_cell;
 pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
+#[doc(hidden)]
+pub use defaults::{against_key, suitable};
 pub use runs::Runs;
 pub use trend::Warning;
 #[doc(hidden)]
 pub use {super::spot::Datum, super::spot::Spot, example::Example, examples::Examples};
 
-use super::chart::{Caption, Chart};
-use super::colour::COLOURS;
+use super::chart::{Caption, Chart, Quantity, Scope, Series, capitalized};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::empty::Missing;
 use super::frame::draw;
+use super::grouping::Grouping;
 use super::measure::Measure;
-use super::presets::{Complete, NAMES, PRESETS, complete};
+use super::presets::{Complete, PRESETS, complete};
 use super::released::Figure;
-use super::values::Kind;
+use super::values::{Kind, Names};
+use groups::STAGES;
 
 #[doc(hidden)]
 #[deprecated(note = "use `SweepData`")]
@@ -58,6 +63,12 @@ fn completed(plot: &Plot, keys: &[Key]) -> Result<Complete, PlotError> {
     complete(plot, &Vec::from_iter(keys.iter().map(|key| (&*key.name, key.has_quantities()))))
 }
 
+/// Adds a last column that has one value.
+fn with_column(csv: &str, name: &str, value: &str) -> String {
+    let cells = std::iter::once(name).chain(std::iter::repeat(value));
+    csv.lines().zip(cells).map(|(line, cell)| format!("{line},{cell}\n")).collect()
+}
+
 impl SweepData<'_> {
     /// Draws a figure.
     ///
@@ -65,27 +76,76 @@ impl SweepData<'_> {
     /// If the description is invalid, or does not fit the sweep.
     pub fn draw(&self, plot: &Plot) -> Result<Drawing, PlotError> {
         let it = completed(plot, self.keys)?;
-        let mut chart = match it.grouping {
-            Some(grouping) => {
-                let (key, groups) = self.divide(grouping, it.plot.only.as_ref())?;
-                let keys = &[self.keys, std::slice::from_ref(&key)].concat();
-                let mut chart =
-                    SweepData { title: self.title, keys, settings: groups.iter().collect() }.chart(&it)?;
-                for (_, datum) in chart.series.iter_mut().flat_map(|series| &mut series.links) {
-                    datum.group = Some((grouping, key.values[datum.setting % key.values.len()].clone()));
-                    datum.setting /= key.values.len();
-                }
-                chart
+        let mut chart = match (it.grouping, &it.plot.stage) {
+            (Some(grouping), _) => self.chart_of_groups(&it, grouping, it.plot.only.as_ref())?,
+            (None, Some(stage)) => {
+                let chart = self.chart_of_groups(&it, Grouping::Stage, Some(&Names(vec![stage.clone()])))?;
+                Chart { csv: with_column(&chart.csv, "stage", stage), ..chart }
             }
-            None => self.chart(&it)?,
+            (None, None) => self.chart(&it)?,
         };
+
+        if it.y[0].quantity() == "latency" && it.grouping != Some(Grouping::Stage) && self.is_queue() {
+            self.name_stage(
+                if it.kind == Kind::Cdf { &mut chart.x } else { &mut chart.y },
+                it.plot.stage.as_deref(),
+            );
+        }
         chart.captions.extend(self.cautions(&it));
         draw(chart, &it.plot, &it.name, self.title)
     }
 
+    /// Lets an axis say which latency of a queue it shows, unless a confirmation waits for the processing.
+    fn name_stage(&self, axis: &mut Quantity, stage: Option<&str>) {
+        let is_early = |runs: &&Runs| runs.latency_label().is_some_and(|label| !label.contains(STAGES[1]));
+        if let Some(stage) = stage.or(self.settings.iter().all(is_early).then_some(STAGES[0])) {
+            axis.label =
+                capitalized(&axis.label.to_lowercase().replace("latency", &format!("time to {stage}")));
+        }
+    }
+
+    /// Returns the chart of `only` some groups. Unless `x` or `lines` names them, there is one, and it stands for its setting.
+    fn chart_of_groups(
+        &self,
+        it: &Complete,
+        grouping: Grouping,
+        only: Option<&Names>,
+    ) -> Result<Chart, PlotError> {
+        let (key, mut groups) = self.divide(grouping, only)?;
+        let mut keys = self.keys.to_vec();
+        match it.grouping {
+            Some(_) => keys.push(key.clone()),
+            None => groups.iter_mut().for_each(|group| _ = group.values.pop()),
+        }
+
+        let mut chart =
+            SweepData { title: self.title, keys: &keys, settings: groups.iter().collect() }.chart(it)?;
+        for (_, datum) in chart.series.iter_mut().flat_map(|series| &mut series.links) {
+            datum.group = Some((grouping, key.values[datum.setting % key.values.len()].clone()));
+            datum.setting /= key.values.len();
+        }
+        Ok(chart)
+    }
+
+    /// Returns the scope of each line, or one of all settings if there are no lines.
+    fn scopes(&self, all: &[Series]) -> Vec<Scope> {
+        let of_line = |series: &Series| {
+            let mut settings = Vec::from_iter(series.links.iter().map(|(_, datum)| datum.setting));
+            settings.dedup();
+            Scope { variables: self.common_variables(&settings), colour: series.colour, panel: series.panel }
+        };
+        let mut scopes =
+            Vec::from_iter(all.iter().filter(|it| it.mark.is_line() && !it.links.is_empty()).map(of_line));
+        if scopes.is_empty() {
+            let variables = self.common_variables(&Vec::from_iter(0..self.settings.len()));
+            scopes.push(Scope { variables, ..Scope::default() });
+        }
+        scopes
+    }
+
     fn chart(&self, it: &Complete) -> Result<Chart, PlotError> {
         let chart = match it.kind {
-            Kind::Cdf => compare::distributions(self, &it.y[0]),
+            Kind::Cdf => compare::distributions(self, it),
             Kind::Line if it.is_over_time() => over_time::chart(self, it)?,
             Kind::Line | Kind::Bars => compare::lines(self, it)?,
             Kind::Points => compare::points(self, it)?,
@@ -93,6 +153,13 @@ impl SweepData<'_> {
         };
         let measures = Vec::from_iter(it.y.iter().chain([&it.x]).cloned());
         let mut chart = chart.or_empty(&measures, self.settings.iter().any(|runs| runs.has_outcomes()));
+        if chart.panels.len() == 1 && it.y.len() == 1 {
+            chart.heading = self.heading(it.along.filter(|_| it.kind != Kind::Cdf));
+        }
+        chart.scopes = self.scopes(&chart.series);
+        for key in self.keys {
+            chart.aliases.extend(key.values.iter().flat_map(|value| words::earlier_names(&key.name, value)));
+        }
         if matches!(it.y[0].quantity(), "gauge" | "count") {
             return Ok(chart);
         }
@@ -117,36 +184,6 @@ impl SweepData<'_> {
 #[doc(hidden)]
 pub fn names() -> Vec<&'static str> {
     PRESETS.map(|(name, _)| name).into()
-}
-
-/// Returns the names of the presets that are useful for `sweep`.
-#[doc(hidden)]
-pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
-    let (is_few, gauges) = (sweep.settings.len() <= COLOURS, sweep.names("gauge").len());
-    let loads = || sweep.settings.iter().filter_map(|runs| Some(runs.load()?.median));
-    let loads_differ =
-        loads().min().zip(loads().max()).is_some_and(|(least, most)| most > least + least / 20);
-    let is_useful = |name: &&str| match *name {
-        "gauges-over-time" => {
-            is_few && (1..=if sweep.keys.is_empty() { COLOURS } else { 2 }).contains(&gauges)
-        }
-        "stale-reads-over-time" => {
-            is_few
-                && sweep
-                    .settings
-                    .iter()
-                    .any(|runs| runs.by_window(&Measure::StaleReads).iter().any(|it| it.value.median > 0))
-        }
-        _ if NAMES.contains(name) => is_few,
-        _ if name.ends_with("load") => loads_differ && sweep.keys.len() == 1,
-        _ if name.ends_with("staleness") => sweep.settings.iter().any(|runs| runs.stale().is_some()),
-        _ => name.starts_with("heat-map"),
-    };
-    names()
-        .into_iter()
-        .filter(is_useful)
-        .filter(|name| Plot::default().preset(*name).check(sweep.keys).is_ok())
-        .collect()
 }
 
 #[doc(hidden)]

@@ -109,6 +109,12 @@ impl<T: Clone> Settings<T> {
         self
     }
 
+    /// Declares that the sweep is meant to show an overload, so that it does not warn of one.
+    pub fn overload(mut self) -> Self {
+        self.options.metrics = self.options.metrics.with_overload(true);
+        self
+    }
+
     /// Says in figures what a latency measures. The default is `request to response`.
     pub fn latency_label(mut self, label: &'static str) -> Self {
         self.options.metrics = self.options.metrics.with_latency_label(label);

@@ -6,16 +6,18 @@ use super::runs::{Runs, Step, shared};
 use crate::base::time::Time;
 use crate::observe::metrics::Band;
 use crate::plot::bands::kind;
-use crate::plot::chart::{Chart, LINE, Mark, Panel, Quantity, Series, steps};
-use crate::plot::colour::{BLACK, COLOURS, GREY, line_colour};
+use crate::plot::chart::{Chart, Mark, Panel, Quantity, Series, steps};
+use crate::plot::colour::{BLACK, GREY, line_colour};
 use crate::plot::drawing::{PlotError, csv_cell};
-use crate::plot::lines::{gap, line_width, time_column};
+use crate::plot::lines::{gap, time_column};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use std::fmt::Write;
 
 /// With more settings than this, panels would be too low.
 const PANELS: usize = 5;
+/// More lines of availability or throughput in one panel would hide each other.
+const MAX_SHARING: usize = 3;
 
 /// Returns a line for each setting, group and measure. If lines would hide each other, each setting has a panel.
 pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
@@ -66,7 +68,7 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             has_gap |= !all.is_empty() && covered < Time::ZERO + runs.duration && !is_explained;
             let points = steps(all.iter().map(|step| (step.from, step.to, step.value.into())));
             let links = sweep.links_over_time(runs, measure, &all);
-            series.push(Series { panel, links, ..Series::new("", Mark::Line(LINE, 0), GREY, points) });
+            series.push(Series { panel, links, ..Series::new("", Mark::Line(0), GREY, points) });
         }
         let mut name = undivided.label(setting[0], None);
         if series[panel * names.len()..].iter().all(|line| line.points.is_empty()) && !name.is_empty() {
@@ -79,19 +81,22 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     let hide_each_other = |(place, line): (usize, &Series)| {
         series[..place].iter().rev().skip(y.len() - 1).step_by(y.len()).any(|other| hides(line, other))
     };
-    let has_panels = (2..=PANELS).contains(&panels.len())
-        && match quantity {
-            "gauge" => series.iter().enumerate().any(hide_each_other),
-            _ => quantity != "latency" || groups.len() > 1,
-        };
+    let (lanes, common) = faults(&undivided);
+    let needs_panels = match quantity {
+        "gauge" => series.iter().enumerate().any(hide_each_other),
+        "latency" => groups.len() > 1,
+        _ => names.len() > 1 || panels.len() > MAX_SHARING || lanes.len() > common.len(),
+    };
+    let has_key_as_lines = it.plot.lines.is_some() && it.grouping.is_none();
+    let by_default = needs_panels && panels.len() <= PANELS && !has_key_as_lines;
+    let has_panels = panels.len() > 1 && it.plot.panels.unwrap_or(by_default);
     if panels.len() == 1 || has_panels && names.len() > 1 && quantity != "gauge" {
-        colour_by_line(&mut series, &names, &it.y[0], &panels[0].name);
+        colour_by_line(&mut series, &names, &panels[0].name);
     } else {
-        colour_by_setting(&mut series, &names, quantity, &mut panels, has_panels);
+        colour_by_setting(&mut series, &names, &mut panels, has_panels);
     }
     series.extend(has_gap.then(|| Series::note(gap(&it.y[0]))));
 
-    let (lanes, common) = faults(&undivided);
     let panels = if has_panels { panels } else { vec![Panel { shaded: common, ..Panel::default() }] };
     let end =
         sweep.settings.iter().map(|runs| runs.longest.unwrap_or(runs.duration)).max().unwrap_or_default();
@@ -99,10 +104,9 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
 }
 
 /// Gives each of a panel's lines, which have these `names`, a colour. A single line takes the name of its `setting`.
-fn colour_by_line(series: &mut [Series], names: &[String], measure: &Measure, setting: &str) {
+fn colour_by_line(series: &mut [Series], names: &[String], setting: &str) {
     for (line, (place, name)) in series.iter_mut().zip(names.iter().enumerate().cycle()) {
         line.colour = line_colour(place, names.len());
-        line.mark = Mark::Line(line_width(measure, names.len() - 1 - place), 0);
         if line.panel == 0 {
             line.name = if name.is_empty() { setting } else { name }.to_string();
         }
@@ -110,29 +114,20 @@ fn colour_by_line(series: &mut [Series], names: &[String], measure: &Measure, se
 }
 
 /// Gives each setting a colour, and all its lines but the first a pattern of dashes.
-fn colour_by_setting(
-    series: &mut Vec<Series>,
-    names: &[String],
-    quantity: &str,
-    panels: &mut [Panel],
-    has_panels: bool,
-) {
+fn colour_by_setting(series: &mut Vec<Series>, names: &[String], panels: &mut [Panel], has_panels: bool) {
     let count = panels.len();
     for (line, place) in series.iter_mut().zip((0..names.len()).cycle()) {
         let panel = &mut panels[line.panel];
         panel.colour = line_colour(line.panel, count);
         line.colour = panel.colour;
-        // Lines that are drawn later are narrower, so that equal ones stay visible.
-        let above =
-            if has_panels || quantity == "latency" || count > COLOURS { 0 } else { count - 1 - line.panel };
-        line.mark = Mark::Line(LINE + above.min(4) as i32, place);
+        line.mark = Mark::Line(place);
         if !has_panels {
             line.panel = 0;
             line.name = if place == 0 { panel.name.clone() } else { String::new() };
         }
     }
     let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
-    series.extend(named.map(|(place, name)| Series::new(name, Mark::Line(LINE, place), GREY, Vec::new())));
+    series.extend(named.map(|(place, name)| Series::new(name, Mark::Line(place), GREY, Vec::new())));
 }
 
 /// Returns whether two lines are equal for more than half of the time in which one of them is above the axis.

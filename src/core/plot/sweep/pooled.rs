@@ -21,6 +21,9 @@ pub(super) struct Method {
     pub types: Option<Vec<String>>,
     /// The gauges that are zero if no node sets them.
     pub prices: Vec<String>,
+    /// Whether the runs are meant to have no steady state.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub shows_overload: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -38,6 +41,9 @@ pub(super) struct Pooled {
     pub ignored_calls: u64,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub is_estimated: bool,
+    /// Whether no client has a second operation, as in Paxos.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub has_single_operations: bool,
     /// The message of a panic in a drain.
     pub panic: Option<String>,
 }
@@ -69,6 +75,7 @@ impl Pooled {
                 latency: metrics.latency_label().to_string(),
                 types,
                 prices,
+                shows_overload: metrics.shows_overload,
             },
             all: pool(&timeline, start..end),
             groups,
@@ -76,6 +83,7 @@ impl Pooled {
             trends: [trend(&timeline), processing.as_ref().map(trend).unwrap_or_default()],
             ignored_calls: metrics.ignored_calls,
             is_estimated: metrics.is_estimated(),
+            has_single_operations: !timeline.has_repeats,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
             ..Pooled::default()
         };
@@ -102,6 +110,7 @@ impl Pooled {
         self.trends.iter_mut().zip(&others.trends).for_each(|(trend, others)| trend.merge(others));
         self.ignored_calls += others.ignored_calls;
         self.is_estimated |= others.is_estimated;
+        self.has_single_operations &= others.has_single_operations;
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();
     }
 
@@ -149,6 +158,7 @@ impl Pooled {
         } else if self.trends.iter().zip([&self.all].into_iter().chain(self.processing())).any(is_biased) {
             warnings.push(Warning::StartBias);
         }
+        warnings.retain(|_| !self.method.shows_overload);
         warnings.extend(self.is_estimated.then_some(Warning::Estimated));
         warnings.extend(self.panic.clone().map(Warning::PanicInDrain));
         match (self.all.whole.invoked, self.trends[0].operations, self.ignored_calls) {

@@ -15,6 +15,7 @@ use crate::plot::bands::kind;
 use crate::plot::drawing::csv_cell;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
+use crate::plot::variables::Variables;
 use std::ops::Range;
 
 const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
@@ -59,6 +60,8 @@ pub struct Runs {
     pub(super) victims: Vec<(Time, String)>,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) counted: Vec<(String, u64)>,
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(super) variables: Variables,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -105,6 +108,13 @@ impl Runs {
         Runs { counted, ..self }
     }
 
+    /// Sets the variables that reference curves can use. They are neither merged nor serialized.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_variables(self, variables: Variables) -> Runs {
+        Runs { variables, ..self }
+    }
+
     /// Adds a run. `stale_share` is needed only for reads that [`Metrics::staleness`] does not know.
     pub fn add(&mut self, metrics: &Metrics, stale_share: Option<f64>) {
         self.add_longer(metrics, stale_share, Duration::ZERO);
@@ -139,7 +149,10 @@ impl Runs {
     fn add_to_medians(&mut self, metrics: &Metrics, run: &Pooled) {
         self.operations += run.all.whole.invoked;
         let latencies = metrics.latencies();
-        latencies.iter().for_each(|latency| self.latencies.add(rounded(nanoseconds_of(*latency))));
+        let rounded = Vec::from_iter(latencies.iter().map(|latency| rounded(nanoseconds_of(*latency))));
+        rounded
+            .chunk_by(|a, b| a == b)
+            .for_each(|equal| self.latencies.add_times(equal[0], equal.len() as u64));
         for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
             percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(nanoseconds_of(latency)));
         }
@@ -340,6 +353,7 @@ impl Runs {
                 bands: self.bands.clone(),
                 deadline: self.deadline,
                 victims: self.victims.clone(),
+                variables: self.variables.clone(),
                 ..Runs::new(&[], self.duration, self.window)
             }
         };

@@ -1,14 +1,16 @@
 //! Runs seeds again to record the parts that the points of a page lead to.
 
 use super::points::Point;
+use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
-use netsplit::check::experiment::Trial;
+use netsplit::check::experiment::{Experiment, Trial};
 use netsplit::page::{Excerpts, Run};
 use netsplit::time::Time;
 use netsplit_scenario::runner::Runner;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// More would not fit into the page.
@@ -17,8 +19,11 @@ const MAX_EXCERPTS: usize = 1_000;
 const MAX_ROWS: usize = 6_000;
 /// A run of real programs can take minutes.
 const MAX_PROGRAM_RUNS: usize = 4;
-/// Models repeat half as many runs as the sweep has, or this many if that is more.
-const MODEL_RUNS: usize = 40;
+/// Models repeat one run of each row, or one in so many of all runs if that is more.
+const ONE_IN: u64 = 20;
+/// Short runs cost little, so up to [`SHORT_RUNS`] of them are repeated while they have at most so many messages and operations.
+const FREE_WORK: u64 = 50_000;
+const SHORT_RUNS: u64 = 40;
 
 /// An interval of a run.
 #[derive(Clone)]
@@ -64,8 +69,19 @@ pub(super) fn plan(points: &[Point]) -> Vec<Excerpt> {
     excerpts
 }
 
-/// Returns the indices of the excerpts of each run that is worth repeating, after a sweep of so many `runs`.
-pub(super) fn by_run(excerpts: &[Excerpt], runs: u64, has_programs: bool) -> Vec<Vec<usize>> {
+/// Returns how many runs of a sweep may be repeated.
+pub(super) fn budget(rows: &[Row]) -> usize {
+    if rows.iter().any(|row| row.runner.model.runs_programs()) {
+        return MAX_PROGRAM_RUNS;
+    }
+    let runs: u64 = rows.iter().map(|row| row.tally.seeds).sum();
+    let work: u64 = rows.iter().map(|row| row.measured.sent + row.measured.runs.operations()).sum();
+    let short = (FREE_WORK.saturating_mul(runs) / work.max(1)).min(SHORT_RUNS);
+    rows.len().max(short.max(runs / ONE_IN) as usize)
+}
+
+/// Returns the indices of the excerpts of each run that is worth repeating.
+pub(super) fn by_run(excerpts: &[Excerpt], budget: usize) -> Vec<Vec<usize>> {
     let mut all: BTreeMap<(u64, usize), Vec<usize>> = BTreeMap::new();
     for (index, excerpt) in excerpts.iter().enumerate() {
         all.entry((excerpt.seed, excerpt.row)).or_default().push(index);
@@ -73,7 +89,7 @@ pub(super) fn by_run(excerpts: &[Excerpt], runs: u64, has_programs: bool) -> Vec
 
     let mut all = Vec::from_iter(all.into_values());
     all.sort_by_key(|own| (Reverse(own.len()), own[0]));
-    all.truncate(if has_programs { MAX_PROGRAM_RUNS } else { MODEL_RUNS.max(runs as usize / 2) });
+    all.truncate(budget);
     all
 }
 
@@ -81,12 +97,27 @@ pub(super) fn by_run(excerpts: &[Excerpt], runs: u64, has_programs: bool) -> Vec
 pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt]) -> Vec<Option<String>> {
     let (seed, intervals) = (excerpts[0].seed, excerpts.iter().map(|excerpt| excerpt.interval.clone()));
     let limit = intervals.clone().map(|interval| interval.end).max().unwrap_or_default();
-    let trial = Trial { limit, interrupted: Some(&interrupt::is_nearly_cancelled), ..Trial::of(seed) };
+    let observer = Excerpts::new(intervals, MAX_ROWS);
+    let is_complete = observer.completion();
+    let is_over = || is_complete.load(Relaxed) || interrupt::is_nearly_cancelled();
+    let trial = Trial { limit, interrupted: Some(&is_over), ..Trial::of(seed) };
 
+    // Checks take time. They matter only to a nemesis, whose faults depend on them, and to the start-up of programs.
+    let checked = &runner.experiment;
+    let unchecked = Experiment {
+        scenario: Box::new(|seed| (checked.scenario)(seed)),
+        faults: checked.faults.clone(),
+        properties: Vec::new(),
+        promises: Vec::new(),
+        end: checked.end,
+    };
+    let needs_checks = checked.faults.nemesis.is_some() || runner.model.runs_programs();
+
+    let mut observer = Some(observer);
     let mut observed = None;
-    let run = runner.experiment.run(&trial, &mut |sim| {
+    let run = if needs_checks { checked } else { &unchecked }.run(&trial, &mut |sim| {
         sim.detach_all();
-        observed = Some(sim.observe(Excerpts::new(intervals.clone(), MAX_ROWS)));
+        observed = observer.take().map(|observer| sim.observe(observer));
     });
     let Some((run, observed)) = run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled()) else {
         return Vec::new();

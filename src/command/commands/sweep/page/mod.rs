@@ -29,7 +29,7 @@ const MAX_BYTES: usize = 4_000_000;
 /// Failing runs get pages of their own if their JSON is longer than this, or after the first few.
 const LONGEST_FAILURE: usize = 200_000;
 const MAX_FAILURES: usize = 16;
-/// The page opens on its first run, which may be longer. Packed, it has a tenth of this.
+/// The page opens on its first run, which may be longer.
 const LONGEST_FIRST: usize = 20_000_000;
 
 /// The parts of the page that take time. They can be written at any moment, with the excerpts so far.
@@ -66,8 +66,7 @@ impl SweepPage {
     /// Records the excerpts, until a signal or the time limit ends that.
     pub(super) fn record(&self, shared: &Shared, threads: usize) {
         let (runners, planned) = (shared.runners(), self.excerpts().clone());
-        let has_programs = runners.iter().any(|runner| runner.model.runs_programs());
-        let runs = excerpts::by_run(&planned, shared.lock().runs(), has_programs);
+        let runs = excerpts::by_run(&planned, excerpts::budget(&shared.lock().rows));
 
         let record = |run: u64| {
             let indices = &runs[run as usize];

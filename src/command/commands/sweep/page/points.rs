@@ -113,7 +113,7 @@ impl Points<'_> {
             .map(|Row { tally, .. }| json!({"text": format!("{} of {}", tally.failing, tally.seeds)}));
         columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
 
-        for stated in Stated::all(rows).into_iter().chain(Stated::counts(rows)) {
+        for stated in Stated::for_readers(rows).into_iter().chain(Stated::counts(rows)) {
             let cells = Vec::from_iter((0..rows.len()).map(|row| self.cell(row, &stated)));
             if cells.iter().any(Option::is_some) {
                 columns

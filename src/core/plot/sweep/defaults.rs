@@ -1,0 +1,94 @@
+//! The figures that a sweep draws if none are asked for.
+
+use super::data::{Key, SweepData};
+use super::groups::STAGES;
+use super::runs::Runs;
+use super::{completed, names};
+use crate::plot::colour::COLOURS;
+use crate::plot::description::Plot;
+use crate::plot::measure::Measure;
+use crate::plot::presets::{Complete, NAMES};
+use crate::plot::values::Kind;
+
+/// Returns the figures of latency and availability against the first key with numbers, or else the first of all. Queues have two latencies.
+///
+/// Figures that a scenario has `listed` take their place, unless all of them ignore a key with numbers.
+pub fn against_key(keys: &[Key], listed: &[&Plot]) -> Vec<Plot> {
+    let varied = || (0..keys.len()).filter(|place| keys[*place].values.len() > 1);
+    let numeric = varied().find(|place| keys[*place].has_quantities());
+    let Some(place) = numeric.or(varied().next().filter(|_| listed.is_empty())) else { return Vec::new() };
+    let follows_key = |it: Complete| it.along.is_some() && !matches!(it.kind, Kind::Cdf | Kind::Points);
+    if listed.iter().any(|plot| completed(plot, keys).is_ok_and(follows_key)) {
+        return Vec::new();
+    }
+
+    let key = keys[place].name.as_str();
+    let latency = if varied().count() > 1 { vec![Measure::P50] } else { vec![Measure::P50, Measure::P99] };
+    let figure = |name: &str, y: Vec<Measure>| {
+        let name = format!("{name}-against-{key}").replace(|c: char| !c.is_alphanumeric(), "-");
+        Plot::new(key, y).name(name)
+    };
+    vec![
+        figure("latency", latency.clone()),
+        figure("confirmation", latency).stage(STAGES[0]),
+        figure("availability", vec![Measure::Availability]),
+    ]
+}
+
+/// Returns the names of the presets that are useful for `sweep`.
+pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
+    let is_few = sweep.settings.len() <= COLOURS;
+    let has_stale_reads = || {
+        let mut steps = sweep.settings.iter().flat_map(|runs| runs.by_window(&Measure::StaleReads));
+        steps.any(|step| step.value.median > 0)
+    };
+    let is_useful = |name: &&str| match *name {
+        "gauges-over-time" => {
+            is_few
+                && (1..=if sweep.keys.is_empty() { COLOURS } else { 2 }).contains(&sweep.names("gauge").len())
+        }
+        "stale-reads-over-time" => is_few && has_stale_reads(),
+        _ if NAMES.contains(name) => is_few,
+        _ if name.ends_with("load") => sweep.keys.len() == 1 && sweep.varies_load(),
+        _ if name.ends_with("staleness") => sweep.settings.iter().any(|runs| runs.stale().is_some()),
+        _ => name.starts_with("heat-map"),
+    };
+    let fits = |name: &&str| Plot::default().preset(*name).check(sweep.keys).is_ok();
+    names().into_iter().filter(is_useful).filter(fits).collect()
+}
+
+impl SweepData<'_> {
+    /// Returns whether the settings offer different loads.
+    fn varies_load(&self) -> bool {
+        let load = |runs: &Runs| runs.load().map_or(0.0, |load| load.median as f64);
+        let by_load = |one: &&&Runs, other: &&&Runs| load(one).total_cmp(&load(other));
+        let loaded = || self.settings.iter().filter(|runs| runs.load().is_some());
+        let Some((least, most)) = loaded().min_by(by_load).zip(loaded().max_by(by_load)) else {
+            return false;
+        };
+        let rises = |value: &dyn Fn(&Runs) -> f64| value(most) > 1.05 * value(least);
+
+        // Clients who wait for their answers also ask more often if these come sooner. Then no more operations are open, by Little's law.
+        let open =
+            |runs: &Runs| load(runs) * runs.value(&Measure::Mean).map_or(0.0, |mean| mean.median as f64);
+        let is_result = self.settings.iter().any(|runs| runs.has_closed_loops()) && !rises(&open);
+        let has_rate = self.settings.iter().all(|runs| !runs.pooled.has_single_operations);
+        has_rate && rises(&load) && !is_result
+    }
+
+    /// Returns whether every setting is a queue whose messages get processed.
+    pub(super) fn is_queue(&self) -> bool {
+        self.settings.iter().all(|runs| runs.value_of_processing(&Measure::P50).is_some())
+    }
+
+    /// Returns a default figure if it suits the sweep. The latency of a queue then includes the waiting until a message is processed.
+    #[doc(hidden)]
+    pub fn fitted(&self, plot: Plot) -> Option<Plot> {
+        if !self.is_queue() {
+            return plot.stage.is_none().then_some(plot);
+        }
+        let is_latency = |it: Complete| it.grouping.is_none() && it.y[0].quantity() == "latency";
+        let default = Plot::default().stage(STAGES[1]);
+        Some(if completed(&plot, self.keys).is_ok_and(is_latency) { plot.or(&default) } else { plot })
+    }
+}

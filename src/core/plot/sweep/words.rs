@@ -1,0 +1,122 @@
+//! The words with which figures name the keys of a sweep and their values.
+
+use crate::base::time::parse_span;
+
+/// Returns the words for a key: `added delay` for `faults.0.slow.by`.
+pub(super) fn of_key(key: &str) -> String {
+    let path = Vec::from_iter(key.split('.').filter(|part| part.parse::<usize>().is_err()));
+    of_path(&path)
+}
+
+fn of_path(path: &[&str]) -> String {
+    match path {
+        ["network" | "parameters" | "storage" | "workload" | "variables", rest @ ..] if !rest.is_empty() => {
+            of_path(rest)
+        }
+        [key @ .., "exponential"] if !key.is_empty() => format!("mean {}", of_path(key)),
+        // The value says whether that is an open or a closed loop.
+        [.., "client", "arrivals"] => "arrivals of each client".to_string(),
+        [.., "arrivals"] | [.., "arrivals", "open"] => "time between arrivals".to_string(),
+        [.., "arrivals", "closed"] => "think time".to_string(),
+        ["service"] => "service time".to_string(),
+        ["processing", role] => format!("processing time of a {}", plain(role)),
+        ["links", rest @ ..] if !rest.is_empty() => format!("link {}", of_path(rest)),
+        ["faults", "for"] => "fault duration".to_string(),
+        ["faults", "at"] => "fault time".to_string(),
+        ["faults", "slow", "by"] => "added delay".to_string(),
+        ["faults", device, "slow"] => format!("added {device} delay"),
+        ["failures", "mttf"] => "mean time to failure".to_string(),
+        ["failures", "mttr"] => "mean time to repair".to_string(),
+        ["failures", "down_probability"] => "probability of being down".to_string(),
+        ["faults" | "failures", rest @ ..] if !rest.is_empty() => of_path(rest),
+        _ => plain(&path.join(" ")),
+    }
+}
+
+/// Returns the words for a value: `closed loop (exponential 40 ms)` for `{ closed = { exponential = "40ms" } }`.
+pub(super) fn of_value(value: &str) -> String {
+    let is_table = value.starts_with('{');
+    let mut text = plain(value.trim_start_matches(['"', '@']));
+    if is_table {
+        let separator = if text.matches(',').count() == 1 && text.contains("uniform") { " to " } else { " " };
+        text = text.replace(',', separator);
+    }
+
+    let words = Vec::from_iter(text.split_whitespace().map(with_space_before_unit));
+    match words.split_first() {
+        Some((kind, rest)) if is_table && (kind == "open" || kind == "closed") => {
+            format!("{kind} loop ({})", rest.join(" "))
+        }
+        _ => words.join(" "),
+    }
+}
+
+fn with_space_before_unit(word: &str) -> String {
+    let number = word.trim_end_matches(char::is_alphabetic);
+    let unit = &word[number.len()..];
+    // For a program, `64m` is more often a size.
+    match parse_span(word).is_ok() && number.parse::<f64>().is_ok() && unit != "m" {
+        true => format!("{number} {unit}"),
+        false => word.to_string(),
+    }
+}
+
+/// Returns the words for a setting. A value that says little alone follows its key: `replicas 5`, `crash leader`.
+pub(super) fn of_setting(key: &str, value: &str) -> String {
+    match needs_key(key, value) || key.starts_with("faults.") {
+        true => format!("{} {}", of_key(key), of_value(value)),
+        false => of_value(value),
+    }
+}
+
+pub(super) fn needs_key(key: &str, value: &str) -> bool {
+    key != "scenario" && (value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{'))
+}
+
+/// Returns the names of a setting and of its value up to version 0.1.2, each with the current one. `rename` accepts both.
+pub(super) fn earlier_names(key: &str, value: &str) -> [(String, String); 2] {
+    let words = match Vec::from_iter(key.split('.'))[..] {
+        ["faults", _, "for" | "at"] => of_key(key),
+        ["failures", _, key] => plain(key),
+        ["network" | "parameters" | "storage" | "workload", ref rest @ ..] if !rest.is_empty() => {
+            plain(&rest.join(" "))
+        }
+        ref all => plain(&all.join(" ")),
+    };
+    let setting = if needs_key(key, value) { format!("{words} {}", plain(value)) } else { plain(value) };
+    [(setting, of_setting(key, value)), (plain(value), of_value(value))]
+}
+
+/// Returns whether a value is a number, a duration or a distribution. A name can begin with a digit, too: `3 retries`.
+pub(super) fn is_quantity(value: &str) -> bool {
+    let value = value.trim_matches('"');
+    let is_phrase = value.contains(' ') && parse_span(value).is_err() && !value.ends_with('%');
+    value.starts_with('{') || value.starts_with(|c: char| c.is_ascii_digit() || c == '.') && !is_phrase
+}
+
+/// Removes the TOML notation from a value: `{ exponential = "40ms" }` becomes `exponential 40ms`.
+pub(super) fn plain(value: &str) -> String {
+    let plain = value.replace(['"', '{', '}', '[', ']'], "").replace(['=', '_'], " ");
+    plain.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_are_words_with_units() {
+        for (key, value, expected) in [
+            ("faults.0.slow.by", "50ms", "added delay 50 ms"),
+            ("faults.1.loss.probability", "0.1", "loss probability 0.1"),
+            ("faults.0.crash", "@leader", "crash leader"),
+            ("arrivals.exponential", "1.5s", "mean time between arrivals 1.5 s"),
+            ("client.arrivals", r#"{closed={exponential="100ms"}}"#, "closed loop (exponential 100 ms)"),
+            ("network.delay", r#"{uniform=["1ms","9ms"]}"#, "uniform 1 ms to 9 ms"),
+            ("policy", "3 retries", "3 retries"),
+            ("model", "two-phase-commit", "two-phase-commit"),
+        ] {
+            assert_eq!(of_setting(key, value), expected);
+        }
+    }
+}

@@ -1,0 +1,423 @@
+//! The section `variables`: named numbers and durations, the formulas that use them, and choices among named sets of settings.
+//!
+//! They are resolved in the text of a scenario, so everything after that sees plain values. The section keeps only the numbers and
+//! durations, for reference curves.
+
+use super::Content;
+use super::overrides::{Setting, Text, is_spread, path_of};
+use crate::did_you_mean::unknown;
+use anyhow::{Result, anyhow, bail, ensure};
+use netsplit::plot::{Amount, FormulaError, Values, Variables, names_in};
+use netsplit::time::{Duration, format_span};
+use std::ops::Range;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+const SECTION: &str = "variables";
+
+/// The top-level keys whose texts are for people, and never formulas.
+const PROSE: [&str; 8] = [SECTION, "description", "plots", "files", "point", "steps", "moments", "tasks"];
+
+/// A number or a duration.
+struct Quantity {
+    name: String,
+    formula: String,
+    /// The line or the flag that defines it.
+    place: String,
+    /// Whether a flag has set it.
+    is_given: bool,
+}
+
+/// A variable that chooses among sets of settings.
+struct Choice {
+    name: String,
+    /// The name and the settings of each set. The first one is the default.
+    sets: Vec<(String, Vec<Setting>)>,
+    chosen: usize,
+    /// Whether a flag has chosen it.
+    is_given: bool,
+}
+
+#[derive(Default)]
+struct Definitions {
+    quantities: Vec<Quantity>,
+    choices: Vec<Choice>,
+}
+
+/// Applies `settings` to a valid TOML text, and resolves its variables. Errors name `file`.
+pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result<()> {
+    let keys = Content::names();
+    let mut all = Definitions::read(text, file)?;
+    let mut others = Vec::new();
+    for setting in settings {
+        if !all.choose(setting)? {
+            others.push(setting);
+        }
+    }
+
+    all.check_conflicts(&others)?;
+    let usual = all.values().ok();
+
+    // Flags take precedence over the default sets.
+    let chosen = Vec::from_iter(all.choices.iter().flat_map(|choice| choice.settings().to_vec()));
+    for setting in chosen.iter().chain(others) {
+        // A choice can have the name of the parameter that its sets give a value.
+        let is_named =
+            |choice: &&Choice| choice.name == name_of(setting) && !choice.settings().contains(setting);
+        if let Some(choice) = all.choices.iter().find(is_named) {
+            bail!(
+                "{}: a set of settings cannot choose {}; copy the settings instead",
+                setting.place(),
+                choice.name
+            );
+        }
+        if !all.define(setting)? {
+            text.set(setting, &keys)?;
+        }
+    }
+
+    if !all.quantities.is_empty() || text.find(&[SECTION]).is_some() {
+        all.resolve(text, file, usual.as_ref())?;
+        text.is_changed = !settings.is_empty();
+        text.choices = all.choices.iter().map(|it| (it.name.clone(), it.set_names())).collect();
+    } else if text.text.contains("\"=") {
+        for (range, _) in texts(&text.text)?.into_iter().filter(|(_, text)| is_formula(text)) {
+            text.annotate(range.start, "a formula needs a section [variables]".to_string());
+        }
+    }
+    Ok(())
+}
+
+/// Returns the variable that a setting would set.
+fn name_of(setting: &Setting) -> &str {
+    setting.key().strip_prefix("variables.").unwrap_or(setting.key())
+}
+
+/// Returns the formula in a value, without its quotes and its `=`.
+fn formula_in(value: &str) -> String {
+    let value = value.trim().trim_matches(['"', '\'']).trim_start();
+    value.strip_prefix('=').unwrap_or(value).trim().to_string()
+}
+
+/// Returns the entries of a table in the order of the file.
+fn in_order<'t, 'i>(table: &'t DeTable<'i>) -> Vec<(&'t str, Range<usize>, &'t Spanned<DeValue<'i>>)> {
+    let mut entries = Vec::from_iter(table.iter().map(|(key, value)| (&**key.get_ref(), key.span(), value)));
+    entries.sort_by_key(|(_, key, _)| key.start);
+    entries
+}
+
+impl Definitions {
+    fn read(text: &Text, file: &str) -> Result<Definitions> {
+        let mut all = Definitions::default();
+        let document = DeTable::parse(&text.text).map_err(|error| anyhow!("{}", error.message()))?;
+        let Some(section) = document.get_ref().get(SECTION) else { return Ok(all) };
+        let DeValue::Table(section) = section.get_ref() else {
+            bail!("{}: expected a section [variables]", text.place(file, section.span().start));
+        };
+
+        for (name, key, value) in in_order(section) {
+            let place = text.place(file, key.start);
+            check_name(name, &place)?;
+            let formula = match value.get_ref() {
+                DeValue::Table(sets) => {
+                    all.choices.push(Choice::read(name, sets, text, file, &place)?);
+                    continue;
+                }
+                DeValue::String(formula) => formula_in(formula),
+                DeValue::Integer(_) | DeValue::Float(_) => text.text[value.span()].replace('_', ""),
+                _ => bail!(
+                    "{place}: {name}: expected a number, a duration, a formula, or a table of named sets of settings"
+                ),
+            };
+            all.quantities.push(Quantity { name: name.to_string(), formula, place, is_given: false });
+        }
+        Ok(all)
+    }
+
+    /// Applies a setting if it is that of a choice.
+    fn choose(&mut self, setting: &Setting) -> Result<bool> {
+        let Some(choice) = self.choices.iter_mut().find(|it| it.name == name_of(setting)) else {
+            return Ok(false);
+        };
+        let names = choice.set_names();
+        let wanted = setting.value().trim_matches('"');
+        let chosen = names.iter().position(|name| name == wanted);
+        choice.chosen =
+            chosen.ok_or_else(|| anyhow!("{}: {}", setting.place(), unknown("value", wanted, &names)))?;
+        choice.is_given = true;
+        Ok(true)
+    }
+
+    /// Refuses a key that two chosen sets have, or a flag and a set that a flag has chosen. One of them would have no effect.
+    fn check_conflicts(&self, flags: &[&Setting]) -> Result<()> {
+        let keys = Content::names();
+        let overlap = |one: &Setting, other: &Setting| {
+            let [one, other] = [one, other].map(|setting| path_of(name_of(setting), &keys));
+            one.starts_with(&other) || other.starts_with(&one)
+        };
+
+        for (place, choice) in self.choices.iter().enumerate() {
+            let later = self.choices[place + 1..].iter().flat_map(Choice::settings);
+            for rival in later.chain(flags.iter().copied().filter(|_| choice.is_given)) {
+                if let Some(own) = choice.settings().iter().find(|own| overlap(own, rival)) {
+                    let (key, name) = (own.key(), &choice.name);
+                    bail!(
+                        "{}: the variable {name} also sets {key}, at {}; leave one of them out",
+                        rival.place(),
+                        own.place()
+                    );
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies a setting if it is that of a quantity. With the section in its key, it can add one.
+    fn define(&mut self, setting: &Setting) -> Result<bool> {
+        let name = name_of(setting);
+        let known = self.quantities.iter().position(|quantity| quantity.name == name);
+        if known.is_none() && name == setting.key() {
+            return Ok(false);
+        }
+
+        let place = setting.place();
+        check_name(name, &place)?;
+        let formula = formula_in(setting.value());
+        let quantity = Quantity { name: name.to_string(), formula, place, is_given: setting.is_flag() };
+        match known {
+            Some(known) => self.quantities[known] = quantity,
+            None => self.quantities.push(quantity),
+        }
+        Ok(true)
+    }
+
+    /// Replaces each formula of the text by its value, and the section by the quantities. `usual` are their values without settings.
+    fn resolve(&self, text: &mut Text, file: &str, usual: Option<&Values>) -> Result<()> {
+        let values = self.values()?;
+        usual.into_iter().try_for_each(|usual| self.check_units(&values, usual))?;
+
+        let mut formulas = Vec::new();
+        for (range, written) in texts(&text.text)? {
+            if is_formula(&written) {
+                formulas.push((range, formula_in(&written)));
+            } else if names_in(&written).any(|name| self.quantities.iter().any(|it| it.name == name)) {
+                text.annotate(range.start, format!("`{written}` is a text, since a formula begins with ="));
+            }
+        }
+        text.unused_variables = self.unused(&formulas)?;
+
+        // From the last one on, so that the ranges of the others stay valid.
+        for (range, formula) in formulas.into_iter().rev() {
+            let value = values.evaluate(&formula).map_err(|error| self.explain(&error)).and_then(literal);
+            let value = value.map_err(|why| {
+                anyhow!("{}: the formula `{formula}`: {why}", text.place(file, range.start))
+            })?;
+            text.compute(range, &formula, &value);
+        }
+
+        text.remove(SECTION);
+        text.append("[variables]", file);
+        for Quantity { name, formula, place, .. } in &self.quantities {
+            text.append(&format!("\"{name}\" = {}", toml::Value::from(formula.as_str())), place);
+        }
+        Ok(())
+    }
+
+    fn values(&self) -> Result<Values> {
+        let mut variables = Variables::default();
+        self.quantities.iter().for_each(|quantity| variables.define(&quantity.name, &quantity.formula));
+        let values = variables.values();
+
+        let Some((name, error)) = values.first_error() else { return Ok(values) };
+        let Quantity { formula, place, .. } =
+            self.quantities.iter().find(|it| it.name == name).expect("a variable");
+        bail!("{place}: the formula `{formula}` of {name}: {}", self.explain(&error))
+    }
+
+    fn explain(&self, error: &FormulaError) -> String {
+        match error {
+            FormulaError::Unknown(name) if self.choices.iter().any(|choice| choice.name == *name) => {
+                format!("{name} chooses settings, and has no value; let its sets define a variable")
+            }
+            FormulaError::Unknown(name) => {
+                unknown("variable", name, &Vec::from_iter(self.quantities.iter().map(|it| it.name.as_str())))
+            }
+            _ => error.to_string(),
+        }
+    }
+
+    /// Refuses a flag that changes the unit of a variable, such as `delay=10`.
+    fn check_units(&self, values: &Values, usual: &Values) -> Result<()> {
+        for Quantity { name, place, .. } in self.quantities.iter().filter(|quantity| quantity.is_given) {
+            if let (Ok(given), Ok(usual)) = (values.evaluate(name), usual.evaluate(name)) {
+                ensure!(
+                    given.has_power(usual.power),
+                    "{place}: {name} is {}: expected {}",
+                    given.kind(),
+                    usual.kind()
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the variables that reach no key. Fails if a flag has set one of them.
+    fn unused(&self, formulas: &[(Range<usize>, String)]) -> Result<Vec<String>> {
+        let mut used = Vec::from_iter(formulas.iter().flat_map(|(_, formula)| names_in(formula)));
+        let mut unused = Vec::from_iter(&self.quantities);
+        while let Some(place) = unused.iter().position(|quantity| used.contains(&quantity.name.as_str())) {
+            used.extend(names_in(&unused.remove(place).formula));
+        }
+
+        // In a sweep over the sets of a choice, only some of them may use it.
+        let varied = self.choices.iter().filter(|choice| choice.is_given);
+        let in_sets = varied.flat_map(|choice| &choice.sets).flat_map(|(_, settings)| settings);
+        let in_sets = Vec::from_iter(in_sets.flat_map(|setting| names_in(setting.value())));
+        match unused.iter().find(|quantity| quantity.is_given && !in_sets.contains(&quantity.name.as_str())) {
+            Some(Quantity { name, place, .. }) => {
+                bail!(
+                    "{place}: no key depends on the variable {name}; write one as a formula, such as \"= 2 * {name}\""
+                )
+            }
+            None => Ok(unused.iter().map(|quantity| quantity.name.clone()).collect()),
+        }
+    }
+}
+
+impl Choice {
+    fn read(name: &str, sets: &DeTable<'_>, text: &Text, file: &str, place: &str) -> Result<Choice> {
+        ensure!(!sets.is_empty(), "{place}: {name}: expected at least one set of settings");
+        let mut choice = Choice { name: name.to_string(), sets: Vec::new(), chosen: 0, is_given: false };
+        for (set, key, value) in in_order(sets) {
+            let DeValue::Table(table) = value.get_ref() else {
+                let place = text.place(file, key.start);
+                bail!(
+                    "{place}: {name}.{set}: expected settings in braces, such as \"no retries\" = {{ max_attempts = 1 }}"
+                );
+            };
+            let mut settings = Vec::new();
+            add_settings("", table, text, file, &mut settings)?;
+            choice.sets.push((set.to_string(), settings));
+        }
+        Ok(choice)
+    }
+
+    /// Returns those of the chosen set.
+    fn settings(&self) -> &[Setting] {
+        &self.sets[self.chosen].1
+    }
+
+    fn set_names(&self) -> Vec<String> {
+        self.sets.iter().map(|(name, _)| name.clone()).collect()
+    }
+}
+
+/// Adds a setting for each key of a table. As with `--set`, a value in braces replaces a whole table.
+fn add_settings(
+    prefix: &str,
+    table: &DeTable<'_>,
+    text: &Text,
+    file: &str,
+    settings: &mut Vec<Setting>,
+) -> Result<()> {
+    for (name, key, value) in in_order(table) {
+        let place = text.place(file, key.start);
+        let written = &text.text[value.span()];
+        match value.get_ref() {
+            DeValue::Table(inner) if is_spread(value, &text.text) => {
+                add_settings(&format!("{prefix}{name}."), inner, text, file, settings)?;
+            }
+            DeValue::Array(items) if items.iter().any(|item| is_spread(item, &text.text)) => {
+                bail!(
+                    "{place}: in a set of settings, expected a list in place of {written}: {name} = [{{ … }}, {{ … }}]"
+                );
+            }
+            _ => settings.push(Setting::of_file(place, format!("{prefix}{name}={written}"))),
+        }
+    }
+    Ok(())
+}
+
+fn check_name(name: &str, place: &str) -> Result<()> {
+    let is_word =
+        name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || c == '_');
+    ensure!(
+        is_word,
+        "{place}: the variable \"{name}\": expected a name of letters, digits and _, such as service_time"
+    );
+    ensure!(
+        !Content::names().contains(&name) && !["x", "scenario"].contains(&name),
+        "{place}: the variable \"{name}\" has the name of a key of scenarios or figures; choose another one, or move the key above the first section"
+    );
+    Ok(())
+}
+
+fn is_formula(text: &str) -> bool {
+    text.starts_with('=') && text.len() > 1
+}
+
+/// Returns the texts that can be formulas, in the order of the file.
+fn texts(text: &str) -> Result<Vec<(Range<usize>, String)>> {
+    let document = DeTable::parse(text).map_err(|error| anyhow!("{}", error.message()))?;
+    let top_level = document.get_ref().iter().filter(|(key, _)| !PROSE.contains(&&**key.get_ref()));
+    let mut values = Vec::from_iter(top_level.map(|(_, value)| value));
+
+    let mut texts = Vec::new();
+    while let Some(value) = values.pop() {
+        match value.get_ref() {
+            DeValue::Table(table) => values.extend(table.values()),
+            DeValue::Array(items) => values.extend(items.iter()),
+            DeValue::String(text) => texts.push((value.span(), text.to_string())),
+            _ => {}
+        }
+    }
+    texts.sort_by_key(|(range, _)| range.start);
+    Ok(texts)
+}
+
+/// Writes the value of a formula in TOML.
+fn literal(amount: Amount) -> Result<String, String> {
+    let value = amount.value;
+    if !value.is_finite() || value.abs() > 1e15 {
+        return Err(format!("its value is {value}: expected a finite number; does it divide by zero?"));
+    }
+    if amount.has_power(1.0) {
+        let sign = if value < 0.0 { "-" } else { "" };
+        return Ok(format!(
+            "\"{sign}{}\"",
+            format_span(Duration::from_nanos((value.abs() * 1e9).round() as u64))
+        ));
+    }
+    if !amount.has_power(0.0) {
+        return Err(format!("its value is {}: expected a number or a duration", amount.kind()));
+    }
+
+    // Weights and fractions take six decimals. Only probabilities can be smaller than that allows.
+    let scale = if value.abs() < 1e-3 { 1e12 } else { 1e6 };
+    Ok(((value * scale).round() / scale + 0.0).to_string())
+}
+
+impl super::Scenario {
+    /// Returns its numbers and durations.
+    pub fn variables(&self) -> Variables {
+        let mut variables = Variables::default();
+        for (name, formula) in &self.content.variables {
+            variables.define(name, formula);
+        }
+        variables
+    }
+
+    /// Returns the names of the sets among which a variable chooses.
+    pub fn choice(&self, variable: &str) -> Option<&[String]> {
+        self.text.choices.iter().find(|(name, _)| name == variable).map(|(_, sets)| &sets[..])
+    }
+
+    /// Returns the names of all its variables.
+    pub fn variable_names(&self) -> impl Iterator<Item = &str> {
+        self.content
+            .variables
+            .keys()
+            .chain(self.text.choices.iter().map(|(name, _)| name))
+            .map(String::as_str)
+    }
+}
