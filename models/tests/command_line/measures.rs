@@ -17,8 +17,8 @@ fn sweep(arguments: &str) -> Result<Vec<Json>, String> {
 fn only_a_growing_backlog_is_an_overload_and_a_period_is_no_bias() {
     for (arguments, expected) in [
         // The server's queue grows, although each client gives up.
-        ("calls_retry_storm --seeds 0..2 --set max_attempts=4", json!(["overload"])),
-        ("calls_retry_storm --seeds 0..2 --set max_attempts=1", json!([])),
+        ("calls_retry_storm --seeds 0..2 --set overload=false --set max_attempts=4", json!(["overload"])),
+        ("calls_retry_storm --seeds 0..2 --set overload=false --set max_attempts=1", json!([])),
         // Each message is confirmed at once, and waits for a consumer.
         (
             "queue_latency --seeds 0..2 --set confirm=accepted --set arrivals.exponential=30ms",
@@ -61,7 +61,7 @@ fn keys_vary_together_and_mistakes_are_named() {
         ("--together replicas,read_qorum", "did you mean \"read_quorum\""),
         ("--together replicas", "two or more keys"),
         ("--together replicas,replicas", "named twice"),
-        ("--together read_quorum,replicas", "the value 3 is given twice"),
+        ("--together replicas,read_quorum --vary write_quorum=3,3", "the value 3 is given twice"),
         ("--together replicas,read_quorum --set warm_up=1s", "less than the duration"),
     ] {
         let error = sweep(&format!("{varied} {flags}")).expect_err(flags);

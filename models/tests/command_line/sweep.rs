@@ -81,8 +81,8 @@ fn a_sweep_prints_and_writes_the_same_bytes_for_any_number_of_jobs() {
     };
     let one = sweep("commit.toml", "1");
     assert_eq!(one.0, Some(0), "{}", one.1);
-    // Seven figures with four files each, a page, a table, a summary and the runs.
-    assert_eq!(one.2.len(), 32);
+    // Nine figures with four files each, a page, a table, a summary and the runs.
+    assert_eq!(one.2.len(), 40);
     assert!(one == sweep("commit.toml", "2") && one == sweep("commit.toml", "7"));
 }
 
@@ -198,16 +198,16 @@ fn of_figures(names: &[&str]) -> Vec<String> {
 fn a_sweep_draws_what_the_scenario_asks_for_and_else_what_suits_it() {
     let folder = folder("figures");
     let over_time = ["availability", "gauges-over-time", "latency-cdf", "latency-over-time", "throughput"];
+    let against_key = ["availability-against-clients", "latency-against-clients"];
     let all: [(&[&str], &[&str]); 4] = [
         (&[], &over_time),
         (
             &["--vary", "clients=1,2"],
-            &[&over_time[..4], &["latency-against-load"], &over_time[4..], &["throughput-against-load"]]
-                .concat(),
+            &[&over_time[..], &against_key, &["latency-against-load", "throughput-against-load"]].concat(),
         ),
         (
             &["--vary", "clients=1,2", "--vary", "participants=2,3,4,5,6"],
-            &["heat-map-availability", "heat-map-latency"],
+            &[against_key, ["heat-map-availability", "heat-map-latency"]].concat(),
         ),
         (&["--set", r#"plots=["latency-cdf"]"#, "--vary", "clients=1,2"], &["latency-cdf"]),
     ];
