@@ -147,10 +147,10 @@ async function firstCell(page, name) {
   return page.locator("tbody tr > *").nth(column).getByRole("button");
 }
 
-/** Returns the position in a figure of a text in its SVG. */
-async function placeOfText(page, out, name, text) {
+/** Returns the position in a figure of a text in its SVG. Ticks of the vertical axis have the anchor "end". */
+async function placeOfText(page, out, name, text, anchor = "middle") {
   const svg = read(`${out}/${name}.svg`);
-  const [, x, y] = new RegExp(`<text x="(\\d+)" y="(\\d+)"[^>]*>\\s*${text}\\s*<`).exec(svg);
+  const [, x, y] = new RegExp(`<text x="(\\d+)" y="(\\d+)" text-anchor="${anchor}"[^>]*>\\s*${text}\\s*<`).exec(svg);
   const scale = (await page.locator(`[data-name=${name}] img`).boundingBox()).width / /viewBox="0 0 (\d+)/.exec(svg)[1];
   return { x: x * scale, y: y * scale };
 }
@@ -166,7 +166,8 @@ const tests = {
     await assertAccessible(page);
 
     // The first panel is that of ABD, which is down to 0 % at 30 s.
-    const [{ x }, { y }] = [await placeOfText(page, "out", "cap", "30"), await placeOfText(page, "out", "cap", "0")];
+    const { x } = await placeOfText(page, "out", "cap", "30");
+    const { y } = await placeOfText(page, "out", "cap", "0", "end");
     await page.locator("[data-name=cap] img").click({ position: { x: x + 3, y } });
     const dip = await shown(page);
     assert.equal(dip.label, "model=abd · availability on the smaller side from 30s to 31s: 0.00 %");
