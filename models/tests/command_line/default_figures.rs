@@ -141,7 +141,7 @@ fn a_timeout_that_the_delay_exceeds_is_named() {
     assert!(output.stderr.contains("deadline = 50ms"), "{output:?}");
 
     let (output, _) = sweep("interval", "streams --delay 10ms --duration 3s");
-    assert!(!output.stderr.contains("buffer_timeout"), "{output:?}");
+    assert!(!output.assert_code(0).stderr.contains("buffer_timeout"), "{output:?}");
 
     let (output, _) = sweep("patient", "paxos --vary network.delay=1ms,100ms --set timeout=2s");
     assert!(!output.assert_code(0).stderr.contains("timeout"), "{output:?}");
