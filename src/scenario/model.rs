@@ -4,7 +4,7 @@
 
 pub use crate::ended::Ended;
 
-use crate::parameters::Parameters;
+use crate::parameters::{Field, Parameters};
 use netsplit::client::ClientOptions;
 use netsplit::distribution::{Distribution, constant};
 use netsplit::explorer::Exploration;
@@ -98,7 +98,7 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// A parameter of a model whose released struct of parameters cannot get another field.
+/// Parameters of a model whose released struct of parameters cannot get another field.
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub enum AddedParameter<M: Model> {
@@ -111,17 +111,26 @@ pub enum AddedParameter<M: Model> {
         /// Replaces [`Model::simulation`].
         simulation: WithClients<M::Parameters, M::Message>,
     },
-    /// A boolean that is true by default.
-    Switch {
-        name: &'static str,
-        help: &'static str,
-        /// Replaces [`Model::simulation`] if the parameter is false.
-        simulation: Variant<M::Parameters, M::Message>,
-    },
+    /// Returns a second struct of parameters, with its defaults.
+    More(fn() -> Box<dyn MoreParameters<M>>),
+}
+
+/// See [`AddedParameter::More`].
+#[doc(hidden)]
+pub trait MoreParameters<M: Model>: Send + Sync {
+    /// See [`Parameters::fields`].
+    fn fields(&mut self) -> Vec<Field<'_>>;
+
+    /// Replaces [`Model::simulation`].
+    fn simulation(
+        &self,
+        parameters: &M::Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<M::Message>, String>;
 }
 
 type WithClients<P, M> = fn(&P, &ClientOptions, &Setup, u64) -> Result<Simulation<M>, String>;
-type Variant<P, M> = fn(&P, &Setup, u64) -> Result<Simulation<M>, String>;
 
 /// A number that is counted in the state at the end of a run.
 #[derive(Clone, Copy, Debug)]

@@ -4,7 +4,7 @@ use crate::did_you_mean::unknown;
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
-use crate::model::{AddedParameter, Count, DEFAULT_LATENCY, Ended, Model};
+use crate::model::{AddedParameter, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
@@ -254,14 +254,17 @@ struct Values<M: Model> {
     parameters: M::Parameters,
     /// Used only with an [`AddedParameter::Client`].
     client: ClientOptions,
-    /// Used only with an [`AddedParameter::Switch`].
-    is_on: bool,
+    more: Option<Box<dyn MoreParameters<M>>>,
 }
 
 impl<M: Model> Values<M> {
     fn read(scenario: Option<&Scenario>) -> Result<Self> {
+        let more = match M::ADDED_PARAMETER {
+            Some(AddedParameter::More(defaults)) => Some(defaults()),
+            _ => None,
+        };
         let mut values =
-            Self { parameters: M::Parameters::default(), client: ClientOptions::default(), is_on: true };
+            Self { parameters: M::Parameters::default(), client: ClientOptions::default(), more };
         scenario.map_or(Ok(()), |scenario| scenario.read_parameters(values.fields()))?;
         if let Some(AddedParameter::Client { synonyms, defaults, .. }) = M::ADDED_PARAMETER {
             let defaults = defaults(&values.parameters);
@@ -275,12 +278,12 @@ impl<M: Model> Values<M> {
 
     fn fields(&mut self) -> Vec<Field<'_>> {
         let mut fields = self.parameters.fields();
-        fields.extend(M::ADDED_PARAMETER.map(|added| match added {
-            AddedParameter::Client { .. } => {
-                Of::<ClientOptions>::field("client", "options of each client", &mut self.client)
-            }
-            AddedParameter::Switch { name, help, .. } => Of::<bool>::field(name, help, &mut self.is_on),
-        }));
+        if let Some(AddedParameter::Client { .. }) = M::ADDED_PARAMETER {
+            fields.push(Of::<ClientOptions>::field("client", "options of each client", &mut self.client));
+        }
+        if let Some(more) = &mut self.more {
+            fields.extend(more.fields());
+        }
         fields
     }
 }
@@ -331,16 +334,14 @@ impl<M: Model> AnyModel for M {
         Model::symmetries(self, search)
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
-        let (model, Values { parameters, client, is_on }) = (self.clone(), Values::<M>::read(scenario)?);
+        let (model, Values { parameters, client, more }) = (self.clone(), Values::<M>::read(scenario)?);
         let setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
         let make: MakeSimulation = Box::new(move |seed| {
-            let sim = match M::ADDED_PARAMETER {
-                Some(AddedParameter::Client { simulation, .. }) => {
+            let sim = match (M::ADDED_PARAMETER, &more) {
+                (Some(AddedParameter::Client { simulation, .. }), _) => {
                     simulation(&parameters, &client, &setup, seed)
                 }
-                Some(AddedParameter::Switch { simulation, .. }) if !is_on => {
-                    simulation(&parameters, &setup, seed)
-                }
+                (_, Some(more)) => more.simulation(&parameters, &setup, seed),
                 _ => model.simulation(&parameters, &setup, seed),
             };
             sim.map(Engine::from)

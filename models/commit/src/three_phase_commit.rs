@@ -120,8 +120,15 @@ impl Site {
         }
         self.ledger.write(LogEntry::Prepared(transaction), ctx);
         ctx.sync();
-        ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+        self.report_in_doubt(ctx);
         self.states.insert(transaction, State::Uncertain);
+    }
+
+    /// As in the other commit protocols, only participants count.
+    fn report_in_doubt(&self, ctx: &mut Context<Self>) {
+        if ctx.id() != self.coordinator {
+            ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+        }
     }
 
     /// Sends the outcome or the state. A site that has restarted cannot help.
@@ -257,7 +264,7 @@ impl Site {
     }
 
     fn end(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
-        ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+        self.report_in_doubt(ctx);
         self.states.remove(&transaction);
         self.leads.remove(&transaction);
         ctx.cancel_timer(&Timer::AnswersDue(transaction));

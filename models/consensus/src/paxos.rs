@@ -9,6 +9,8 @@
 //!
 //! Why only one value is ever chosen: any two majorities share an acceptor. Once a value is chosen, a proposer
 //! that gathers promises for a higher ballot hears of it from the shared acceptor, and proposes the same value.
+//! That only needs a quorum of phase 1 to intersect a quorum of phase 2, so the scenario's parameters `phase_1_quorum` and
+//! `phase_2_quorum` can replace the majorities (Howard, Malkhi and Spiegelman, "Flexible Paxos", OPODIS 2016).
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart
 //! with what they have on stable storage: an acceptor its promise and votes, a proposer its last round. Each is
@@ -23,6 +25,7 @@ mod consensus;
 mod mistake;
 mod outcome;
 pub mod parameters;
+mod quorums;
 mod status;
 mod text;
 mod votes;
@@ -30,9 +33,9 @@ mod votes;
 pub use consensus::Consensus;
 pub use mistake::Mistake;
 pub use parameters::{Parameters, Paxos};
+pub(crate) use quorums::{QuorumParameters, Quorums};
 pub use votes::Votes;
 
-use crate::majority;
 use netsplit::node::Nodes;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
@@ -187,8 +190,7 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct Proposer {
     acceptors: Vec<NodeId>,
-    /// How many acceptors must promise or accept: a majority.
-    quorum: usize,
+    quorums: Quorums,
     /// The wait before the first ballot.
     begin: Duration,
     timeout: Duration,
@@ -207,7 +209,7 @@ impl Proposer {
     pub fn new(acceptors: impl Nodes, timeout: Duration, backoff: Backoff) -> Self {
         let acceptors = acceptors.ids();
         Proposer {
-            quorum: majority(acceptors.len()),
+            quorums: Quorums::majorities(acceptors.len()),
             acceptors,
             begin: Duration::ZERO,
             timeout,
@@ -231,6 +233,13 @@ impl Proposer {
             Phase::Decided(value) => Some(value),
             _ => None,
         }
+    }
+
+    /// Returns the number of answers that the current phase needs.
+    fn quorum(&self) -> usize {
+        let Quorums { phase_1, phase_2 } = self.quorums;
+        let quorum = if matches!(self.phase, Phase::Preparing(_)) { phase_1 } else { phase_2 };
+        quorum - usize::from(self.mistake == Mistake::SmallQuorum)
     }
 
     fn ballot(&self, ctx: &Context<Self>) -> Ballot {
@@ -267,11 +276,11 @@ impl Proposer {
         ctx.set_timer(Timer::TimeOut, self.timeout);
     }
 
-    /// Phase 2a: enabled when a majority has promised. Proposes the value of the highest vote that the promises
+    /// Phase 2a: enabled when a quorum has promised. Proposes the value of the highest vote that the promises
     /// report, or its own if they report none.
     fn accept(&mut self, ctx: &mut Context<Self>) {
         let Phase::Preparing(promises) = &self.phase else { return };
-        if promises.len() < self.quorum {
+        if promises.len() < self.quorum() {
             return;
         }
         let reported = promises.values().flatten().max();
@@ -281,10 +290,10 @@ impl Proposer {
         ctx.broadcast(&self.acceptors, Message::Accept(Vote { ballot: self.ballot(ctx), value }));
     }
 
-    /// Enabled when a majority has accepted.
+    /// Enabled when a quorum has accepted.
     fn decide(&mut self, ctx: &mut Context<Self>) {
         let Phase::Accepting(value, accepted) = &self.phase else { return };
-        if accepted.len() < self.quorum {
+        if accepted.len() < self.quorum() {
             return;
         }
         let value = *value;

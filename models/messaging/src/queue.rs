@@ -64,8 +64,8 @@
 //! to live, dead letters, negative acknowledgements and replication.
 //!
 //! Messages are delivered in the order in which the broker accepts them; a message that is taken back from a consumer
-//! goes to the front. The broker does not notice the crash of a consumer until the consumer subscribes again. Until
-//! then, messages that are sent to it are delayed by the visibility timeout. An acknowledgement after the visibility timeout
+//! goes to the front. The broker notices the crash of a consumer only by the visibility timeout. It then sends that consumer
+//! nothing until it hears from it, unless all consumers are silent. An acknowledgement after the visibility timeout
 //! does not count (as in SQS, where it needs the receipt of the last delivery). So with at least once, a timeout
 //! shorter than the service of `prefetch` messages starves the line, and the liveness check reports it.
 //! Producers are not expected to crash: one that does publishes no more.
@@ -174,7 +174,7 @@ pub enum Message {
     Confirmed(MessageId),
     /// The broker is full, and has not accepted this publication of the message.
     Rejected(MessageId),
-    /// The broker refuses a publication for another incarnation than this one.
+    /// The broker has this incarnation: it refuses a publication for another one, or asks a consumer to subscribe again.
     Restarted(u64),
     /// A consumer in this session wants messages. Sent again and again.
     Subscribe(u64),

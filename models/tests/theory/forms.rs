@@ -9,7 +9,7 @@ use crate::queueing::erlang_c;
 type Form = fn(&mut Sampler) -> Case;
 
 /// Each form, with its name and the number of seeds that its tolerances need.
-pub const FORMS: [(&str, u64, Form); 15] = [
+pub const FORMS: [(&str, u64, Form); 17] = [
     ("M/M/1", 60, single_server),
     ("M/G/1, publish to processing", 40, general_service),
     ("M/M/c, Little's law", 30, several_servers),
@@ -20,6 +20,8 @@ pub const FORMS: [(&str, u64, Form); 15] = [
     ("2PC, failures", 60, commit_failures),
     ("Paxos, loss", 2000, paxos_loss),
     ("Paxos, delays", 1000, paxos_delays),
+    ("Paxos, two quorums", 1000, paxos_quorums),
+    ("Multi-Paxos, quorum of phase 2", 40, leader_quorum),
     ("quorum, loss", 60, quorum_loss),
     ("quorum, failures", 100, quorum_failures),
     ("quorum, delays", 60, quorum_delays),
@@ -285,6 +287,42 @@ pub fn paxos_delays(sampler: &mut Sampler) -> Case {
         parameters = {{ proposers = 1, acceptors = {acceptors}, timeout = '5s' }}"
     );
     Case::new("mean", &keys).relative("mean_ms", 2.0 * delay * order_statistic(majority, acceptors), 0.065)
+}
+
+/// Each phase waits for the answer that completes its own quorum.
+fn paxos_quorums(sampler: &mut Sampler) -> Case {
+    let (acceptors, delay) = (sampler.integer(4, 7), sampler.real(50.0, 100.0));
+    let phase_2 = sampler.integer(1, 2);
+    let keys = format!(
+        "model = 'paxos'
+        duration = '100ms'
+        links = [{{ from = 'acceptor', to = 'proposer', delay.exponential = '{delay:.3}ms' }}]
+        parameters = {{ proposers = 1, acceptors = {acceptors}, phase_2_quorum = {phase_2}, timeout = '5s' }}"
+    );
+    let phases = order_statistic(acceptors - phase_2 + 1, acceptors) + order_statistic(phase_2, acceptors);
+    Case::new("mean", &keys).relative("mean_ms", delay * phases, 0.065)
+}
+
+/// A command waits for the round trips that complete the leader's own vote to a quorum. A round trip is two exponential delays.
+fn leader_quorum(sampler: &mut Sampler) -> Case {
+    let (replicas, quorum, delay) = (sampler.integer(5, 8), sampler.integer(2, 4), sampler.real(1.0, 4.0));
+    let keys = format!(
+        "model = 'multi-paxos'
+        links = [{{ from = 'replica', to = 'replica', delay.exponential = '{delay:.3}ms' }}]
+        warm_up = '500ms'
+        duration = '3s'
+        [parameters]
+        clients = 1
+        client.arrivals.closed = '10ms'
+        heartbeat_interval = '1min'
+        election_timeout = '2min'
+        replicas = {replicas}
+        phase_2_quorum = {quorum}"
+    );
+    let has_returned = |time: f64| 1.0 - (1.0 + time) * (-time).exp();
+    let waits =
+        |step: i32| 1.0 - at_least(quorum - 1, replicas - 1, has_returned((f64::from(step) + 0.5) / 100.0));
+    Case::new("mean", &keys).relative("mean_ms", delay * (0..3000).map(waits).sum::<f64>() / 100.0, 0.03)
 }
 
 /// Returns the keys of a store whose coordinator asks each replica once.

@@ -25,8 +25,8 @@ pub fn agree(learned: &mut Learned, world: &World) -> Result<(), String> {
             learned.next.remove(&node.id());
             continue;
         };
-        // A single replica is its own majority, and a crash can still erase its vote.
-        if world.is_syncing(node) && world.nodes_of::<Replica>().count() == 1 {
+        // A crash can still erase the only vote.
+        if world.is_syncing(node) && replica.chooses_alone() {
             continue;
         }
 

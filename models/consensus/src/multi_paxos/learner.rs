@@ -68,7 +68,7 @@ impl Learner {
     /// requests.
     ///
     /// # Panics
-    /// Panics if another command is known for `slot`, which Paxos rules out.
+    /// Panics if another command is known for `slot`, which intersecting quorums rule out.
     pub(super) fn learn(&mut self, slot: Slot, command: Command) -> Vec<RequestId> {
         let known = *self.chosen.entry(slot).or_insert(command);
         assert_eq!(known, command, "two commands are chosen for slot {slot}");

@@ -3,6 +3,7 @@
 use super::checks::{connected_leader, has_settled};
 use super::{Learned, Message, Options, Replica, Requests, agree, latest_leader};
 use crate::key_value;
+use crate::paxos::QuorumParameters;
 use crate::preconditions::{clients_reach, has_no_partial_partition};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
@@ -10,7 +11,8 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, Setup};
+use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
+use netsplit_scenario::parameters::{self, Field};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -65,11 +67,10 @@ impl Parameters {
     }
 }
 
-impl Model for MultiPaxos {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "multi-paxos";
-    const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
+impl MoreParameters<MultiPaxos> for QuorumParameters {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        parameters::Parameters::fields(self)
+    }
 
     fn simulation(
         &self,
@@ -78,6 +79,8 @@ impl Model for MultiPaxos {
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
+        let quorums = self.among(parameters.replicas)?;
+
         let mut sim = setup.simulation(seed);
         let first = NodeId::new(parameters.leader);
         let replicas = sim.add_group("replica", parameters.replicas, |id, all| {
@@ -88,14 +91,32 @@ impl Model for MultiPaxos {
                 reads_locally: parameters.mistake == Mistake::ServesReadsAlone,
                 applies_retries: parameters.mistake == Mistake::AppliesRetries,
             };
-            Replica::new(all.to_vec(), options)
+            Replica::new(all.to_vec(), options).with_quorums(quorums)
         });
         let replicas: Vec<NodeId> = replicas.into_iter().map(NodeId::from).collect();
-        sim.add_quorum(&replicas, crate::majority(replicas.len()));
+        sim.add_quorum(&replicas, quorums.larger());
 
         let Parameters { clients, client, workload, .. } = parameters;
         key_value::add_clients(&mut sim, &Requests, &replicas, *clients, client, workload);
         Ok(sim)
+    }
+}
+
+impl Model for MultiPaxos {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "multi-paxos";
+    const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
+        Some(AddedParameter::More(|| Box::new(QuorumParameters::default())));
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

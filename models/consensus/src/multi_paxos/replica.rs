@@ -6,8 +6,7 @@ mod status;
 use super::acceptor::Acceptor;
 use super::learner::Learner;
 use super::{Command, Message, Slot, Vote};
-use crate::majority;
-use crate::paxos::Ballot;
+use crate::paxos::{Ballot, Quorums};
 use election::Candidacy;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
@@ -64,6 +63,7 @@ struct Leadership {
 #[derive(Clone, Debug, Hash)]
 pub struct Replica {
     replicas: Vec<NodeId>,
+    quorums: Quorums,
     options: Options,
     role: Role,
     /// The highest round that it has heard of.
@@ -77,6 +77,7 @@ impl Replica {
     pub fn new(replicas: Vec<NodeId>, options: Options) -> Self {
         let learner = Learner::new(options.applies_retries);
         Replica {
+            quorums: Quorums::majorities(replicas.len()),
             replicas,
             options,
             role: Role::Follower(None),
@@ -84,6 +85,15 @@ impl Replica {
             acceptor: Acceptor::default(),
             learner,
         }
+    }
+
+    pub(super) fn with_quorums(self, quorums: Quorums) -> Self {
+        Replica { quorums, ..self }
+    }
+
+    /// Returns whether its own vote chooses a command.
+    pub(super) fn chooses_alone(&self) -> bool {
+        self.quorums.phase_2 == 1
     }
 
     /// Returns the ballot in which it leads, if it does.
@@ -209,11 +219,11 @@ impl Replica {
         }
     }
 
-    /// Enabled when a majority has accepted.
+    /// Enabled when a quorum has accepted.
     fn choose_if_accepted(&mut self, slot: Slot, ctx: &mut Context<Self>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some((command, accepted)) = leadership.proposed.get(&slot) else { return };
-        if accepted.len() >= majority(self.replicas.len()) {
+        if accepted.len() >= self.quorums.phase_2 {
             let command = *command;
             leadership.proposed.remove(&slot);
             ctx.broadcast(self.others(ctx), Message::Chosen { first: slot, commands: vec![command] });

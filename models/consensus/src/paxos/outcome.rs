@@ -1,8 +1,7 @@
 //! The outcome of a run: the chosen value, and the proposers that have learned it.
 
 use super::text::in_words;
-use super::{Acceptor, Ballot, Proposer, Vote, Votes};
-use crate::majority;
+use super::{Acceptor, Ballot, Proposer, Quorums, Vote, Votes, quorums};
 use netsplit::prelude::*;
 use netsplit::sorted::Map;
 use netsplit_models_common::words::{counted, halted, nodes_are};
@@ -12,7 +11,8 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let world = run.world();
     let mut lines = Vec::new();
 
-    for Vote { ballot: Ballot { round, proposer }, value } in chosen(run) {
+    let (chosen, quorums) = chosen(run);
+    for Vote { ballot: Ballot { round, proposer }, value } in chosen {
         let value = in_words(value, world.name(value));
         let ballot = format!("{round}.{} of {}", proposer.index(), world.name(proposer));
         let also = if lines.is_empty() { "" } else { "also " };
@@ -20,18 +20,18 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     }
     if lines.is_empty() {
         let acceptors = world.nodes_of::<Acceptor>().count();
-        let (needed, all) = (majority(acceptors), counted(acceptors, "acceptor"));
+        let (needed, all) = (quorums.phase_2, counted(acceptors, "acceptor"));
         lines.push(format!("no value was chosen: no ballot was accepted by {needed} of {all}"));
     }
 
     lines.extend(learned(world));
-    lines.extend(undecided(run));
+    lines.extend(undecided(run, quorums.larger()));
     lines.extend(halted(world));
     lines
 }
 
-/// Returns the vote that first chose each value. The final state cannot tell, since an acceptor keeps only its last vote.
-fn chosen(run: &Ended<'_>) -> Vec<Vote> {
+/// Returns the vote that first chose each value, and the quorums. The final state cannot tell, since an acceptor keeps only its last vote.
+fn chosen(run: &Ended<'_>) -> (Vec<Vote>, Quorums) {
     let (mut votes, mut first) = (Votes::default(), Vec::<Vote>::new());
     run.each_state(|world| {
         for vote in votes.chosen(world).values() {
@@ -40,7 +40,7 @@ fn chosen(run: &Ended<'_>) -> Vec<Vote> {
             }
         }
     });
-    first
+    (first, votes.quorums(run.world()))
 }
 
 /// With an injected bug, proposers can learn several values, and values that are not chosen.
@@ -61,16 +61,16 @@ fn learned(world: &World) -> Vec<String> {
 }
 
 /// Tells the proposers that only need more time from those that cannot succeed.
-fn undecided(run: &Ended<'_>) -> impl Iterator<Item = String> {
+fn undecided(run: &Ended<'_>, needed: usize) -> impl Iterator<Item = String> {
     let world = run.world();
     let acceptors = || world.nodes_of::<Acceptor>();
-    let needed = majority(acceptors().count());
+    let quorum = quorums::word(needed, acceptors().count());
 
     let (trying, stuck): (Vec<_>, Vec<_>) = world
         .ids()
         .filter(|node| !world.is_paused(*node))
         .filter(|node| world.get::<Proposer>(*node).is_some_and(|it| it.decided().is_none()))
         .partition(|node| acceptors().filter(|acceptor| run.reaches(*node, *acceptor)).count() >= needed);
-    let stuck = nodes_are(world, stuck, "stuck: no majority of the acceptors is reachable");
-    stuck.into_iter().chain(nodes_are(world, trying, "not done yet, and can reach a majority"))
+    let stuck = nodes_are(world, stuck, &format!("stuck: no {quorum} of the acceptors is reachable"));
+    stuck.into_iter().chain(nodes_are(world, trying, &format!("not done yet, and can reach a {quorum}")))
 }

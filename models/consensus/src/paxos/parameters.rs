@@ -1,13 +1,14 @@
 //! The Paxos model: its parameters, its nodes and its properties.
 
 use super::text::shown;
-use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, Value, Votes};
+use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, QuorumParameters, Value, Votes};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Ended, Model, Setup};
+use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
+use netsplit_scenario::parameters::{self, Field};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -17,7 +18,7 @@ pub struct Paxos;
 netsplit_scenario::parameters! {
     /// The parameters of [`Paxos`].
     pub struct Parameters {
-        /// number of acceptors; a majority chooses the value
+        /// number of acceptors
         acceptors: usize = 3,
         /// number of proposers; each proposes itself
         proposers: usize = 2,
@@ -34,11 +35,10 @@ netsplit_scenario::parameters! {
     }
 }
 
-impl Model for Paxos {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "paxos";
-    const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
+impl MoreParameters<Paxos> for QuorumParameters {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        parameters::Parameters::fields(self)
+    }
 
     fn simulation(
         &self,
@@ -60,21 +60,40 @@ impl Model for Paxos {
             true => Backoff::Equal(backoff_low),
             false => Backoff::Random(backoff_low, backoff_high),
         };
+        let quorums = self.among(acceptors)?;
+
         let mut sim = setup.simulation(seed);
         let acceptors =
             sim.add_group("acceptor", acceptors, |_, _| Acceptor { mistake, ..Acceptor::default() });
         let mut begin = Duration::ZERO;
         let proposers = sim.add_group("proposer", proposers, |_, _| {
-            let mut proposer =
-                Proposer { begin, mistake, ..Proposer::new(&acceptors, timeout, backoff.clone()) };
-            proposer.quorum -= usize::from(mistake == Mistake::SmallQuorum);
+            let proposer =
+                Proposer { begin, quorums, mistake, ..Proposer::new(&acceptors, timeout, backoff.clone()) };
             begin += stagger;
             proposer
         });
 
-        sim.add_quorum(&acceptors, crate::majority(acceptors.len()));
+        sim.add_quorum(&acceptors, quorums.larger());
         sim.add_quorum(&proposers, 1);
         Ok(sim)
+    }
+}
+
+impl Model for Paxos {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "paxos";
+    const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
+        Some(AddedParameter::More(|| Box::new(QuorumParameters::default())));
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {
@@ -118,9 +137,7 @@ impl Model for Paxos {
                         .changed::<Proposer>(seen)
                         .filter_map(|node| world.get::<Proposer>(node)?.decided());
                     match changed.find(|value| !chosen.contains_key(value)) {
-                        Some(value) => {
-                            Err(format!("no majority has voted for {} in one ballot", shown(value)))
-                        }
+                        Some(value) => Err(votes.deny(value, world)),
                         None => Ok(()),
                     }
                 },

@@ -22,7 +22,7 @@ pub(super) fn of_acceptor(acceptor: &Acceptor) -> Status {
 }
 
 pub(super) fn of_proposer(proposer: &Proposer) -> Status {
-    let Proposer { quorum, round, phase, .. } = proposer;
+    let (Proposer { round, phase, .. }, quorum) = (proposer, proposer.quorum());
     match phase {
         Phase::Waiting if *round == 0 => Status::routine("waits to begin a ballot"),
         Phase::Waiting => Status::routine("waits to try a higher ballot"),

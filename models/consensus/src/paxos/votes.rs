@@ -1,19 +1,23 @@
 //! What is chosen and what is learned: what the properties of Paxos are made of.
 
 use super::text::shown;
-use super::{Acceptor, Value, Vote};
-use crate::majority;
+use super::{Acceptor, Proposer, Quorums, Value, Vote, quorums};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
 
 /// The acceptors that have cast each vote.
 #[derive(Clone, Debug, Default, Hash)]
-pub struct Votes(Map<Vote, Set<NodeId>>, Checkpoint);
+pub struct Votes(
+    Map<Vote, Set<NodeId>>,
+    Checkpoint,
+    /// Those of the proposers, remembered for the time in which all are down.
+    Option<Quorums>,
+);
 
 impl Votes {
-    /// Adds the votes of the acceptors that are up. Returns the votes that a majority has cast, each with its value: it is
-    /// chosen.
+    /// Adds the votes of the acceptors that are up. Returns the votes that a quorum of phase 2 has cast, each with its value:
+    /// it is chosen.
     ///
     /// While an acceptor waits for its sync, its vote does not count: the acceptor has told nobody, and may lose it.
     pub fn chosen(&mut self, world: &World) -> Map<Value, Vote> {
@@ -23,9 +27,21 @@ impl Votes {
                 self.0.entry(vote).or_default().insert(acceptor.id());
             }
         }
-        let majority = majority(world.nodes_of::<Acceptor>().count());
-        let by_majority = self.0.iter().filter(|(_, voters)| voters.len() >= majority);
-        by_majority.map(|(vote, _)| (vote.value, *vote)).collect()
+
+        self.2 = self.2.or_else(|| Some(world.each::<Proposer>().next()?.quorums));
+        let needed = self.quorums(world).phase_2;
+        let by_quorum = self.0.iter().filter(|(_, voters)| voters.len() >= needed);
+        by_quorum.map(|(vote, _)| (vote.value, *vote)).collect()
+    }
+
+    pub(super) fn quorums(&self, world: &World) -> Quorums {
+        self.2.unwrap_or_else(|| Quorums::majorities(world.nodes_of::<Acceptor>().count()))
+    }
+
+    /// Says that a value is not chosen, as the reason of a violation.
+    pub(super) fn deny(&self, value: Value, world: &World) -> String {
+        let quorum = quorums::word(self.quorums(world).phase_2, world.nodes_of::<Acceptor>().count());
+        format!("no {quorum} has voted for {} in one ballot", shown(value))
     }
 
     /// Says who has chosen these values, as the reason of a violation.

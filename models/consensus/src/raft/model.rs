@@ -14,7 +14,33 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{AddedParameter, Ended, Model, Setup};
+use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
+use netsplit_scenario::parameters::{self, Field};
+
+netsplit_scenario::parameters! {
+    struct CheckQuorum {
+        /// whether a leader without a majority steps down, if pre_vote is true
+        check_quorum: bool = true,
+    }
+}
+
+impl MoreParameters<Raft> for CheckQuorum {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        parameters::Parameters::fields(self)
+    }
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        if !self.check_quorum && !parameters.pre_vote {
+            return Err("check_quorum has no effect: expected pre_vote=true".into());
+        }
+        simulation(parameters, self.check_quorum && parameters.pre_vote, setup, seed)
+    }
+}
 
 fn simulation(
     parameters: &Parameters,
@@ -54,14 +80,8 @@ impl Model for Raft {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> = Some(AddedParameter::Switch {
-        name: "check_quorum",
-        help: "whether a leader without a majority steps down, if pre_vote is true",
-        simulation: |parameters, setup, seed| match parameters.pre_vote {
-            true => simulation(parameters, false, setup, seed),
-            false => Err("check_quorum has no effect: expected pre_vote=true".into()),
-        },
-    });
+    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
+        Some(AddedParameter::More(|| Box::new(CheckQuorum::default())));
 
     fn simulation(
         &self,

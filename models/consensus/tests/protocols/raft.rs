@@ -10,10 +10,10 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::distribution::{Decimal, exponential, uniform};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
+use netsplit::simulation::Engine;
 use netsplit_models_consensus::raft::{
     Administrator, Message, Mistake, Parameters, Raft, Reads, Server, latest_leader, works,
 };
-use netsplit_scenario::model::AddedParameter;
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::sized;
 use std::ops::Range;
@@ -22,7 +22,7 @@ fn raft(parameters: &Parameters, seed: u64) -> Simulation<Message> {
     Raft.simulation(parameters, &Setup::default(), seed).expect("the parameters are in range")
 }
 
-fn leader_of(sim: &Simulation<Message>) -> NodeId {
+fn leader_of(sim: &Engine) -> NodeId {
     latest_leader(sim.world()).expect("a leader")
 }
 
@@ -75,13 +75,11 @@ fn a_server_that_rejoins_the_cluster_does_not_disrupt_it() {
 /// The partition of <https://github.com/databendlabs/openraft/issues/2080>: the leader reaches only one server of a connected majority.
 #[test]
 fn a_leader_without_a_majority_blocks_the_others_unless_it_steps_down() {
-    let parameters = Parameters { replicas: 5, ..Parameters::default() };
-    let Some(AddedParameter::Switch { simulation, .. }) = Raft::ADDED_PARAMETER else {
-        panic!("no check_quorum")
-    };
-    let unchecked = simulation(&parameters, &Setup::default(), 1).expect("the parameters are in range");
-
-    for (mut sim, check_quorum) in [(raft(&parameters, 1), true), (unchecked, false)] {
+    for check_quorum in [true, false] {
+        let scenario = format!(
+            "model = 'raft'\nduration = '7s'\nparameters = {{ replicas = 5, check_quorum = {check_quorum} }}"
+        );
+        let mut sim = (crate::runner(&scenario).expect("a valid scenario").experiment.scenario)(1);
         sim.run_for(seconds(2));
         let old = leader_of(&sim);
         let others = Vec::from_iter(sim.world().role("replica").filter(|server| *server != old));

@@ -59,6 +59,8 @@ struct Delivery {
 struct Subscription {
     session: u64,
     unacknowledged: LargeSet<Tag>,
+    /// Whether it has missed a visibility timeout, and has sent nothing since. It may be down.
+    is_silent: bool,
 }
 
 /// The gauge with the number of messages in line.
@@ -80,6 +82,8 @@ pub struct Broker {
     line: VecDeque<Item>,
     handed_out: LargeMap<Tag, Delivery>,
     consumers: Map<NodeId, Subscription>,
+    /// The consumers that it tells of a restart, as a broken connection would. Others subscribe again with their next heartbeat.
+    connected: Vec<NodeId>,
     last_served: Option<NodeId>,
     publications: Map<NodeId, Window<u64, Status>>,
     /// Publications that are answered after the next sync.
@@ -100,6 +104,7 @@ impl Broker {
             line: VecDeque::new(),
             handed_out: LargeMap::new(),
             consumers: Map::new(),
+            connected: Vec::new(),
             last_served: None,
             publications: Map::new(),
             unanswered: Vec::new(),
@@ -107,6 +112,10 @@ impl Broker {
             repeated: 0,
             dropped: 0,
         }
+    }
+
+    pub(super) fn connected_to(self, connected: Vec<NodeId>) -> Self {
+        Broker { connected, ..self }
     }
 
     /// Returns its options.
@@ -186,7 +195,7 @@ impl Broker {
         let of_this = |(&tag, delivery): (&Tag, &Delivery)| (delivery.consumer == consumer).then_some(tag);
         let tags: Vec<Tag> = self.handed_out.iter().filter_map(of_this).collect();
         let unacknowledged = tags.iter().copied().collect();
-        self.consumers.insert(consumer, Subscription { session, unacknowledged });
+        self.consumers.insert(consumer, Subscription { session, unacknowledged, is_silent: false });
         if self.options.guarantee == Guarantee::ExactlyOnce {
             self.repeated += tags.len() as u64;
             self.deliver(tags, ctx);
@@ -226,6 +235,22 @@ impl Broker {
                     false => self.line.push_front(item),
                 }
             }
+        }
+    }
+
+    /// Enabled while the delivery is not acknowledged, except with exactly once.
+    fn on_visibility_over(&mut self, tag: Tag, ctx: &mut Context<Self>) {
+        let consumer = self.handed_out[&tag].consumer;
+        self.consumers.get_mut(&consumer).expect("it has got a delivery").is_silent = true;
+        self.take_back(tag, ctx);
+        self.hand_out(ctx);
+    }
+
+    /// Enabled when a silent consumer has sent any message.
+    fn on_sign_of_life(&mut self, from: NodeId, ctx: &mut Context<Self>) {
+        if let Some(subscription) = self.consumers.get_mut(&from).filter(|it| it.is_silent) {
+            subscription.is_silent = false;
+            self.hand_out(ctx);
         }
     }
 
@@ -269,6 +294,7 @@ impl Process for Broker {
             Message::Acknowledge(tag) => self.on_acknowledge(tag, ctx),
             _ => {}
         }
+        self.on_sign_of_life(from, ctx);
     }
 
     /// [`BrokerTimer::VisibilityOver`] is enabled while the delivery is not acknowledged.
@@ -278,15 +304,12 @@ impl Process for Broker {
                 self.repeated += 1;
                 self.deliver(vec![tag], ctx);
             }
-            BrokerTimer::VisibilityOver(tag) => {
-                self.take_back(tag, ctx);
-                self.hand_out(ctx);
-            }
+            BrokerTimer::VisibilityOver(tag) => self.on_visibility_over(tag, ctx),
             BrokerTimer::Sync => self.sync(ctx),
         }
     }
 
-    /// The new incarnation is stable before it is sent. Consumers subscribe again by themselves.
+    /// The new incarnation is stable before it is sent.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;
@@ -295,6 +318,7 @@ impl Process for Broker {
         self.report_gauges(ctx);
         ctx.write(INCARNATION, &self.incarnation);
         ctx.sync();
+        ctx.broadcast(&self.connected, Message::Restarted(self.incarnation));
     }
 
     fn status(&self) -> Option<netsplit::process::Status> {

@@ -151,11 +151,13 @@ impl Process for Consumer {
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, ctx: &mut Context<Self>) {
-        if let Message::Deliver { id, tag, first_open, session } = message
-            && session == self.session
-        {
-            self.deliveries.settle_below(first_open);
-            self.on_deliver(tag, id, ctx);
+        match message {
+            Message::Deliver { id, tag, first_open, session } if session == self.session => {
+                self.deliveries.settle_below(first_open);
+                self.on_deliver(tag, id, ctx);
+            }
+            Message::Restarted(_) => self.subscribe(ctx),
+            _ => {}
         }
     }
 

@@ -151,7 +151,9 @@ pub struct Cluster {
 /// are n1, n2, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
     let (consumer, producer) = (parameters.consumer(), parameters.producer());
-    let broker = sim.add("broker", Broker::new(parameters.broker()));
+    let first = sim.world().ids().count();
+    let ids = (1..=parameters.consumers).map(|index| NodeId::new(first + index)).collect();
+    let broker = sim.add("broker", Broker::new(parameters.broker()).connected_to(ids));
     let consumers =
         sim.add_group("consumer", parameters.consumers, |_, _| Consumer::new(broker.id(), consumer.clone()));
     let producers = sim

@@ -76,6 +76,35 @@ fn at_least_once_delivers_what_a_crashed_consumer_held_again() {
     assert!(sim[queue.broker].repeated() > 0);
 }
 
+#[test]
+fn a_crashed_consumer_gets_nothing_more_while_another_one_is_busy() {
+    let (mut sim, queue) = stage(&Parameters { messages: 40, ..slow(Guarantee::AtLeastOnce) });
+    sim.run_for(milliseconds(50));
+    sim.crash(queue.consumers[0]);
+    sim.run_for(seconds(10));
+    assert_eq!((sim[queue.broker].repeated(), sim[queue.broker].line().len()), (1, 0));
+}
+
+#[test]
+fn a_silent_consumer_gets_messages_again_after_its_next_heartbeat() {
+    let (mut sim, queue) = stage(&Parameters { messages: 200, ..slow(Guarantee::AtLeastOnce) });
+    sim.edit(Edit::drop(FIRST_ACKNOWLEDGEMENT).of_kind("Acknowledge"));
+    sim.run_for(milliseconds(4_900));
+    assert_eq!(sim[queue.broker].handed_out().len(), 1);
+    sim.run_for(milliseconds(200));
+    assert_eq!(sim[queue.broker].handed_out().len(), 2);
+}
+
+#[test]
+fn consumers_return_to_a_restarted_broker_before_their_next_heartbeat() {
+    let (mut sim, queue) = stage(&slow(Guarantee::ExactlyOnce));
+    sim.run_for(milliseconds(50));
+    sim.crash(queue.broker);
+    sim.restart(queue.broker);
+    sim.run_for(milliseconds(300));
+    assert_eq!(times(&sim, &queue), [1; 4]);
+}
+
 /// The first message of a consumer is its subscription; the second is its first acknowledgement.
 const FIRST_ACKNOWLEDGEMENT: &str = "n1>n0#2";
 
@@ -393,7 +422,7 @@ fn a_sweep_catches_a_part_that_forgets_its_numbers() {
 /// number of times in a run), a node crashes (at most once) and keeps any number of its unsynced writes, and restarts.
 #[test]
 fn exactly_once_holds_in_every_order_of_events() {
-    for (group_commit, timers, states) in [(false, 4, (17_025, 21)), (true, 6, (63_335, 24))] {
+    for (group_commit, timers, states) in [(false, 4, (30_620, 24)), (true, 6, (105_585, 27))] {
         let explored = netsplit::explore(|seed| {
             let parameters = Parameters {
                 messages: 1,

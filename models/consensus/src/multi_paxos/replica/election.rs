@@ -1,7 +1,6 @@
 //! Phase 1, for all slots at once: how a replica becomes the leader.
 
 use super::{Leadership, Replica, Role, Timer};
-use crate::majority;
 use crate::multi_paxos::{Command, Message, Slot, Vote};
 use crate::paxos::Ballot;
 use netsplit::prelude::*;
@@ -54,11 +53,11 @@ impl Replica {
         }
     }
 
-    /// Enabled when a majority has promised. Proposes again for each slot that may be chosen: the command of the
+    /// Enabled when a quorum has promised. Proposes again for each slot that may be chosen: the command of the
     /// highest vote that the promises report, or, in a gap, a command that does nothing.
     fn lead_if_promised(&mut self, ctx: &mut Context<Self>) {
         let Role::Candidate(Candidacy { ballot, promises }) = &self.role else { return };
-        if promises.len() < majority(self.replicas.len()) {
+        if promises.len() < self.quorums.phase_1 {
             return;
         }
         let mut highest: Map<Slot, Vote> = Map::new();

@@ -77,9 +77,11 @@ impl Broker {
         }
     }
 
+    /// A silent consumer gets nothing, unless all are silent.
     fn next_consumer(&self) -> Option<NodeId> {
-        let with_credit =
-            self.consumers.iter().filter(|(_, s)| s.unacknowledged.len() < self.options.prefetch);
+        let all_are_silent = self.consumers.values().all(|s| s.is_silent);
+        let eligible = self.consumers.iter().filter(|(_, s)| !s.is_silent || all_are_silent);
+        let with_credit = eligible.filter(|(_, s)| s.unacknowledged.len() < self.options.prefetch);
         let next = with_credit.min_by_key(|&(&id, s)| (s.unacknowledged.len(), Some(id) <= self.last_served));
         next.map(|(&id, _)| id)
     }
@@ -89,7 +91,7 @@ impl Broker {
     pub(super) fn deliver(&self, tags: Vec<Tag>, ctx: &mut Context<Self>) {
         for tag in tags {
             let Delivery { item, consumer } = self.handed_out[&tag];
-            let Some(Subscription { session, unacknowledged }) = self.consumers.get(&consumer) else {
+            let Some(Subscription { session, unacknowledged, .. }) = self.consumers.get(&consumer) else {
                 continue;
             };
             let first_open = *unacknowledged.first().expect("this one is not acknowledged");

@@ -1,0 +1,58 @@
+//! The quorums of the two phases (Howard, Malkhi and Spiegelman, "Flexible Paxos: Quorum Intersection Revisited", OPODIS 2016).
+//!
+//! A proposer must hear in phase 1 of every value that phase 2 may have chosen. So each quorum of phase 1 must intersect each quorum of
+//! phase 2, and no others need to. Sizes that do not guarantee this are allowed, so that a sweep can show what goes wrong.
+
+use crate::majority;
+
+netsplit_scenario::parameters! {
+    /// The parameters that set the [`Quorums`].
+    pub(crate) struct QuorumParameters {
+        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
+        phase_1_quorum: usize = 0,
+        /// number of votes that choose a value; 0: a majority, or the fewest that intersect phase_1_quorum
+        phase_2_quorum: usize = 0,
+    }
+}
+
+impl QuorumParameters {
+    /// Returns the quorums among so many acceptors.
+    pub(crate) fn among(&self, acceptors: usize) -> Result<Quorums, String> {
+        let &QuorumParameters { phase_1_quorum, phase_2_quorum } = self;
+        for (name, size) in [("phase_1_quorum", phase_1_quorum), ("phase_2_quorum", phase_2_quorum)] {
+            if size > acceptors {
+                return Err(format!("{name} is {size}: expected at most {acceptors}, the size of the group"));
+            }
+        }
+
+        Ok(match (phase_1_quorum, phase_2_quorum) {
+            (0, 0) => Quorums::majorities(acceptors),
+            (0, phase_2) => Quorums { phase_1: acceptors - phase_2 + 1, phase_2 },
+            (phase_1, 0) => Quorums { phase_1, phase_2: acceptors - phase_1 + 1 },
+            (phase_1, phase_2) => Quorums { phase_1, phase_2 },
+        })
+    }
+}
+
+/// The number of acceptors that each phase needs.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct Quorums {
+    pub phase_1: usize,
+    pub phase_2: usize,
+}
+
+impl Quorums {
+    pub(crate) fn majorities(acceptors: usize) -> Quorums {
+        Quorums { phase_1: majority(acceptors), phase_2: majority(acceptors) }
+    }
+
+    /// Returns the number of acceptors with which a new ballot can succeed.
+    pub(crate) fn larger(self) -> usize {
+        self.phase_1.max(self.phase_2)
+    }
+}
+
+/// Returns the word for a quorum of this size.
+pub(super) fn word(size: usize, acceptors: usize) -> &'static str {
+    if size == majority(acceptors) { "majority" } else { "quorum" }
+}
