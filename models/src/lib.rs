@@ -11,7 +11,7 @@
 //! | `storage` | [`store`], [`replication`], [`sharding`], [`cache`], [`crdt`], [`chord`], [`scuttlebutt`], [`editing`] |
 //! | `messaging` | [`queue`], [`rabbitmq`], [`kafka`], [`kafka_transactions`], [`mqtt`], [`pubsub`] (NATS and ZeroMQ), [`streams`] |
 //! | `transport` | [`arq`], [`tcp`], [`http`] |
-//! | `services` | [`calls`], [`balancing`], [`serverless`] |
+//! | `services` | [`mm1`], [`calls`], [`balancing`], [`serverless`] |
 //!
 //! [`counting`] and [`two_phase`] are small models for exhaustive search, with published numbers of states. The [`zoo`] has
 //! known bugs of all families.
@@ -31,7 +31,7 @@ pub use netsplit_models_coordination::{chubby, detector, election, handshake, lo
 pub use netsplit_models_messaging::{
     connection, kafka, kafka_transactions, mqtt, pubsub, queue, rabbitmq, streams,
 };
-pub use netsplit_models_services::{balancing, calls, serverless};
+pub use netsplit_models_services::{balancing, calls, mm1, serverless};
 pub use netsplit_models_storage::{cache, chord, crdt, editing, replication, scuttlebutt, sharding, store};
 pub use netsplit_models_transport::{arq, http, tcp};
 

@@ -142,7 +142,7 @@ pub mod process {
 
     pub use crate::base::sorted;
     pub use crate::protocol::process::*;
-    pub use crate::protocol::{driver, foreign, storage};
+    pub use crate::protocol::{driver, foreign, station, storage};
 }
 
 /// The usual imports of a model or a test: `use netsplit::prelude::*;`.

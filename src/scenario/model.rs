@@ -8,6 +8,7 @@ use crate::parameters::{Field, Parameters};
 use netsplit::client::ClientOptions;
 use netsplit::distribution::{Distribution, constant};
 use netsplit::explorer::Exploration;
+use netsplit::metrics::Prediction;
 use netsplit::network::{Link, Network};
 use netsplit::process::Value;
 use netsplit::promise::Promise;
@@ -34,8 +35,14 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// A description in one line.
     const ABOUT: &'static str;
 
+    /// Whether messages take time in a scenario that sets no `network.delay`.
+    const HAS_DELAY: bool = true;
+
     #[doc(hidden)]
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> = None;
+    const CLIENT_TABLE: Option<ClientTable<Self>> = None;
+
+    #[doc(hidden)]
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = None;
 
     /// Returns the simulation for `parameters`. It must be based on `setup.simulation(seed)`, which has the network of
     /// the scenario.
@@ -76,6 +83,12 @@ pub trait Model: Clone + Send + Sync + 'static {
         DEFAULT_LATENCY
     }
 
+    /// Returns the values that closed forms give for runs without faults. Figures of sweeps draw them as dashed curves.
+    #[allow(unused_variables)]
+    fn theory(&self, parameters: &Self::Parameters, setup: &Setup) -> Vec<Prediction> {
+        Vec::new()
+    }
+
     /// Returns the consistency guarantees for the history of its clients.
     fn promises(&self) -> Vec<Promise<'static>> {
         Vec::new()
@@ -98,39 +111,44 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// Parameters of a model whose released struct of parameters cannot get another field.
+/// The table `client`, for a model whose released struct of parameters cannot get another field. It needs [`MoreParameters`].
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
-pub enum AddedParameter<M: Model> {
-    /// The table `client`.
-    Client {
-        /// The keys of `client` that a parameter sets, too, each with that parameter.
-        synonyms: &'static [(&'static str, &'static str)],
-        /// Returns the options that the parameters describe.
-        defaults: fn(&M::Parameters) -> ClientOptions,
-        /// Replaces [`Model::simulation`].
-        simulation: WithClients<M::Parameters, M::Message>,
-    },
-    /// Returns a second struct of parameters, with its defaults.
-    More(fn() -> Box<dyn MoreParameters<M>>),
+pub struct ClientTable<M: Model> {
+    /// The keys of `client` that a parameter sets, too, each with that parameter.
+    pub synonyms: &'static [(&'static str, &'static str)],
+    /// Returns the options that the parameters describe.
+    pub defaults: fn(&M::Parameters) -> ClientOptions,
 }
 
-/// See [`AddedParameter::More`].
+/// A second struct of parameters, for a model whose released one cannot get another field.
 #[doc(hidden)]
-pub trait MoreParameters<M: Model>: Send + Sync {
-    /// See [`Parameters::fields`].
-    fn fields(&mut self) -> Vec<Field<'_>>;
-
-    /// Replaces [`Model::simulation`].
+pub trait MoreParameters<M: Model>: Fields + Send + Sync {
+    /// Replaces [`Model::simulation`]. `client` is the [`ClientTable`], if the model has one.
     fn simulation(
         &self,
         parameters: &M::Parameters,
+        client: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<M::Message>, String>;
 }
 
-type WithClients<P, M> = fn(&P, &ClientOptions, &Setup, u64) -> Result<Simulation<M>, String>;
+/// Returns the defaults.
+#[doc(hidden)]
+pub type NewParameters<M> = fn() -> Box<dyn MoreParameters<M>>;
+
+/// [`Parameters::fields`] for trait objects.
+#[doc(hidden)]
+pub trait Fields {
+    fn all(&mut self) -> Vec<Field<'_>>;
+}
+
+impl<P: Parameters> Fields for P {
+    fn all(&mut self) -> Vec<Field<'_>> {
+        self.fields()
+    }
+}
 
 /// A number that is counted in the state at the end of a run.
 #[derive(Clone, Copy, Debug)]

@@ -4,12 +4,13 @@ use crate::did_you_mean::unknown;
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
-use crate::model::{AddedParameter, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters};
+use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
 use netsplit::client::ClientOptions;
 use netsplit::explorer::Exploration;
+use netsplit::metrics::Prediction;
 use netsplit::page::Parameter;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
@@ -18,6 +19,7 @@ use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
 #[derive(Clone, Default)]
@@ -103,6 +105,14 @@ pub trait AnyModel: Send + Sync {
     /// See [`Model::latency`].
     fn latency(&self, _: &Scenario) -> &'static str {
         DEFAULT_LATENCY
+    }
+    /// Returns the environment of a scenario, or else the default one.
+    fn setup(&self, scenario: Option<&Scenario>) -> Setup {
+        scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default()
+    }
+    /// See [`Model::theory`].
+    fn theory(&self, _: &Scenario) -> Vec<Prediction> {
+        Vec::new()
     }
     /// Returns whether the nodes are real programs, which cannot be copied.
     fn runs_programs(&self) -> bool {
@@ -252,21 +262,18 @@ impl Models {
 /// The values of `[parameters]`.
 struct Values<M: Model> {
     parameters: M::Parameters,
-    /// Used only with an [`AddedParameter::Client`].
+    /// Used only with an [`ClientTable`].
     client: ClientOptions,
     more: Option<Box<dyn MoreParameters<M>>>,
 }
 
 impl<M: Model> Values<M> {
     fn read(scenario: Option<&Scenario>) -> Result<Self> {
-        let more = match M::ADDED_PARAMETER {
-            Some(AddedParameter::More(defaults)) => Some(defaults()),
-            _ => None,
-        };
+        let more = M::MORE_PARAMETERS.map(|defaults| defaults());
         let mut values =
             Self { parameters: M::Parameters::default(), client: ClientOptions::default(), more };
         scenario.map_or(Ok(()), |scenario| scenario.read_parameters(values.fields()))?;
-        if let Some(AddedParameter::Client { synonyms, defaults, .. }) = M::ADDED_PARAMETER {
+        if let Some(ClientTable { synonyms, defaults }) = M::CLIENT_TABLE {
             let defaults = defaults(&values.parameters);
             values.client = match scenario {
                 Some(scenario) => scenario.merge_client(values.client, defaults, synonyms)?,
@@ -278,11 +285,11 @@ impl<M: Model> Values<M> {
 
     fn fields(&mut self) -> Vec<Field<'_>> {
         let mut fields = self.parameters.fields();
-        if let Some(AddedParameter::Client { .. }) = M::ADDED_PARAMETER {
+        if M::CLIENT_TABLE.is_some() {
             fields.push(Of::<ClientOptions>::field("client", "options of each client", &mut self.client));
         }
         if let Some(more) = &mut self.more {
-            fields.extend(more.fields());
+            fields.extend(more.all());
         }
         fields
     }
@@ -327,6 +334,19 @@ impl<M: Model> AnyModel for M {
         Values::<M>::read(Some(scenario))
             .map_or(DEFAULT_LATENCY, |values| Model::latency(self, &values.parameters))
     }
+    fn setup(&self, scenario: Option<&Scenario>) -> Setup {
+        let mut setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
+        if !M::HAS_DELAY && !scenario.is_some_and(Scenario::sets_delay) {
+            setup.link.delay = Duration::ZERO.into();
+        }
+        setup
+    }
+    fn theory(&self, scenario: &Scenario) -> Vec<Prediction> {
+        let values = Values::<M>::read(Some(scenario)).ok().filter(|_| scenario.is_undisturbed());
+        values
+            .map(|values| Model::theory(self, &values.parameters, &self.setup(Some(scenario))))
+            .unwrap_or_default()
+    }
     fn promises(&self, _: Option<&Scenario>) -> Vec<Promise<'static>> {
         Model::promises(self)
     }
@@ -335,14 +355,11 @@ impl<M: Model> AnyModel for M {
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
         let (model, Values { parameters, client, more }) = (self.clone(), Values::<M>::read(scenario)?);
-        let setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
+        let setup = self.setup(scenario);
         let make: MakeSimulation = Box::new(move |seed| {
-            let sim = match (M::ADDED_PARAMETER, &more) {
-                (Some(AddedParameter::Client { simulation, .. }), _) => {
-                    simulation(&parameters, &client, &setup, seed)
-                }
-                (_, Some(more)) => more.simulation(&parameters, &setup, seed),
-                _ => model.simulation(&parameters, &setup, seed),
+            let sim = match &more {
+                Some(more) => more.simulation(&parameters, M::CLIENT_TABLE.map(|_| &client), &setup, seed),
+                None => model.simulation(&parameters, &setup, seed),
             };
             sim.map(Engine::from)
         });

@@ -178,7 +178,7 @@ impl Runner {
                 sim.declare_failures(name, failures, duration);
             }
             cues.iter().for_each(|cue| sim.declare_cue(cue));
-            file.order_links(&mut sim);
+            file.configure_links(&mut sim);
             sim
         };
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };

@@ -29,7 +29,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
-use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
+use crate::two_phase_commit::{Keys, Ledger, LogEntry};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use serde::{Deserialize, Serialize};
@@ -73,11 +73,12 @@ pub struct InquiryDue(pub TransactionId);
 const INQUIRIES_PER_DOUBLING: u32 = 3;
 const MAX_BACKOFF: u32 = 256;
 
-/// A resource manager. It always votes to commit.
+/// A resource manager. It votes to commit, unless the key of the transaction is locked.
 #[derive(Clone, Debug, Hash)]
 pub struct ResourceManager {
     acceptors: Vec<NodeId>,
     inquiry_interval: Duration,
+    keys: Keys,
     ledger: Ledger,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
@@ -93,13 +94,20 @@ impl ResourceManager {
         if self.ledger.decision(transaction).is_some() {
             return;
         }
-        if !self.ledger.is_in_doubt(transaction) {
+        let is_locked = self.keys.is_locked(transaction, ctx.id(), &self.ledger);
+        if is_locked {
+            // No ballot can choose another vote for it, so this is the outcome.
+            self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
+            ctx.sync();
+            self.end(transaction, Decision::Abort, ctx);
+        } else if !self.ledger.is_in_doubt(transaction) {
             self.ledger.write(LogEntry::Prepared(transaction), ctx);
             ctx.sync();
-            ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+            self.ledger.report(transaction, ctx);
             ctx.set_timer(InquiryDue(transaction), self.inquiry_interval);
         }
-        let vote = BTreeMap::from([(ctx.id(), (0, Decision::Commit))]);
+        let vote =
+            BTreeMap::from([(ctx.id(), (0, if is_locked { Decision::Abort } else { Decision::Commit }))]);
         let majority = &self.acceptors[..=self.acceptors.len() / 2];
         ctx.broadcast(majority, Message::Phase2a(transaction, 0, vote));
     }
@@ -117,7 +125,11 @@ impl ResourceManager {
             return;
         }
         self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
-        ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+        self.end(transaction, decision, ctx);
+    }
+
+    fn end(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
+        self.ledger.report(transaction, ctx);
         ctx.cancel_timer(&InquiryDue(transaction));
         self.unanswered.remove(&transaction);
         if self.asked.remove(&transaction) {
@@ -155,6 +167,7 @@ impl Process for ResourceManager {
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.ledger = ctx.fold_log(Ledger::replay);
+        self.ledger.report_all(ctx);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
             self.inquire(transaction, ctx);

@@ -37,7 +37,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Parameters, ThreePhaseCommit};
 
-use crate::two_phase_commit::{IN_DOUBT, Ledger, LogEntry};
+use crate::two_phase_commit::{Keys, Ledger, LogEntry};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
@@ -99,6 +99,7 @@ pub struct Site {
     patience: Duration,
     /// The number of sites that must prefer a decision before it is made.
     quorum: usize,
+    keys: Keys,
     ledger: Ledger,
     states: LargeMap<TransactionId, State>,
     /// The question of this site to all others, and their answers.
@@ -113,21 +114,26 @@ impl Site {
         self.ledger.is_in_doubt(transaction) || self.ledger.decision(transaction).is_some()
     }
 
-    /// Enabled unless the site knows the transaction. Votes yes.
+    /// Enabled unless the site knows the transaction. Votes yes, or aborts if its key is locked. The coordinator has no keys.
     fn vote(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
         if self.knows(transaction) {
             return;
         }
+        if ctx.id() != self.coordinator && self.keys.is_locked(transaction, ctx.id(), &self.ledger) {
+            self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
+            ctx.sync();
+            return self.end(transaction, Decision::Abort, ctx);
+        }
         self.ledger.write(LogEntry::Prepared(transaction), ctx);
         ctx.sync();
-        self.report_in_doubt(ctx);
+        self.report_in_doubt(transaction, ctx);
         self.states.insert(transaction, State::Uncertain);
     }
 
     /// As in the other commit protocols, only participants count.
-    fn report_in_doubt(&self, ctx: &mut Context<Self>) {
+    fn report_in_doubt(&self, transaction: TransactionId, ctx: &mut Context<Self>) {
         if ctx.id() != self.coordinator {
-            ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
+            self.ledger.report(transaction, ctx);
         }
     }
 
@@ -146,11 +152,12 @@ impl Site {
             return ctx.send(transaction.client, Message::Reply(transaction, decision));
         }
         self.asked.insert(transaction);
+        let is_new = !self.knows(transaction);
         self.vote(transaction, ctx);
-        if ctx.id() == self.coordinator {
-            self.lead(transaction, Question::Prepare, ctx);
-        } else {
+        if ctx.id() != self.coordinator {
             self.answer(self.coordinator, transaction, ctx);
+        } else if is_new {
+            self.lead(transaction, Question::Prepare, ctx);
         }
     }
 
@@ -255,16 +262,20 @@ impl Site {
         self.end(transaction, decision, ctx);
     }
 
-    /// Enabled while the outcome is unknown here. It is stable where it was decided.
+    /// Enabled while the outcome is unknown here. It is stable where it was decided. A site that votes no tells only the leader.
     fn on_decided(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
-        if self.ledger.decision(transaction).is_none() {
+        let may_be_vote =
+            self.keys.0 > 0 && matches!(self.leads.get(&transaction), Some((Question::Prepare, _)));
+        if may_be_vote {
+            self.decide(transaction, decision, ctx);
+        } else if self.ledger.decision(transaction).is_none() {
             self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
             self.end(transaction, decision, ctx);
         }
     }
 
     fn end(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
-        self.report_in_doubt(ctx);
+        self.report_in_doubt(transaction, ctx);
         self.states.remove(&transaction);
         self.leads.remove(&transaction);
         ctx.cancel_timer(&Timer::AnswersDue(transaction));
@@ -304,6 +315,7 @@ impl Process for Site {
         self.ledger = ctx.fold_log(Ledger::replay);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
+            self.report_in_doubt(transaction, ctx);
             self.lead(transaction, Question::Recover, ctx);
         }
     }

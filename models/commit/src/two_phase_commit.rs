@@ -48,13 +48,15 @@
 //! are repaired.
 //!
 //! Assumed: nodes crash and restart with what they had synced; messages may be lost, duplicated, delayed and
-//! reordered, but not altered. Left out: locks, the redo and undo of data, and the truncation of logs. Logs grow
+//! reordered, but not altered. With `keys`, a participant refuses a transaction whose key is locked by one that it is in doubt
+//! about. Left out: the redo and undo of data, and the truncation of logs. Logs grow
 //! for ever: to know when an outcome may be forgotten, the coordinator would need acknowledgements.
 
 mod checks;
 pub mod clients;
 mod coordinator;
 mod ledger;
+mod locks;
 mod mistake;
 mod outcome;
 pub mod parameters;
@@ -65,9 +67,10 @@ pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};
 pub use coordinator::{Coordinator, VotesDue};
 pub use ledger::Ledger;
+pub(crate) use locks::{Keys, Locking};
 pub use mistake::Mistake;
 pub use parameters::{Cluster, Parameters, StartAt, TwoPhaseCommit, add_cluster};
-pub use participant::{IN_DOUBT, InquiryDue, Participant};
+pub use participant::{IN_DOUBT, InquiryDue, Participant, TIME_IN_DOUBT};
 
 use netsplit::client::RequestId;
 use serde::{Deserialize, Serialize};

@@ -26,7 +26,19 @@ pub fn add_clients<P: Protocol<Operation = KeyValueOperation>>(
     options: &ClientOptions,
     workload: &KeyValueOptions,
 ) -> Vec<netsplit::node::Handle<StoreClient<P>>> {
-    let workload = KeyValueWorkload::new(workload);
+    add_clients_with(sim, protocol, servers, count, options, &KeyValueWorkload::new(workload))
+}
+
+/// Like [`add_clients`], with any workload.
+#[doc(hidden)]
+pub fn add_clients_with<P: Protocol<Operation = KeyValueOperation>>(
+    sim: &mut Simulation<P::Message>,
+    protocol: &P,
+    servers: &[NodeId],
+    count: usize,
+    options: &ClientOptions,
+    workload: &KeyValueWorkload,
+) -> Vec<netsplit::node::Handle<StoreClient<P>>> {
     let mut place = 0;
     sim.add_clients("client", count, |_, _| {
         let mut nearest_first = servers.to_vec();

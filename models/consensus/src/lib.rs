@@ -79,3 +79,6 @@ fn validate_timeouts(heartbeat_interval: Duration, election_timeout: Duration) -
         )),
     }
 }
+
+/// The duration in which no running replica of a log leads. One that is cut off leads until it steps down.
+const TIME_WITHOUT_LEADER: &str = "time without a leader";

@@ -10,7 +10,8 @@
 //! The leader announces the chosen commands, and sends heartbeats. A replica that does not hear from a leader for a
 //! random time *campaigns*: it runs phase 1 in a higher ballot, proposes the commands that the promises report
 //! again, fills gaps with commands that do nothing, and becomes the leader. As in [`paxos`](crate::paxos), the two
-//! phases can have different quorums: a small one makes each command faster, and an election then needs more replicas.
+//! phases can have different quorums: a small one makes each command faster, and an election then needs more replicas. With
+//! `batch_size`, several commands share a round of phase 2.
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart with their
 //! promise and their votes, which are durable before they are sent. The chosen commands are not stored: a replica

@@ -2,7 +2,8 @@
 //!
 //! A client asks the *frontend*, which asks other services before it answers. A service has a number of *threads*. A
 //! request takes one until its response is sent, also while it waits for other services. The requests that find no free
-//! thread wait in the *backlog*, and are refused when that is full (*load shedding*).
+//! thread wait in the *backlog*, and are refused when that is full (*load shedding*). Any [`Order`] can serve the backlog. With
+//! priorities, first attempts come before retries. With processor sharing, all requests share as many processors as there are threads.
 //!
 //! ```text
 //! client          frontend         service-0
@@ -48,6 +49,7 @@ pub use stub::{Call, Ended, Stub};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::process::station::{Order, Station};
 use netsplit_models_common::transport::{self, Event, Frame};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -106,7 +108,7 @@ pub struct Service {
     options: Arc<Parameters>,
     /// The services that it calls for each request.
     callees: Vec<NodeId>,
-    backlog: VecDeque<RequestId>,
+    station: Station<RequestId>,
     /// How often each request is in the backlog: the network may have copied it.
     waiting: LargeMap<RequestId, usize>,
     /// The requests that have a thread, each with the number of calls that are not over.
@@ -118,10 +120,17 @@ impl Service {
     /// Creates a service that calls `callees`, all at once, for each request. It sends them plain messages, which may be lost.
     pub fn new(options: Arc<Parameters>, callees: Vec<NodeId>) -> Self {
         let stub = Stub::new(options.clone(), &callees);
-        let backlog = VecDeque::new();
+        let station = Station::new(if options.threads == 0 { usize::MAX } else { options.threads });
         let waiting = LargeMap::new();
         let threads = LargeMap::new();
-        Service { options, callees, backlog, waiting, threads, stub }
+        Service { options, callees, station, waiting, threads, stub }
+    }
+
+    /// Sets the order in which it and its callees serve requests, and the size of its batches.
+    fn in_order(mut self, order: Order, batch_size: usize) -> Self {
+        self.station.configure(order, batch_size).expect("the parameters are valid");
+        self.stub.marks_retries = order == Order::Priority;
+        self
     }
 
     /// Lets it call over TCP, which its callees must accept. A `Service` does.
@@ -133,7 +142,7 @@ impl Service {
 
     /// Returns the requests that wait for a thread.
     pub fn backlog(&self) -> &VecDeque<RequestId> {
-        &self.backlog
+        self.station.waiting()
     }
 
     /// Returns whether it waits for the response to this request of its own.
@@ -145,47 +154,54 @@ impl Service {
 
     /// Returns whether it has no request.
     pub fn is_idle(&self) -> bool {
-        self.threads.is_empty() && self.backlog.is_empty()
-    }
-
-    fn has_free_thread(&self) -> bool {
-        self.options.threads == 0 || self.threads.len() < self.options.threads
+        self.station.jobs() == 0
     }
 
     /// Refuses the request if the backlog is full.
     fn on_request(&mut self, id: RequestId, ctx: &mut Context<Self>) {
-        let is_full = self.options.backlog > 0 && self.backlog.len() >= self.options.backlog;
-        if is_full && !self.has_free_thread() {
-            self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
-        } else {
-            self.backlog.push_back(id);
-            *self.waiting.entry(id).or_default() += 1;
-            self.serve(ctx);
+        if self.options.backlog > 0 && self.station.is_queue_full(self.options.backlog) {
+            return self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
         }
+        let work = (self.station.order() == Order::ShortestFirst).then(|| ctx.sample(&self.options.work));
+        self.station.arrive(id, stub::is_retry(id).into(), work);
+        *self.waiting.entry(id).or_default() += 1;
+        self.serve(ctx);
     }
 
     /// Enabled while there is a free thread and a request for it.
     fn serve(&mut self, ctx: &mut Context<Self>) {
-        while self.has_free_thread()
-            && let Some(id) = self.backlog.pop_front()
-        {
-            let copies = self.waiting.get_mut(&id).expect("it was in the backlog");
+        while let Some(id) = self.station.upcoming() {
+            let copies = self.waiting.get_mut(&id).expect("it is in the backlog");
             *copies -= 1;
             if *copies == 0 {
                 self.waiting.remove(&id);
             }
             if self.threads.contains_key(&id) {
-                continue; // the network has copied the request
+                self.station.withdraw(id); // the network has copied the request
+            } else if let Some((_, work)) = self.station.start(|| ctx.sample(&self.options.work)) {
+                self.threads.insert(id, self.callees.len());
+                ctx.set_timer(Timer::Worked(id), work);
             }
-            self.threads.insert(id, self.callees.len());
-            let work = ctx.sample(&self.options.work);
-            ctx.set_timer(Timer::Worked(id), work);
         }
-        ctx.gauge(BACKLOG, self.backlog.len() as u64);
+        self.time_next(ctx);
+        ctx.gauge(BACKLOG, self.station.queue_length() as u64);
+    }
+
+    /// With processor sharing, each change moves the end of the work on all requests.
+    fn time_next(&self, ctx: &mut Context<Self>) {
+        if let Some((id, after)) = self.station.next_to_finish() {
+            ctx.set_timer(Timer::Worked(id), after);
+        }
     }
 
     /// Its own work is done. Calls all other services, or responds if it needs none.
     fn on_worked(&mut self, id: RequestId, ctx: &mut Context<Self>) {
+        let is_done = self.station.finish(id);
+        self.time_next(ctx);
+        if !is_done {
+            return;
+        }
+
         if self.callees.is_empty() {
             self.respond(id, StatusCode::Ok, ctx);
         }
@@ -214,20 +230,17 @@ impl Service {
         self.release(id, ctx);
     }
 
-    /// Removes a request from the backlog. The search begins at the front, with the requests that have waited for longest.
+    /// Removes all copies of a request from the backlog.
     fn forget(&mut self, id: RequestId) {
-        let mut place = 0;
         for _ in 0..self.waiting.remove(&id).unwrap_or(0) {
-            while self.backlog[place] != id {
-                place += 1;
-            }
-            self.backlog.remove(place);
+            self.station.withdraw(id);
         }
     }
 
     /// Frees the thread of a request, and cancels what is left of its calls.
     fn release(&mut self, id: RequestId, ctx: &mut Context<Self>) {
         if self.threads.remove(&id).is_some() {
+            self.station.leave(id);
             ctx.cancel_timer(&Timer::Worked(id));
             for &service in &self.callees {
                 self.stub.cancel(Call { request: id, service }, ctx);
@@ -247,8 +260,8 @@ impl Service {
 
     fn cancel_all_of(&mut self, caller: NodeId, ctx: &mut Context<Self>) {
         if self.options.cancels {
-            self.backlog.retain(|id| id.client != caller);
-            self.waiting.retain(|id, _| id.client != caller);
+            let waiting: Vec<_> = self.waiting.keys().copied().filter(|id| id.client == caller).collect();
+            waiting.into_iter().for_each(|id| self.forget(id));
             let served: Vec<_> = self.threads.keys().copied().filter(|id| id.client == caller).collect();
             served.into_iter().for_each(|id| self.release(id, ctx));
             self.serve(ctx);
@@ -261,6 +274,7 @@ impl Process for Service {
     type Timer = Timer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        self.station.advance(|| ctx.monotonic());
         match message {
             Message::Request(id) => self.on_request(id, ctx),
             Message::Response(id, status) => {
@@ -284,6 +298,7 @@ impl Process for Service {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
+        self.station.advance(|| ctx.monotonic());
         let ended = match timer {
             Timer::Worked(id) => return self.on_worked(id, ctx),
             Timer::HalfOpen(service) => return self.stub.half_open(service),
@@ -301,7 +316,7 @@ impl Process for Service {
     /// Its connections close, so all callers notice at once. Those without a connection get a response instead.
     fn on_kill(&mut self, ctx: &mut Context<Self>) {
         self.stub.sockets.abort(ctx);
-        for &id in self.threads.keys().chain(&self.backlog) {
+        for &id in self.threads.keys().chain(self.station.waiting()) {
             self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
         }
         if !self.stub.connects {

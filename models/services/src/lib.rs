@@ -2,6 +2,7 @@
 
 pub mod balancing;
 pub mod calls;
+pub mod mm1;
 pub mod serverless;
 
 use netsplit_models_common::{
@@ -14,6 +15,7 @@ use netsplit_scenario::Models;
 pub fn models() -> Models {
     Models::default()
         .topic("Services")
+        .with(mm1::Mm1)
         .with(calls::Calls)
         .with(balancing::Balancing)
         .with(serverless::Serverless)
@@ -29,6 +31,8 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "calls_outage.toml",
     "calls_retry_storm.toml",
     "calls_tail.toml",
+    "mm1.toml",
+    "mm1_nemesis.toml",
     "serverless_edge.toml",
     "serverless_keep_alive.toml",
     "serverless_nemesis.toml",

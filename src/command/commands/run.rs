@@ -2,6 +2,7 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
+use crate::commands::sweep::values::QUEUED;
 use crate::inert;
 use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
@@ -321,8 +322,14 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
     if !finished.outcome.is_empty() {
         json["outcome"] = json!(finished.outcome);
     }
-    if let Some(processing) = metrics.measures_of_processing() {
-        json["metrics"]["processing_latency"] = json!(latencies_json(&processing));
+    for (name, measures) in metrics.durations() {
+        if name == QUEUED {
+            json["metrics"]["processing_latency"] = json!(latencies_json(&measures));
+        }
+        json["metrics"]["durations"][name] = json!({"count": measures.invoked, "unfinished": measures.unfinished, "length": latencies_json(&measures)});
+    }
+    if measures.conflicts > 0 {
+        json["metrics"]["conflicts"] = json!(measures.conflicts);
     }
     if !finished.tally.assertions.is_empty() {
         json["assertions"] = crate::results::assertions::json(&finished.tally.assertions);
@@ -392,8 +399,14 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics) {
             latencies(measures).map(|(name, it)| format!("{name} {}   ", rounded(it))).collect();
         (!ranks.is_empty()).then(|| format!("{ranks}({label})"))
     };
-    let processing = metrics.measures_of_processing().and_then(|it| line(&it, "publish to processing"));
-    say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(processing));
+    let durations = metrics.durations();
+    let durations = durations.iter().filter_map(|(name, it)| match (*name, it.unfinished) {
+        (QUEUED, _) => line(it, "publish to processing"),
+        (_, 0) => line(it, name),
+        (_, unfinished) => line(it, &format!("{name}; {unfinished} of {} had not ended", it.invoked)),
+    });
+    say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(durations));
+    say_under("conflicts", (measures.conflicts > 0).then(|| format!("{} writes", measures.conflicts)));
     say_under("waiting", longest_waits(metrics));
 
     if metrics.is_estimated() {

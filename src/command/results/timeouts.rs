@@ -10,7 +10,7 @@ use netsplit_scenario::runner::Runner;
 /// If runs have gone wrong, it allows for two round trips, which a step of many protocols takes. Only then does it count regions, since
 /// a quorum can do without the farthest one.
 pub(crate) fn too_short(runner: &Runner, has_trouble: bool) -> Option<String> {
-    let setup = &runner.scenario.setup;
+    let setup = &runner.model.setup(Some(&runner.scenario));
     let (needed, trips) = match has_trouble {
         true => (4 * slowest_link(setup).max(farthest_regions(setup)), "two round trips take"),
         false => (2 * slowest_link(setup), "a round trip takes"),

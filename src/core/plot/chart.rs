@@ -190,6 +190,17 @@ impl Quantity {
         Quantity { includes: vec![0.0, 1.0], ..Quantity::new(label, Unit::Percent, Form::Linear) }
     }
 
+    /// Returns the axis of latencies, or of the durations that `noun` names.
+    pub fn latency(measures: &[Measure], noun: &str) -> Quantity {
+        let label = match measures {
+            [Measure::Mean] => format!("mean {noun}"),
+            [only] if *only == Measure::P50 => format!("median {noun}"),
+            [only @ Measure::Percentile(_)] => format!("{noun}, {only}"),
+            _ => noun.to_string(),
+        };
+        Quantity::new(&label, Unit::Milliseconds, Form::Wide)
+    }
+
     /// Returns the axis of measures of one quantity. Operations that miss the deadline are unavailable.
     pub fn of(measures: &[Measure], deadline: Option<Duration>) -> Quantity {
         let label = if let [only] = measures { only.label() } else { String::new() };
@@ -197,12 +208,7 @@ impl Quantity {
         let within = within.map(|deadline| format!(" within {deadline}")).unwrap_or_default();
         let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
         match (measures.first().map_or("gauge", Measure::quantity), &*label) {
-            ("latency", "" | "latency") => Quantity::new("latency", Unit::Milliseconds, Form::Wide),
-            ("latency", "mean") => Quantity::new("mean latency", Unit::Milliseconds, Form::Wide),
-            ("latency", "p50") => Quantity::new("median latency", Unit::Milliseconds, Form::Wide),
-            ("latency", _) => {
-                Quantity { label: format!("Latency, {label}"), ..Quantity::of(&[Measure::Latency], None) }
-            }
+            ("latency", _) => Quantity::latency(measures, "latency"),
             ("rate", "") => plain("operations per second", Form::Linear),
             ("rate", _) => plain(&format!("{label} (ops/s)"), Form::Linear),
             ("downtime", _) => Quantity::new(
@@ -210,6 +216,7 @@ impl Quantity {
                 Unit::Milliseconds,
                 Form::Wide,
             ),
+            ("conflicts", _) => plain("conflicting writes per second", Form::Linear),
             ("cost", _) => plain(format!("{label} per operation").trim(), Form::Linear),
             ("fraction", "") if !measures.iter().all(Measure::is_good) => Quantity::share("fraction"),
             ("fraction", _) if !measures[0].is_good() => {
@@ -254,6 +261,8 @@ pub(super) struct Chart {
     pub x: Quantity,
     pub y: Quantity,
     pub series: Vec<Series>,
+    /// The curves from theory. References take their place.
+    pub theory: Vec<Series>,
     /// At least one.
     pub panels: Vec<Panel>,
     /// The faults and the leaders that are named above the plot. The horizontal axis is time.
@@ -276,6 +285,7 @@ impl Chart {
             x,
             y,
             series,
+            theory: Vec::new(),
             panels: vec![Panel::default()],
             lanes: Vec::new(),
             captions: Vec::new(),

@@ -63,6 +63,11 @@ pub(super) fn is_light([red, green, blue]: Colour) -> bool {
     299 * u32::from(red) + 587 * u32::from(green) + 114 * u32::from(blue) > 140_000
 }
 
+/// Returns the colour of a curve that belongs to a line.
+pub(super) fn darker(colour: Colour) -> Colour {
+    colour.map(|part| part / 3 * 2)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

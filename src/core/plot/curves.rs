@@ -2,7 +2,7 @@
 
 use super::axis::Axis;
 use super::chart::{Chart, Mark, Point, Quantity, Scope, Series};
-use super::colour::{BLACK, Colour, GREY};
+use super::colour::{BLACK, GREY, darker};
 use super::description::Plot;
 use super::formula::{Amount, FormulaError};
 use super::reference::{Reference, Source};
@@ -68,10 +68,6 @@ pub(super) fn add<'p>(
 fn depends_on_x(source: &Source, x: &Quantity) -> bool {
     let Source::Formula(formula) = source else { return true };
     names_in(formula).any(|name| name == "x" || name == x.key)
-}
-
-fn darker(colour: Colour) -> Colour {
-    colour.map(|part| part / 3 * 2)
 }
 
 impl Pending<'_> {

@@ -71,10 +71,10 @@ keys! {
     y: Vec<Measure>,
     /// A line for each `region`, `side`, `operation` or `stage`. If `x` is a measure, also a varied key; default: all but the first with numbers.
     lines: String,
-    /// Over time, whether each setting has a panel. Default: if they have several lines or different faults, unless `lines` is a varied key.
+    /// Over time, whether each setting has a panel. Default: if two to five would hide each other or differ in their faults, unless `lines` is a varied key.
     panels: bool,
-    /// In queues, the end of a latency: `confirmation` or `processing`. Default: `processing` if the sweep chooses the figure, and else `confirmation`.
-    stage: String,
+    /// A named duration to show in place of the latency, such as `waiting time`. Queues have `confirmation` and `processing`, which the default figures show.
+    of: String,
     /// The regions, sides, operations or stages to show, in this order. Default: all.
     only: Names,
     /// `line`, `points`, `bars`, `cdf` or `heat-map`. Default: `bars` if `x` has names as values, and else `line`.
@@ -105,7 +105,7 @@ keys! {
     rename: Names,
     /// `false` leaves out confidence bands and error bars.
     bands: bool,
-    /// A dashed curve or a list of them, each `"LABEL: FORMULA"` or `"LABEL: FILE.csv"`.
+    /// A dashed curve or a list of them, each `"LABEL: FORMULA"` or `"LABEL: FILE.csv"`. Default: the model's theory, if it has any.
     reference: Vec<Reference>,
     /// `screen`, `slide`, `column`, or `[WIDTH, HEIGHT]` in points. Default: `screen`.
     size: Size,

@@ -63,9 +63,11 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
     let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
 
+    chart.theory.retain(|_| plot.reference.is_none());
     name_single_line(chart, plot);
     let lines = chart.series.len();
     let formulas = curves::add(chart, plot, units, warnings)?;
+    chart.series.append(&mut chart.theory);
     apply_bands(chart, plot);
     rename(chart, plot)?;
 
@@ -103,7 +105,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
 
 /// A single line needs a name only beside other entries, or to be renamed.
 fn name_single_line(chart: &mut Chart, plot: &Plot) {
-    if (plot.reference.is_some() || plot.legend.is_some())
+    if (plot.reference.is_some() || plot.legend.is_some() || !chart.theory.is_empty())
         && let ([Panel { name, .. }], Some(first)) = (&chart.panels[..], chart.series.first_mut())
         && name.is_empty()
         && first.name.is_empty()

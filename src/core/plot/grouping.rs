@@ -22,7 +22,7 @@ impl Grouping {
             Grouping::Region => "clients that a topology places in regions",
             Grouping::Side => "a partition that separates clients",
             Grouping::Operation => "operations of clients",
-            Grouping::Stage => "a queue with consumers",
+            Grouping::Stage => "a queue with consumers, or a model that reports named durations",
         }
     }
 }

@@ -58,13 +58,17 @@ pub enum Measure {
     Messages,
     /// The syncs per operation.
     Syncs,
+    /// The messages of one kind between servers, per operation.
+    MessagesOf(String),
+    /// The [conflicting](crate::process::Mark::Conflicting) writes per second.
+    Conflicts,
 }
 
 use Measure::{Availability, Count, Gauge, LargerSide, Latency, Load, Mean, Parameter, Percentile};
+use Measure::{Conflicts, MessagesOf, SmallerSide, StaleReads, Throughput, Unanswered};
 use Measure::{Errors, LongestOutage, Messages, OperationsServed, Recovery, Refused, Syncs, TimeServed};
-use Measure::{SmallerSide, StaleReads, Throughput, Unanswered};
 
-const NAMED: [(&str, Measure); 20] = [
+const NAMED: [(&str, Measure); 21] = [
     ("time", Measure::Time),
     ("load", Load),
     ("throughput", Throughput),
@@ -78,6 +82,7 @@ const NAMED: [(&str, Measure); 20] = [
     ("recovery", Recovery),
     ("messages", Messages),
     ("syncs", Syncs),
+    ("conflicts", Conflicts),
     ("smaller-side", SmallerSide),
     ("larger-side", LargerSide),
     ("stale-reads", StaleReads),
@@ -103,7 +108,8 @@ impl Measure {
             Availability | SmallerSide | LargerSide | StaleReads => "fraction",
             TimeServed | OperationsServed | Refused | Errors | Unanswered => "fraction",
             LongestOutage | Recovery => "downtime",
-            Messages | Syncs => "cost",
+            Messages | MessagesOf(_) | Syncs => "cost",
+            Conflicts => "conflicts",
             Latency | Mean | Percentile(_) => "latency",
             Gauge(_) | Measure::Gauges => "gauge",
             Count(_) | Measure::Counts => "count",
@@ -130,6 +136,7 @@ impl Measure {
     pub(super) fn csv_label(&self) -> String {
         match self {
             Gauge(name) | Count(name) => name.clone(),
+            MessagesOf(kind) => format!("{kind} messages"),
             Load => "offered load".to_string(),
             Recovery => "time to recover".to_string(),
             _ => self.to_string().replace('-', " "),
@@ -148,6 +155,8 @@ impl Measure {
             }
             Refused | Errors | Unanswered => (format!("{self}_share"), 1e9),
             Messages | Syncs => (format!("{self}_per_operation"), 1e9),
+            MessagesOf(kind) => (format!("{kind}_per_operation"), 1e9),
+            Conflicts => ("conflicts_per_s".to_string(), 1e9),
             Gauge(name) | Count(name) => (name.clone(), 1e9),
             _ => (self.to_string().replace('-', "_"), 1e9),
         }
@@ -201,6 +210,7 @@ impl fmt::Display for Measure {
             Percentile(rank) => write!(f, "p{rank}"),
             Gauge(name) => write!(f, "gauge:{name}"),
             Count(name) => write!(f, "count:{name}"),
+            MessagesOf(kind) => write!(f, "messages:{kind}"),
             _ => f.write_str(NAMED.iter().find(|(_, named)| named == self).map_or("", |(name, _)| name)),
         }
     }
@@ -208,7 +218,9 @@ impl fmt::Display for Measure {
 
 /// Returns the error for a name that is no measure.
 pub(super) fn expected_measure() -> String {
-    choice(&[], &NAMED[1..], ", a percentile such as p99, gauge:NAME or count:NAME").err().unwrap_or_default()
+    choice(&[], &NAMED[1..], ", a percentile such as p99, gauge:NAME, count:NAME or messages:KIND")
+        .err()
+        .unwrap_or_default()
 }
 
 /// Any name that is no measure is a parameter.
@@ -218,6 +230,7 @@ impl Parse for Measure {
         Ok(match (text.split_once(':'), text.strip_prefix('p').and_then(|rank| rank.parse().ok())) {
             (Some(("gauge", name)), _) => Gauge(name.trim().to_string()),
             (Some(("count", name)), _) => Count(name.trim().to_string()),
+            (Some(("messages", kind)), _) => MessagesOf(kind.trim().to_string()),
             (_, Some(rank)) => Percentile(rank),
             _ => choice(texts, &NAMED, "").unwrap_or(Parameter(text)),
         })

@@ -62,8 +62,8 @@ fn grouping(plot: &Plot, keys: &[(&str, bool)]) -> Result<Option<Grouping>, Plot
         ([], _) if plot.only.is_some() => {
             "only needs region, side, operation or stage as x or lines".to_string()
         }
-        ([one, ..], _) if plot.stage.is_some() => {
-            format!("stage cannot be combined with {} as x or lines", one.name())
+        ([one, ..], _) if plot.of.is_some() => {
+            format!("`of` cannot be combined with {} as x or lines", one.name())
         }
         ([one], Some(measure)) => format!("{measure} has no value for each {}", one.name()),
         ([one, other], _) => format!("a figure cannot divide by both {} and {}", one.name(), other.name()),
@@ -132,7 +132,10 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
             "one varied key, whose values are numbers, durations or distributions"
         }
         Kind::Line if keys.is_empty() && plot.x.is_none() && preset.is_some() => "a varied key",
-        Kind::Line if x == Measure::Time && matches!(y[0].quantity(), "count" | "cost" | "downtime") => {
+        Kind::Line
+            if x == Measure::Time
+                && matches!(y[0].quantity(), "count" | "cost" | "downtime" | "conflicts") =>
+        {
             "a varied key as x, or kind=bars, since this measure has one value for a whole run"
         }
         _ => "",
@@ -145,6 +148,10 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
             (_, Measure::Time) => format!("{y_names}-over-time"),
             _ => format!("{y_names}-against-{x}"),
         };
+        let name = plot
+            .of
+            .as_ref()
+            .map_or(name.clone(), |of| format!("{of}-{}", name.trim_start_matches("latency-")));
         name.replace(|c: char| !c.is_alphanumeric(), "-")
     });
     match preset {

@@ -49,7 +49,7 @@ impl Plot {
         variables: &Variables,
     ) -> Result<Drawing, PlotError> {
         let it = complete(self, &[])?;
-        let is_divided = it.grouping.is_some() || it.plot.stage.is_some();
+        let is_divided = it.grouping.is_some() || it.plot.of.is_some();
         let (name, kind, y) = (&it.name, it.kind, &it.y);
         let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
         let end = last.max(Time::ZERO + duration);

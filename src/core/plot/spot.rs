@@ -47,7 +47,9 @@ impl Datum {
             Measure::SmallerSide | Measure::LargerSide => {
                 format!("availability on the {}", self.measure.label())
             }
-            Measure::Messages | Measure::Syncs => format!("{} per operation", self.measure),
+            Measure::Messages | Measure::MessagesOf(_) | Measure::Syncs => {
+                format!("{} per operation", self.measure.label())
+            }
             _ => self.measure.label(),
         };
         self.group.iter().map(|(_, group)| format!("{group}, ")).chain([measure]).collect()

@@ -216,6 +216,7 @@ impl<P: Process> Driver<P> {
                 | Other::Disk(_)
                 | Other::Caveat(..)
                 | Other::Resume
+                | Other::Timing(_)
                 | Other::Mark(..) => None,
             },
         }

@@ -5,6 +5,7 @@ use super::forecast::Forecast;
 use super::mail::Letter;
 use super::request::RequestId;
 use super::storage::{Storage, Write};
+use super::timing::Timing;
 use super::value::AnyValue;
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
@@ -50,6 +51,8 @@ pub enum Mark {
     Estimated,
     /// It has turned out to be no operation of its own, such as a statement of a transaction. Measures leave it out.
     Withdrawn,
+    /// It is a write, and another write of its key was made without knowledge of it, or the other way round.
+    Conflicting,
 }
 
 impl Mark {
@@ -134,6 +137,7 @@ pub(crate) enum Other {
     /// The last effect, after a sync that must not block its node. When the sync is complete, the world hands the process the message [`Synced`].
     Resume,
     Mark(RequestId, Mark),
+    Timing(Timing),
 }
 
 impl Effect {

@@ -13,6 +13,8 @@ pub(crate) mod mail;
 pub mod process;
 mod request;
 pub mod service;
+pub mod station;
 pub mod storage;
 pub(crate) mod timers;
+pub(crate) mod timing;
 pub(crate) mod value;

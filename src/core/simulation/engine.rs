@@ -7,6 +7,7 @@ use super::cues::Cues;
 use super::disks::Disks;
 use super::failures::Failing;
 use super::host_faults::HostFaults;
+use super::kinds::KindDelays;
 use super::operations::Operations;
 use super::order::Order;
 use super::parts::{CheckedPart, Finder};
@@ -85,6 +86,7 @@ pub struct Engine {
     pub(super) parts: Vec<CheckedPart>,
     /// The processing times of roles, for nodes that are added later.
     pub(super) processing: Map<String, Distribution>,
+    pub(super) kind_delays: KindDelays,
     /// Copies of the messages that were sent before the first step.
     pub(super) sent_before: Vec<(NodeId, NodeId, Letter)>,
     pub(super) now: Time,
@@ -160,6 +162,7 @@ impl Engine {
             start_up: StartUp::default(),
             parts: Vec::new(),
             processing: Map::new(),
+            kind_delays: KindDelays::default(),
             sent_before: Vec::new(),
             now: Time::ZERO,
             events_now: 0,

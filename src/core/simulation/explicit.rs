@@ -115,12 +115,15 @@ impl Engine {
         let Address { from, to, number } = address;
         let link = self.world.key(from).link(self.world.key(to));
         let block = |block| drawn(&self.random, link, number, block);
-        self.network.fate(from, to, block(Block::First), || block(Block::Second))
+        self.apply_kind(address, self.network.fate(from, to, block(Block::First), || block(Block::Second)))
     }
 
     /// Returns the delay that the network draws for the copy of a message, if it is duplicated.
-    pub(crate) fn delay_of_copy(&self, Address { from, to, number }: Address) -> u64 {
+    pub(crate) fn delay_of_copy(&self, address: Address) -> u64 {
+        let Address { from, to, number } = address;
         let link = self.world.key(from).link(self.world.key(to));
-        self.network.delay_of_copy(from, to, drawn(&self.random, link, number, Block::Second))
+        let of_link =
+            || self.network.delay_of_copy(from, to, drawn(&self.random, link, number, Block::Second));
+        self.delay_of_kind(address, Block::Second).unwrap_or_else(of_link)
     }
 }

@@ -339,8 +339,10 @@ impl Engine {
             }
             _ => self.transition(event),
         }
-        self.has_unusual_links =
-            self.has_ordered_links() || self.world.alters_messages() || self.filter.is_some();
+        self.has_unusual_links = self.has_ordered_links()
+            || self.world.alters_messages()
+            || self.filter.is_some()
+            || !self.kind_delays.is_empty();
         if was_throttled || self.world.has_throttles() {
             self.tell_bandwidths();
         }

@@ -49,6 +49,7 @@ impl Engine {
             start_up: self.start_up.clone(),
             parts: self.parts.clone(),
             processing: self.processing.clone(),
+            kind_delays: self.kind_delays.clone(),
             sent_before: self.sent_before.clone(),
             now: self.now,
             events_now: self.events_now,

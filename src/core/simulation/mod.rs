@@ -46,6 +46,7 @@ mod failures;
 mod faults;
 mod fork;
 mod host_faults;
+mod kinds;
 mod liveness;
 #[cfg(feature = "tracing")]
 mod logs;

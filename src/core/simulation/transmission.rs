@@ -75,6 +75,7 @@ impl Engine {
         else {
             return;
         };
+        self.note_kind(address, letter);
         let kind = kind_of(self.mail.message(letter));
         if let Some(edit) = mishaps.draw(self.now, address, kind, || self.drawn_fate(address)) {
             self.replace_edit(edit);
@@ -101,6 +102,8 @@ impl Engine {
             if self.filter.as_ref().is_some_and(|is_lost| is_lost(self.mail.message(letter))) {
                 return self.drop_message(message, DropReason::Loss);
             }
+            self.note_kind(address, letter);
+            let drawn = self.apply_kind(address, drawn);
             let faulty = self.apply_slowdown(address, self.apply_link_faults(address, link, drawn));
             let (edited, reason) = self.apply_edit(address, letter, faulty);
             self.note_delay(drawn, edited);

@@ -209,6 +209,8 @@ section! {
     pub(super) struct NetworkEntry {
         /// The distribution of a message's delay. Default: uniform from 1 to 10 ms.
         pub(super) delay: Option<Distribution>,
+        /// The delays of some kinds of message, in place of those of their links and regions: `delay_of.Put = "10ms"`.
+        pub(super) delay_of: BTreeMap<String, Distribution>,
         /// The probability that a message is lost. Default: 0.
         pub(super) loss_probability: Probability,
         /// The probability that a message arrives twice. Default: 0.

@@ -310,7 +310,7 @@ impl Scenario {
         self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys))
     }
 
-    /// Returns `options` with those keys of `table` that `parameters.client` sets. See [`AddedParameter`](crate::model::AddedParameter).
+    /// Returns `options` with those keys of `table` that `parameters.client` sets. See [`ClientTable`](crate::model::ClientTable).
     pub(crate) fn merge_client(
         &self,
         table: ClientOptions,
@@ -374,8 +374,11 @@ impl Scenario {
         self.content.network.ordered
     }
 
-    /// Applies the keys `ordered` to a simulation that has its nodes.
-    pub(crate) fn order_links(&self, sim: &mut Engine) {
+    /// Applies the keys `ordered` and `delay_of` to a simulation that has its nodes.
+    pub(crate) fn configure_links(&self, sim: &mut Engine) {
+        for (kind, delay) in &self.content.network.delay_of {
+            sim.set_delay_of_kind(kind, delay.clone());
+        }
         if self.is_ordered() {
             sim.keep_order();
         }
@@ -386,6 +389,20 @@ impl Scenario {
                 [&links.from, &links.to].map(|role| Vec::from_iter(sim.world().role(role.get_ref())));
             sim.keep_order_of(from, to);
         }
+    }
+
+    pub(crate) fn sets_delay(&self) -> bool {
+        self.content.network.delay.is_some()
+    }
+
+    /// Returns whether nothing but its parameters and its [`Setup`] shapes a run.
+    pub(crate) fn is_undisturbed(&self) -> bool {
+        let Content { faults, failures, nemesis, requests, network, .. } = &self.content;
+        faults.is_empty()
+            && failures.is_empty()
+            && nemesis.is_none()
+            && requests.is_none()
+            && network.delay_of.is_empty()
     }
 
     pub(crate) fn uses_nearest_servers(&self) -> bool {

@@ -5,7 +5,7 @@ use super::file_fault::FileFault;
 use netsplit::check::tally::Tally;
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
-use netsplit::record::{Observer, Record, What};
+use netsplit::record::{Observer, Record, What, kind_of};
 use netsplit::time::Time;
 use netsplit::world::World;
 use std::collections::BTreeSet;
@@ -18,6 +18,7 @@ enum Need {
         from: Option<BTreeSet<NodeId>>,
         to: BTreeSet<NodeId>,
     },
+    Kind(String),
     Sync,
     /// No event can give it an effect.
     Nothing,
@@ -51,6 +52,10 @@ impl UnusedKeys {
             let (from, to) = (links.from.get_ref(), links.to.get_ref());
             let need = Need::Message { from: Some(nodes(from)), to: nodes(to) };
             add(&format!("[[links]] from {from} to {to}"), "no message takes these links", need);
+        }
+        for kind in content.network.delay_of.keys() {
+            let why = "no message is of this kind; `netsplit run --verbose` lists the kinds";
+            add(&format!("network.delay_of.{kind}"), why, Need::Kind(kind.clone()));
         }
         for role in content.processing.keys() {
             let need = Need::Message { from: None, to: nodes(role.get_ref()) };
@@ -124,9 +129,12 @@ impl UnusedKeys {
 impl Observer for UnusedKeys {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
-            What::Sent { address, .. } => self.meet(|need| {
-                let Need::Message { from, to } = need else { return false };
-                to.contains(&address.to) && from.as_ref().is_none_or(|from| from.contains(&address.from))
+            What::Sent { address, message } => self.meet(|need| match need {
+                Need::Message { from, to } => {
+                    to.contains(&address.to) && from.as_ref().is_none_or(|from| from.contains(&address.from))
+                }
+                Need::Kind(kind) => *kind == kind_of(message),
+                Need::Sync | Need::Nothing => false,
             }),
             What::Syncing { .. } => self.meet(|need| matches!(need, Need::Sync)),
             What::Fault { fault, .. } => self.follow(fault, record.time),

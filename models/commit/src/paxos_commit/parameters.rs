@@ -2,12 +2,12 @@
 
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Keys, Ledger, Locking, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -62,6 +62,10 @@ impl ResourceManager {
 
 /// Adds the acceptors n0, n1, ... and then the resource managers to an empty simulation. Returns the resource managers.
 pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<NodeId> {
+    add_nodes_with_keys(sim, parameters, Keys::default())
+}
+
+fn add_nodes_with_keys(sim: &mut Simulation<Message>, parameters: &Parameters, keys: Keys) -> Vec<NodeId> {
     let count = 2 * parameters.tolerated_faults + 1;
     let acceptors: Vec<NodeId> = (0..count).map(NodeId::new).collect();
     let resources: Vec<NodeId> = (count..count + parameters.participants).map(NodeId::new).collect();
@@ -78,6 +82,7 @@ pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<
     sim.add_group("participant", parameters.participants, |_, _| ResourceManager {
         acceptors: acceptors.clone(),
         inquiry_interval: parameters.inquiry_interval,
+        keys,
         ledger: Ledger::default(),
         asked: Set::new(),
         inquiries: 0,
@@ -107,16 +112,11 @@ fn ended(world: &World) -> Vec<TransactionId> {
 #[derive(Clone, Copy, Debug)]
 pub struct PaxosCommit;
 
-impl Model for PaxosCommit {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "paxos-commit";
-    const ABOUT: &'static str =
-        "Paxos Commit: acceptors in place of the coordinator's log, so that nobody blocks";
-
+impl MoreParameters<PaxosCommit> for Locking {
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
@@ -128,11 +128,29 @@ impl Model for PaxosCommit {
         }
         crate::validate_span("inquiry_interval", parameters.inquiry_interval)?;
         let mut sim = setup.simulation(seed);
-        let resources = add_nodes(&mut sim, parameters);
+        let resources = add_nodes_with_keys(&mut sim, parameters, Keys(self.keys));
         let acceptors = Vec::from_iter(sim.world().nodes_of::<Acceptor>());
         sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
         add_clients(&mut sim, resources, parameters.clients, &parameters.client);
         Ok(sim)
+    }
+}
+
+impl Model for PaxosCommit {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "paxos-commit";
+    const ABOUT: &'static str =
+        "Paxos Commit: acceptors in place of the coordinator's log, so that nobody blocks";
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        MoreParameters::<Self>::simulation(&Locking::default(), parameters, None, setup, seed)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

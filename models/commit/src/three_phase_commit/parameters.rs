@@ -2,12 +2,12 @@
 
 use super::{Decision, Message, Site, State, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Ledger, Outcomes, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Keys, Ledger, Outcomes, StartAt, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -23,6 +23,15 @@ netsplit_scenario::parameters! {
         clients: usize = 2,
         /// options of each client; keys that a table omits are a closed loop of 10ms, a timeout of 200ms and 1 attempt
         client: ClientOptions = default_options(),
+    }
+}
+
+netsplit_scenario::parameters! {
+    struct Transactions {
+        /// keys of each participant; a transaction locks a random one at each, and aborts if it is locked; 0: no locks
+        keys: u64 = 0,
+        /// node that a client asks: participant or coordinator
+        start_at: StartAt = StartAt::Participant,
     }
 }
 
@@ -50,6 +59,7 @@ impl Site {
             // Longer than two questions of the leader take.
             patience: parameters.answer_timeout * (3 + rank),
             quorum: if parameters.quorum { sites.len() / 2 + 1 } else { 1 },
+            keys: Keys::default(),
             ledger: Ledger::default(),
             states: LargeMap::new(),
             leads: Map::new(),
@@ -83,15 +93,11 @@ fn can_terminate(world: &World) -> Result<(), String> {
 #[derive(Clone, Copy, Debug)]
 pub struct ThreePhaseCommit;
 
-impl Model for ThreePhaseCommit {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "three-phase-commit";
-    const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
-
+impl MoreParameters<ThreePhaseCommit> for Transactions {
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
@@ -99,12 +105,33 @@ impl Model for ThreePhaseCommit {
         crate::validate_count("clients", parameters.clients, crate::MOST_NODES)?;
         parameters.client.validate().map_err(|error| format!("client.{error}"))?;
         crate::validate_span("answer_timeout", parameters.answer_timeout)?;
+
         let mut sim = setup.simulation(seed);
         let sites: Vec<NodeId> = (0..=parameters.participants).map(NodeId::new).collect();
-        sim.add("coordinator", Site::new(sites[0], &sites, parameters));
-        sim.add_group("participant", parameters.participants, |id, _| Site::new(id, &sites, parameters));
-        add_clients(&mut sim, sites[1..].to_vec(), parameters.clients, &parameters.client);
+        let site = |id| Site { keys: Keys(self.keys), ..Site::new(id, &sites, parameters) };
+        sim.add("coordinator", site(sites[0]));
+        sim.add_group("participant", parameters.participants, |id, _| site(id));
+
+        let servers = if self.start_at == StartAt::Coordinator { &sites[..1] } else { &sites[1..] };
+        add_clients(&mut sim, servers.to_vec(), parameters.clients, &parameters.client);
         Ok(sim)
+    }
+}
+
+impl Model for ThreePhaseCommit {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "three-phase-commit";
+    const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Transactions::default()));
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        Transactions::default().simulation(parameters, None, setup, seed)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -2,13 +2,14 @@
 
 use super::clients::{ClientMessage, add_clients};
 use super::{
-    Coordinator, Decision, Message, Mistake, Outcomes, Participant, TransactionId, atomic, nobody_is_in_doubt,
+    Coordinator, Decision, Keys, Locking, Message, Mistake, Outcomes, Participant, TransactionId, atomic,
+    nobody_is_in_doubt,
 };
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{AddedParameter, Ended, Model, Setup};
+use netsplit_scenario::model::{ClientTable, Ended, Model, MoreParameters, NewParameters, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -91,6 +92,10 @@ pub struct Cluster {
 /// Adds a coordinator and its participants to `sim`. In an empty simulation the coordinator is n0, and the
 /// participants are n1, n2, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
+    add_nodes(sim, parameters, Keys::default())
+}
+
+fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters, keys: Keys) -> Cluster {
     let first = sim.world().ids().count();
     let ids = (1..=parameters.participants).map(|index| NodeId::new(first + index)).collect();
     let &Parameters { vote_timeout, inquiry_interval, refusal_percent, mistake, .. } = parameters;
@@ -100,6 +105,7 @@ pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cl
     let participants = sim.add_group("participant", parameters.participants, |id, all| {
         let others = all.iter().copied().filter(|&other| other != id).collect();
         let mut participant = Participant::new(coordinator.id(), others, inquiry_interval, refusal_percent);
+        participant.keys = keys;
         participant.mistake = mistake;
         participant
     });
@@ -134,10 +140,23 @@ impl TwoPhaseCommit {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
+        MoreParameters::<Self>::simulation(&Locking::default(), parameters, Some(client), setup, seed)
+    }
+}
+
+impl MoreParameters<TwoPhaseCommit> for Locking {
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        client: Option<&ClientOptions>,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        let client = &client.cloned().unwrap_or_else(|| parameters.client_options());
         parameters.validate()?;
         client.validate().map_err(|error| format!("client.{error}"))?;
         let mut sim = setup.simulation(seed);
-        let cluster = add_cluster(&mut sim, parameters);
+        let cluster = add_nodes(&mut sim, parameters, Keys(self.keys));
         let servers = match parameters.start_at {
             StartAt::Participant => cluster.participants.iter().map(|participant| participant.id()).collect(),
             StartAt::Coordinator => vec![cluster.coordinator.id()],
@@ -152,7 +171,8 @@ impl Model for TwoPhaseCommit {
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> = Some(AddedParameter::Client {
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
+    const CLIENT_TABLE: Option<ClientTable<Self>> = Some(ClientTable {
         synonyms: &[
             ("arrivals", "think_time"),
             ("timeout", "client_timeout"),
@@ -160,7 +180,6 @@ impl Model for TwoPhaseCommit {
             ("operations", "operations"),
         ],
         defaults: Parameters::client_options,
-        simulation: Self::simulation_with_clients,
     });
 
     fn simulation(

@@ -1,6 +1,6 @@
 //! A participant: promises or refuses, and asks for the outcome while it is in doubt.
 
-use super::{Decision, Ledger, LogEntry, Message, Mistake, TransactionId};
+use super::{Decision, Keys, Ledger, LogEntry, Message, Mistake, TransactionId};
 use netsplit::prelude::*;
 use netsplit::process::Mark;
 use netsplit::sorted::Set;
@@ -14,6 +14,9 @@ pub struct InquiryDue(pub TransactionId);
 /// not know the outcome. It stays as it is while the participant is down.
 pub const IN_DOUBT: &str = "in doubt";
 
+/// The duration from a participant's promise until it knows the outcome. A crash ends it, and a restart in doubt starts another.
+pub const TIME_IN_DOUBT: &str = "time in doubt";
+
 /// A participant in any number of transactions.
 #[derive(Clone, Debug, Hash)]
 pub struct Participant {
@@ -21,6 +24,7 @@ pub struct Participant {
     others: Vec<NodeId>,
     inquiry_interval: Duration,
     refusal_percent: u32,
+    pub(super) keys: Keys,
     ledger: Ledger,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
@@ -41,6 +45,7 @@ impl Participant {
             others,
             inquiry_interval,
             refusal_percent,
+            keys: Keys::default(),
             ledger: Ledger::default(),
             asked: Set::new(),
             mistake: Mistake::None,
@@ -95,7 +100,7 @@ impl Participant {
             return;
         }
         self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
-        self.report_in_doubt(ctx);
+        self.ledger.report(transaction, ctx);
         ctx.cancel_timer(&InquiryDue(transaction));
         if self.asked.remove(&transaction) {
             ctx.send(transaction.client, Message::Reply(transaction, decision));
@@ -110,10 +115,12 @@ impl Participant {
         if ctx.chance(self.refusal_percent, 100) {
             ctx.mark(transaction, Mark::Refused);
             self.abort_alone(transaction, ctx);
+        } else if self.keys.is_locked(transaction, ctx.id(), &self.ledger) {
+            self.abort_alone(transaction, ctx);
         } else {
             self.ledger.write(LogEntry::Prepared(transaction), ctx);
             ctx.sync();
-            self.report_in_doubt(ctx);
+            self.ledger.report(transaction, ctx);
             ctx.set_timer(InquiryDue(transaction), self.inquiry_interval);
         }
     }
@@ -122,10 +129,6 @@ impl Participant {
     fn abort_alone(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
         self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
         ctx.sync();
-    }
-
-    fn report_in_doubt(&self, ctx: &mut Context<Self>) {
-        ctx.gauge(IN_DOUBT, self.ledger.in_doubt().len() as u64);
     }
 
     fn inquire(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
@@ -160,7 +163,7 @@ impl Process for Participant {
     /// Asks at once for the outcomes of all transactions that it is in doubt about.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.ledger = ctx.fold_log(Ledger::replay);
-        self.report_in_doubt(ctx);
+        self.ledger.report_all(ctx);
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
             self.inquire(transaction, ctx);

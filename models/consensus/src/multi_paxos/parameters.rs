@@ -11,8 +11,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
-use netsplit_scenario::parameters::{self, Field};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -67,19 +66,31 @@ impl Parameters {
     }
 }
 
-impl MoreParameters<MultiPaxos> for QuorumParameters {
-    fn fields(&mut self) -> Vec<Field<'_>> {
-        parameters::Parameters::fields(self)
+netsplit_scenario::parameters! {
+    struct Tuning {
+        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
+        phase_1_quorum: usize = 0,
+        /// number of votes that choose a command; 0: a majority, or the fewest that intersect phase_1_quorum
+        phase_2_quorum: usize = 0,
+        /// most commands that share a round of phase 2; the leader collects them while another round is under way
+        batch_size: usize = 1,
     }
+}
 
+impl MoreParameters<MultiPaxos> for Tuning {
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
-        let quorums = self.among(parameters.replicas)?;
+        let &Tuning { phase_1_quorum, phase_2_quorum, batch_size } = self;
+        let quorums = QuorumParameters { phase_1_quorum, phase_2_quorum }.among(parameters.replicas)?;
+        if batch_size == 0 {
+            return Err("batch_size is 0: expected at least 1".to_string());
+        }
 
         let mut sim = setup.simulation(seed);
         let first = NodeId::new(parameters.leader);
@@ -91,7 +102,7 @@ impl MoreParameters<MultiPaxos> for QuorumParameters {
                 reads_locally: parameters.mistake == Mistake::ServesReadsAlone,
                 applies_retries: parameters.mistake == Mistake::AppliesRetries,
             };
-            Replica::new(all.to_vec(), options).with_quorums(quorums)
+            Replica::new(all.to_vec(), options).tuned(quorums, batch_size)
         });
         let replicas: Vec<NodeId> = replicas.into_iter().map(NodeId::from).collect();
         sim.add_quorum(&replicas, quorums.larger());
@@ -107,8 +118,7 @@ impl Model for MultiPaxos {
     type Parameters = Parameters;
     const NAME: &'static str = "multi-paxos";
     const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
-        Some(AddedParameter::More(|| Box::new(QuorumParameters::default())));
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
 
     fn simulation(
         &self,
@@ -116,7 +126,7 @@ impl Model for MultiPaxos {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, setup, seed)
+        Tuning::default().simulation(parameters, None, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

@@ -1,5 +1,6 @@
 //! A replica: proposer, acceptor and learner in one process.
 
+mod batches;
 mod election;
 mod status;
 
@@ -7,6 +8,7 @@ use super::acceptor::Acceptor;
 use super::learner::Learner;
 use super::{Command, Message, Slot, Vote};
 use crate::paxos::{Ballot, Quorums};
+use batches::{AcceptBatch, Batches};
 use election::Candidacy;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
@@ -57,6 +59,7 @@ struct Leadership {
     proposed: Map<Slot, (Command, Set<NodeId>)>,
     /// All slots below this one were chosen at the last heartbeat.
     announced: Slot,
+    batches: Batches,
 }
 
 /// A replica of the log.
@@ -64,6 +67,7 @@ struct Leadership {
 pub struct Replica {
     replicas: Vec<NodeId>,
     quorums: Quorums,
+    batch_size: usize,
     options: Options,
     role: Role,
     /// The highest round that it has heard of.
@@ -78,6 +82,7 @@ impl Replica {
         let learner = Learner::new(options.applies_retries);
         Replica {
             quorums: Quorums::majorities(replicas.len()),
+            batch_size: 1,
             replicas,
             options,
             role: Role::Follower(None),
@@ -87,8 +92,8 @@ impl Replica {
         }
     }
 
-    pub(super) fn with_quorums(self, quorums: Quorums) -> Self {
-        Replica { quorums, ..self }
+    pub(super) fn tuned(self, quorums: Quorums, batch_size: usize) -> Self {
+        Replica { quorums, batch_size, ..self }
     }
 
     /// Returns whether its own vote chooses a command.
@@ -179,7 +184,10 @@ impl Replica {
         if self.has_applied(request) && !self.options.applies_retries {
             self.answer(request, ctx);
         } else if !leadership.proposed.values().any(|(proposed, _)| *proposed == command) {
-            self.propose(&[(leadership.next, command)], ctx);
+            match self.batch_size {
+                1 => self.propose(&[(leadership.next, command)], ctx),
+                _ => self.collect(command, ctx),
+            }
         }
     }
 
@@ -212,8 +220,10 @@ impl Replica {
     fn on_accepted(&mut self, from: NodeId, ballot: Ballot, slot: Slot, ctx: &mut Context<Self>) {
         if let Role::Leader(leadership) = &mut self.role
             && leadership.ballot == ballot
-            && let Some((_, accepted)) = leadership.proposed.get_mut(&slot)
         {
+            let Some((_, accepted)) = leadership.proposed.get_mut(&slot) else {
+                return self.on_batch_accepted(from, slot, ctx);
+            };
             accepted.insert(from);
             self.choose_if_accepted(slot, ctx);
         }
@@ -279,6 +289,7 @@ impl Replica {
         for (&slot, &(command, _)) in proposed.iter().filter(|(_, (_, accepted))| !accepted.contains(&from)) {
             ctx.send(from, Message::Accept { slot, vote: Vote { ballot: *ballot, command } });
         }
+        self.resend_batches(from, ctx);
     }
 }
 
@@ -287,6 +298,7 @@ impl Process for Replica {
     type Timer = Timer;
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.report_leadership(ctx);
         match self.options.campaigns_at_start {
             true => self.campaign(ctx),
             false => self.await_leader(ctx),
@@ -301,6 +313,9 @@ impl Process for Replica {
         }
         match message {
             Message::Prepare { ballot, first } => self.on_prepare(from, ballot, first, ctx),
+            Message::Promise { ballot, votes } if ballot.proposer == from => {
+                self.on_accept_batch(AcceptBatch { ballot, votes }, ctx);
+            }
             Message::Promise { ballot, votes } => self.on_promise(from, ballot, votes, ctx),
             Message::Accept { slot, vote } => self.on_accept(from, slot, vote, ctx),
             Message::Accepted { ballot, slot } => self.on_accepted(from, ballot, slot, ctx),

@@ -2,13 +2,13 @@
 
 use super::text::shown;
 use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, QuorumParameters, Value, Votes};
+use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
-use netsplit_scenario::parameters::{self, Field};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -36,13 +36,10 @@ netsplit_scenario::parameters! {
 }
 
 impl MoreParameters<Paxos> for QuorumParameters {
-    fn fields(&mut self) -> Vec<Field<'_>> {
-        parameters::Parameters::fields(self)
-    }
-
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
@@ -84,8 +81,7 @@ impl Model for Paxos {
     type Parameters = Parameters;
     const NAME: &'static str = "paxos";
     const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
-        Some(AddedParameter::More(|| Box::new(QuorumParameters::default())));
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(QuorumParameters::default()));
 
     fn simulation(
         &self,
@@ -93,7 +89,7 @@ impl Model for Paxos {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, setup, seed)
+        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, None, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

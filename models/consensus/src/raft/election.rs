@@ -18,7 +18,8 @@ impl<S: Service> Server<S> {
     /// leader, or the first part of a follower's; see [`Server::await_leader`].
     pub(super) fn enter(&mut self, term: Term, ctx: &mut Context<Self>) {
         let waits_anew = self.leads().is_some() || self.pre_vote && self.leader.is_some();
-        (self.role, self.leader, self.current_term) = (Role::Follower, None, term);
+        self.take_role(Role::Follower, ctx);
+        (self.leader, self.current_term) = (None, term);
         self.vote(None, ctx);
         ctx.cancel_timer(&Timer::Heartbeat);
         if waits_anew {
@@ -28,7 +29,8 @@ impl<S: Service> Server<S> {
 
     /// Becomes a follower. `leader` is the leader of this term, if it is known.
     pub(super) fn follow(&mut self, leader: Option<NodeId>, ctx: &mut Context<Self>) {
-        (self.role, self.leader) = (Role::Follower, leader);
+        self.take_role(Role::Follower, ctx);
+        self.leader = leader;
         ctx.cancel_timer(&Timer::Heartbeat);
         self.await_leader(ctx);
         if leader.is_some() {
@@ -172,7 +174,8 @@ impl<S: Service> Server<S> {
             let progress = Progress { next_index, match_index, ..Progress::default() };
             self.queries.clear();
             self.successor = None;
-            (self.role, self.leader) = (Role::Leader(progress), Some(ctx.id()));
+            self.take_role(Role::Leader(progress), ctx);
+            self.leader = Some(ctx.id());
             match self.check_quorum {
                 true => ctx.set_timer(Timer::Election, self.election_timeout),
                 false => ctx.cancel_timer(&Timer::Election),

@@ -10,41 +10,40 @@ use super::{
 use crate::key_value;
 use crate::preconditions::clients_reach;
 use netsplit::checker::specifications::Store;
+use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{AddedParameter, Ended, Model, MoreParameters, Setup};
-use netsplit_scenario::parameters::{self, Field};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
 
 netsplit_scenario::parameters! {
-    struct CheckQuorum {
+    struct Tuning {
         /// whether a leader without a majority steps down, if pre_vote is true
         check_quorum: bool = true,
+        /// most new entries that share a round of replication; 0: all that arrive while the leader is busy
+        batch_size: usize = 0,
     }
 }
 
-impl MoreParameters<Raft> for CheckQuorum {
-    fn fields(&mut self) -> Vec<Field<'_>> {
-        parameters::Parameters::fields(self)
-    }
-
+impl MoreParameters<Raft> for Tuning {
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         if !self.check_quorum && !parameters.pre_vote {
             return Err("check_quorum has no effect: expected pre_vote=true".into());
         }
-        simulation(parameters, self.check_quorum && parameters.pre_vote, setup, seed)
+        simulation(parameters, self, setup, seed)
     }
 }
 
 fn simulation(
     parameters: &Parameters,
-    check_quorum: bool,
+    tuning: &Tuning,
     setup: &Setup,
     seed: u64,
 ) -> Result<Simulation<Message>, String> {
@@ -54,7 +53,8 @@ fn simulation(
     let transfer_interval = parameters.transfer_interval;
 
     let servers = sim.add_group("replica", replicas + spares, |_, all| Server {
-        check_quorum,
+        check_quorum: tuning.check_quorum && parameters.pre_vote,
+        batch_size: tuning.batch_size,
         ..Server::new(&all[..replicas], parameters)
     });
     let servers: Vec<NodeId> = servers.into_iter().map(NodeId::from).collect();
@@ -80,8 +80,7 @@ impl Model for Raft {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
-    const ADDED_PARAMETER: Option<AddedParameter<Self>> =
-        Some(AddedParameter::More(|| Box::new(CheckQuorum::default())));
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
 
     fn simulation(
         &self,
@@ -89,7 +88,7 @@ impl Model for Raft {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        simulation(parameters, parameters.pre_vote, setup, seed)
+        simulation(parameters, &Tuning::default(), setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

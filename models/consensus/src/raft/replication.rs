@@ -36,14 +36,19 @@ impl<S: Service> Server<S> {
 
     /// Appends an entry to the leader's log, and makes the next heartbeat due at once, which sends and syncs it. The heartbeat
     /// comes after all events that already wait, so entries that arrive during a sync share the next one (batching, section
-    /// 10.2.2 of the dissertation).
+    /// 10.2.2 of the dissertation). A batch of `batch_size` entries does not wait for it.
     pub(super) fn lead_with(&mut self, command: Command<S>, ctx: &mut Context<Self>) {
         let Role::Leader(progress) = &self.role else { return };
         let (_, last) = self.log.last();
-        if progress.match_index.get(&ctx.id()) == Some(&last) {
+        let sent = progress.match_index.get(&ctx.id()).copied();
+        if sent == Some(last) {
             ctx.set_timer(Timer::Heartbeat, Duration::ZERO);
         }
         self.append(last + 1, Entry { term: self.current_term, command }, ctx);
+
+        if self.batch_size > 0 && sent.is_some_and(|sent| last + 1 - sent >= self.batch_size) {
+            self.replicate(ctx);
+        }
     }
 
     /// Sends new entries, or a heartbeat, to all others. The leader writes to its disk while they write to theirs (section

@@ -69,6 +69,10 @@ pub struct Server<S: Service = StateMachine> {
     pub(super) election_timeout_range: Duration,
     pub(super) pre_vote: bool,
     pub(super) check_quorum: bool,
+    /// The number of new entries at which a leader sends them without waiting for more; 0 for no limit.
+    pub(super) batch_size: usize,
+    /// The first of the initial members, which names the group in measures.
+    pub(super) group: Option<NodeId>,
     pub(super) snapshot_interval: usize,
     pub(super) reads: Reads,
     /// The length of a lease.
@@ -136,6 +140,8 @@ impl<S: Service> Server<S> {
             election_timeout_range,
             pre_vote,
             check_quorum: pre_vote,
+            batch_size: 0,
+            group: members.first().copied(),
             snapshot_interval,
             reads,
             lease: parameters.lease(),
@@ -185,6 +191,15 @@ impl<S: Service> Server<S> {
     /// Returns the state that it has built from the log.
     pub fn state_machine(&self) -> &S {
         &self.state_machine
+    }
+
+    /// Changes its role, and tells the measures if it has begun or ceased to lead.
+    pub(super) fn take_role(&mut self, role: Role, ctx: &mut Context<Self>) {
+        let has_led = self.leads().is_some();
+        self.role = role;
+        if self.leads().is_some() != has_led {
+            ctx.hold_off_duration(crate::TIME_WITHOUT_LEADER, self.group, !has_led);
+        }
     }
 
     /// Returns whether `does` is true for a majority of the members.
@@ -272,6 +287,7 @@ impl<S: Service> Process for Server<S> {
     type Timer = Timer<S::Message>;
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.hold_off_duration(crate::TIME_WITHOUT_LEADER, self.group, false);
         self.await_leader(ctx);
     }
 

@@ -5,8 +5,9 @@ use netsplit::client::{Arrivals, Backoff, Client, ClientOptions, Protocol, Reply
 use netsplit::distribution::{Decimal, Distribution, constant, exponential};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
+use netsplit::process::station::{Order, Station};
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,6 +58,15 @@ netsplit_scenario::parameters! {
     }
 }
 
+netsplit_scenario::parameters! {
+    struct Discipline {
+        /// order of the backlog: first_come, last_come, processor_sharing, shortest_first, or priority for first attempts
+        order: Order = Order::FirstCome,
+        /// waiting requests that a thread takes at once; they share one time of work
+        batch_size: usize = 1,
+    }
+}
+
 impl Parameters {
     pub(super) fn backoff(&self) -> Backoff {
         Backoff { initial: self.initial_backoff, maximum: self.max_backoff, jitter: self.jitter }
@@ -94,6 +104,10 @@ pub struct Cluster {
 
 /// Adds the services and the frontend to `sim`. In an empty simulation the services are n0, n1, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
+    add_services(sim, parameters, &Discipline::default())
+}
+
+fn add_services(sim: &mut Simulation<Message>, parameters: &Parameters, discipline: &Discipline) -> Cluster {
     let &Parameters { chain, fan_out, .. } = parameters;
     let options = Arc::new(parameters.clone());
     let mut next_step = 0;
@@ -102,7 +116,7 @@ pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cl
             next_step += fan_out;
         }
         let callees = all[next_step..].iter().copied().take(fan_out).collect();
-        Service::new(options.clone(), callees).over_tcp()
+        Service::new(options.clone(), callees).over_tcp().in_order(discipline.order, discipline.batch_size)
     });
     let unlimited = Parameters {
         threads: 0,
@@ -112,8 +126,8 @@ pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cl
         ..parameters.clone()
     };
     let first = services[..fan_out].iter().map(|service| service.id()).collect();
-    let frontend = sim.add("frontend", Service::new(Arc::new(unlimited), first).over_tcp());
-    Cluster { services, frontend }
+    let frontend = Service::new(Arc::new(unlimited), first).over_tcp().in_order(discipline.order, 1);
+    Cluster { services, frontend: sim.add("frontend", frontend) }
 }
 
 /// The protocol between clients and the frontend.
@@ -147,7 +161,7 @@ impl Protocol for Rpc {
 pub struct Calls;
 
 fn has_backlog(world: &World, node: NodeId) -> bool {
-    world.get::<Service>(node).is_some_and(|service| !service.backlog.is_empty())
+    world.get::<Service>(node).is_some_and(|service| service.station.queue_length() > 0)
 }
 
 /// Each backlog empties while clients go on. Without their load, even a metastable failure would end.
@@ -160,22 +174,19 @@ fn backlogs_empty() -> Property<'static> {
         .during(Phase::Load)
 }
 
-impl Model for Calls {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "calls";
-    const ABOUT: &'static str =
-        "services that call one another: timeouts, retries, hedging, circuit breakers";
-
+impl MoreParameters<Calls> for Discipline {
     fn simulation(
         &self,
         parameters: &Parameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
+        Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
+
         let mut sim = setup.simulation(seed);
-        let Cluster { frontend, .. } = add_cluster(&mut sim, parameters);
+        let Cluster { frontend, .. } = add_services(&mut sim, parameters, self);
         let options = ClientOptions {
             arrivals: Arrivals::Open(parameters.arrivals.clone()),
             timeout: 2 * parameters.deadline,
@@ -183,6 +194,24 @@ impl Model for Calls {
         };
         sim.add_clients("client", parameters.clients, |_, _| Client::new(Rpc, frontend, options.clone()));
         Ok(sim)
+    }
+}
+
+impl Model for Calls {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "calls";
+    const ABOUT: &'static str =
+        "services that call one another: timeouts, retries, hedging, circuit breakers";
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Discipline::default()));
+
+    fn simulation(
+        &self,
+        parameters: &Parameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        Discipline::default().simulation(parameters, None, setup, seed)
     }
 
     fn prices(&self) -> Vec<&'static str> {

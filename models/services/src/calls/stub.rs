@@ -52,6 +52,13 @@ pub struct Stub {
     pub(super) sockets: Sockets<Message>,
     /// Whether it calls over TCP.
     pub(super) connects: bool,
+    /// Whether the numbers of its requests tell [retries](is_retry) from first attempts.
+    pub(super) marks_retries: bool,
+}
+
+/// Returns whether a request is a retry, if its sender marks them.
+pub(super) fn is_retry(request: RequestId) -> bool {
+    request.operation % 2 == 1
 }
 
 impl Stub {
@@ -61,7 +68,7 @@ impl Stub {
         let peer = Peer { tokens, failures: 0, is_half_open: false };
         let peers = services.iter().map(|&service| (service, peer.clone())).collect();
         let (calls, open, sockets) = Default::default();
-        Stub { options, last: 0, calls, open, peers, sockets, connects: false }
+        Stub { options, last: 0, calls, open, peers, sockets, connects: false, marks_retries: false }
     }
 
     fn send(&mut self, service: NodeId, message: Message, ctx: &mut Context<Service>) {
@@ -90,6 +97,11 @@ impl Stub {
         }
         let attempts = self.calls.get_mut(&call).expect("the timer of a call ends with it");
         self.last += 1;
+        if self.marks_retries
+            && is_retry(RequestId { client: ctx.id(), operation: self.last }) != (attempts.begun > 0)
+        {
+            self.last += 1;
+        }
         attempts.begun += 1;
         attempts.open.push(self.last);
         self.open.insert(self.last, call);

@@ -4,9 +4,10 @@
 //! "Delta State Replicated Data Types", JPDC 2018. Each keeps the deltas that another one has not acknowledged.
 
 use super::{Message, Mistake, Parameters};
-use crate::crdt::{Causal, Data};
+use crate::crdt::{Causal, Data, Item};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
+use netsplit::process::Mark;
 use netsplit::sorted::Map;
 use std::sync::Arc;
 
@@ -61,6 +62,7 @@ impl Leaderless {
         if self.state.merge(&delta) {
             ctx.append(&delta);
             ctx.sync();
+            self.mark_conflicts(&delta, ctx);
             self.count += 1;
             self.deltas.insert(self.count, delta);
             if self.deltas.len() > MOST_DELTAS {
@@ -70,6 +72,17 @@ impl Leaderless {
                 Data::Register => {}
                 Data::Counter => ctx.gauge(CONTENT, self.state.total().max(0) as u64),
                 Data::Set | Data::Sequence => ctx.gauge(CONTENT, self.state.items().count() as u64),
+            }
+        }
+    }
+
+    /// The values of a register that none of them has replaced were written concurrently.
+    fn mark_conflicts(&self, delta: &Causal, ctx: &mut Context<Self>) {
+        for item in delta.items().filter(|_| self.options.data == Data::Register) {
+            if let Item::Value(key, _) = *item
+                && self.state.siblings(key).nth(1).is_some()
+            {
+                self.state.siblings(key).for_each(|(_, write)| ctx.mark(write, Mark::Conflicting));
             }
         }
     }

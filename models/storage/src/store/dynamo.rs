@@ -5,11 +5,11 @@ use super::{AfterRead, Contact, Message, Mistake, Numbers, Options, Replica, Req
 use crate::key_value;
 use netsplit::checker::convergence::Convergence;
 use netsplit::checker::specifications::Store;
-use netsplit::client::{ClientOptions, KeyValueOptions};
+use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Ended, Model, Setup};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -80,15 +80,18 @@ impl DynamoParameters {
     }
 }
 
-impl Model for Dynamo {
-    type Message = Message;
-    type Parameters = DynamoParameters;
-    const NAME: &'static str = "dynamo";
-    const ABOUT: &'static str = "an available store: N/R/W quorums, the last writer wins, read repair";
+netsplit_scenario::parameters! {
+    struct Probing {
+        /// whether a client's next operation after a write is a read of that key
+        reads_back: bool = false,
+    }
+}
 
+impl MoreParameters<Dynamo> for Probing {
     fn simulation(
         &self,
         parameters: &DynamoParameters,
+        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
@@ -106,8 +109,27 @@ impl Model for Dynamo {
             .map(NodeId::from)
             .collect();
         let servers = if coordinators.is_empty() { replicas } else { coordinators };
-        key_value::add_clients(&mut sim, &Requests, &servers, *clients, client, workload);
+        let workload = KeyValueWorkload::new(workload);
+        let workload = if self.reads_back { workload.reading_back() } else { workload };
+        key_value::add_clients_with(&mut sim, &Requests, &servers, *clients, client, &workload);
         Ok(sim)
+    }
+}
+
+impl Model for Dynamo {
+    type Message = Message;
+    type Parameters = DynamoParameters;
+    const NAME: &'static str = "dynamo";
+    const ABOUT: &'static str = "an available store: N/R/W quorums, the last writer wins, read repair";
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Probing::default()));
+
+    fn simulation(
+        &self,
+        parameters: &DynamoParameters,
+        setup: &Setup,
+        seed: u64,
+    ) -> Result<Simulation<Message>, String> {
+        Probing::default().simulation(parameters, None, setup, seed)
     }
 
     /// No more than that: a client may read older values than it has written or read before.

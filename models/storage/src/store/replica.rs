@@ -111,6 +111,7 @@ impl Replica {
                 ctx.append(&(key, value));
                 ctx.sync();
             }
+            ctx.report_stored(key, value.number);
         }
     }
 
@@ -123,8 +124,9 @@ impl Replica {
         }
         ctx.set_timer(Timer::GiveUp(id), self.options.give_up);
         match operation {
-            KeyValueOperation::Write { value, .. } if self.options.numbers == Numbers::Clock => {
+            KeyValueOperation::Write { key, value } if self.options.numbers == Numbers::Clock => {
                 let number = ctx.now().as_nanoseconds();
+                ctx.report_write(id, key, number, self.stored(key).map(|known| known.number), &self.replicas);
                 self.begin_store(id, operation, Numbered { number, value }, KeyValueResponse::Written, ctx);
             }
             _ => self.begin_query(id, operation, ctx),
@@ -214,8 +216,9 @@ impl Replica {
             Phase::Query { replies, answered } if replies.len() >= self.options.read_quorum => {
                 let newest = replies.values().copied().max().flatten();
                 match (operation, newest, self.options.after_read) {
-                    (KeyValueOperation::Write { value, .. }, ..) => {
+                    (KeyValueOperation::Write { key, value }, ..) => {
                         let number = newest.map_or(1, |newest| newest.number + 1);
+                        ctx.report_write(id, key, number, Some(number - 1), &self.replicas);
                         let value = Numbered { number, value };
                         self.begin_store(id, operation, value, KeyValueResponse::Written, ctx);
                     }

@@ -69,7 +69,7 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
 }
 
 /// Returns the runs of a row, with what figures need beyond their metrics.
-fn described(Row { runner, measured, .. }: &Row) -> Runs {
+fn described(Row { runner, measured, theory, .. }: &Row) -> Runs {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
     let victims = faults.filter_map(|fault| {
@@ -84,4 +84,5 @@ fn described(Row { runner, measured, .. }: &Row) -> Runs {
         .with_victims(victims.collect())
         .with_counted(counted)
         .with_variables(scenario.variables())
+        .with_theory(theory.clone())
 }

@@ -17,7 +17,8 @@ mod saved;
 pub(crate) mod state;
 mod summary;
 mod table;
-mod values;
+mod theory;
+pub(crate) mod values;
 mod verdicts;
 
 use crate::Exit;

@@ -2,6 +2,7 @@
 
 use super::measured::Measured;
 use super::plan::Plan;
+use super::theory;
 use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted, say_aside};
 use anyhow::{Result, anyhow, bail};
@@ -13,7 +14,7 @@ use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
 use netsplit::judge::Checked;
 use netsplit::page;
-use netsplit::plot::sweep::{Examples, Key, Runs};
+use netsplit::plot::sweep::{Examples, Key, Runs, Theory};
 use netsplit::property::When;
 use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
@@ -33,6 +34,8 @@ pub(crate) struct Row {
     pub(crate) measured: Measured,
     /// The runs that the page leads to. `None` without `--out`.
     pub(super) examples: Option<Examples>,
+    /// Empty without `--out`.
+    pub(super) theory: Theory,
     /// A warning for each type of operation that figures select, and the first run lacks.
     pub(super) absent_types: Vec<String>,
     /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
@@ -96,6 +99,7 @@ impl Plan {
                 tally: runner.tally(),
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
                 examples: window.map(|window| Examples::new(content.duration, window)),
+                theory: Theory::default(),
                 absent_types: Vec::new(),
                 runner: Box::leak(Box::new(runner)),
                 failures: Vec::new(),
@@ -113,7 +117,12 @@ impl Plan {
         let mut order = Vec::from_iter(0..all.len());
         order.sort_by_cached_key(differences);
         let rows = order.into_iter().map(|index| Ok((index, row(index, all[index].clone())?)));
-        Ok(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values().collect())
+        let mut rows = Vec::from_iter(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values());
+
+        for row in rows.iter_mut().filter(|_| has_figures) {
+            row.theory = theory::of(self, models, row, all.len());
+        }
+        Ok(rows)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use super::table;
-use super::values::{Stated, latency, ok_per_second, with_band};
+use super::values::{QUEUED, Stated, latency, ok_per_second, with_band};
 use super::verdicts;
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
@@ -397,7 +397,8 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
         let value = stated.value(runs)?;
         let is_brief = match stated.measure {
             Measure::Availability | Measure::SmallerSide | Measure::LargerSide | Measure::StaleReads => true,
-            Measure::Gauge(_) => true,
+            Measure::Gauge(_) | Measure::Conflicts => true,
+            Measure::Mean => stated.of.as_ref().is_some_and(|name| name != QUEUED),
             Measure::TimeServed => !runs.has_closed_loops(),
             Measure::LongestOutage | Measure::Refused | Measure::Errors | Measure::Unanswered => {
                 value.median > 0

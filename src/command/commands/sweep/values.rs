@@ -12,8 +12,8 @@ use std::time::Duration;
 pub(super) struct Stated {
     pub(super) label: String,
     pub(super) measure: Measure,
-    /// Whether it describes the messages of a queue up to their processing.
-    pub(super) is_of_processing: bool,
+    /// The named duration that it describes in place of the latency.
+    pub(super) of: Option<String>,
     pub(super) text: fn(u64) -> String,
     /// A part of the names of the figures that show it, or [`DETAIL`].
     pub(super) figure: &'static str,
@@ -25,9 +25,12 @@ pub(super) const DETAIL: &str = "(detail)";
 /// Marks the latency of a queue that includes its waiting. It comes before all other measures.
 pub(super) const PROCESSING: &str = "(processing)";
 
+/// The name of that duration.
+pub(crate) const QUEUED: &str = "processing";
+
 impl Stated {
     fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
-        Stated { label: label.to_string(), text: text_of(&measure), measure, is_of_processing: false, figure }
+        Stated { label: label.to_string(), text: text_of(&measure), measure, of: None, figure }
     }
 
     /// Returns the measures of these rows, in the order of the columns of `sweep.csv`.
@@ -61,28 +64,40 @@ impl Stated {
             new("messages per operation", Measure::Messages, DETAIL),
             new("syncs per operation", Measure::Syncs, DETAIL),
         ];
-        if rows.iter().any(|row| row.measured.runs.value_of_processing(&Measure::Load).is_some()) {
-            for (measure, figure) in
-                [(Measure::Mean, DETAIL), (Measure::P50, PROCESSING), (Measure::P99, PROCESSING)]
-            {
-                all.push(Stated {
-                    is_of_processing: true,
-                    ..new(&format!("{measure} to processing"), measure, figure)
-                });
-            }
-        }
+        let durations = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.durations()));
+        all.extend(durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name)));
         for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
         {
             let label = format!("{} (mean)", gauge_label(name));
             all.push(new(&label, Measure::Gauge(name.to_string()), "gauge"));
         }
+        all.extend(
+            durations.iter().filter(|name| **name != QUEUED).flat_map(|name| Stated::of_duration(name)),
+        );
+        all.extend(
+            Some(unless_zero("conflicts per second", Measure::Conflicts, "conflicts"))
+                .filter(|it| it.figure != DETAIL),
+        );
         all
+    }
+
+    /// Returns the measures of a named duration.
+    fn of_duration(name: &str) -> [Stated; 3] {
+        [Measure::Mean, Measure::P50, Measure::P99].map(|measure| {
+            let (label, figure) = match (name, &measure) {
+                (QUEUED, Measure::Mean) => (format!("{measure} to {name}"), DETAIL),
+                (QUEUED, _) => (format!("{measure} to {name}"), PROCESSING),
+                (_, Measure::Mean) => (format!("{measure} {name}"), "of"),
+                _ => (format!("{measure} {name}"), DETAIL),
+            };
+            Stated { of: Some(name.to_string()), ..Stated::new(&label, measure, figure) }
+        })
     }
 
     /// Returns the same in the order of a table.
     pub(super) fn for_readers(rows: &[Row]) -> Vec<Stated> {
         let mut all = Stated::all(rows);
-        all.sort_by_key(|stated| !stated.is_of_processing);
+        all.sort_by_key(|stated| stated.of.as_deref() != Some(QUEUED));
         all
     }
 
@@ -93,10 +108,10 @@ impl Stated {
     }
 
     pub(super) fn value(&self, runs: &Runs) -> Option<OverSeeds> {
-        if runs.operations() == 0 && !matches!(self.measure, Measure::Gauge(_)) {
+        if runs.operations() == 0 && self.of.is_none() && !matches!(self.measure, Measure::Gauge(_)) {
             None
-        } else if self.is_of_processing {
-            runs.value_of_processing(&self.measure)
+        } else if let Some(duration) = &self.of {
+            runs.value_of(duration, &self.measure)
         } else {
             runs.value(&self.measure)
         }
@@ -105,9 +120,9 @@ impl Stated {
     /// Returns its name in JSON and CSV, and how many billionths its unit has there.
     pub(super) fn column(&self) -> (String, f64) {
         let (name, unit) = self.measure.column();
-        match self.measure {
-            Measure::Gauge(_) => (name.replace(' ', "_") + "_mean", unit),
-            _ if self.is_of_processing => (format!("processing_{name}"), unit),
+        match (&self.measure, &self.of) {
+            (Measure::Gauge(_), _) => (name.replace(' ', "_") + "_mean", unit),
+            (_, Some(duration)) => (format!("{}_{name}", duration.replace(' ', "_")), unit),
             _ => (name, unit),
         }
     }
@@ -121,7 +136,8 @@ pub(super) fn text_of(measure: &Measure) -> fn(u64) -> String {
         | Measure::Percentile(_)
         | Measure::LongestOutage
         | Measure::Recovery => latency,
-        Measure::Throughput | Measure::Load | Measure::Messages | Measure::Syncs => number,
+        Measure::Throughput | Measure::Load | Measure::Conflicts => number,
+        Measure::Messages | Measure::MessagesOf(_) | Measure::Syncs => number,
         Measure::Gauge(_) => mean,
         Measure::Count(_) => |billionths| (billionths / 1_000_000_000).to_string(),
         _ => fraction,

@@ -54,6 +54,12 @@ pub struct Measures {
     pub latencies: Vec<Duration>,
     /// The number of clients of the run that may invoke fewer operations while they wait.
     pub closed_loops: u64,
+    /// The number of [conflicting](crate::process::Mark::Conflicting) writes.
+    pub conflicts: u64,
+    /// For a named duration, the number of those that still run. `latencies` has their time so far.
+    pub unfinished: u64,
+    /// The sum of these times.
+    pub(crate) unfinished_time: Duration,
     /// The number of operations that `time_served` is based on.
     pub(crate) probes: u64,
 }

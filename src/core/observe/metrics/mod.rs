@@ -3,23 +3,28 @@
 //! Metrics keep every operation instead of a histogram. So percentiles are exact, and plots can use any window.
 //! An operation takes about 150 bytes.
 
+mod durations;
 mod gauge;
 mod measures;
 mod messages;
 mod operations;
+mod prediction;
 mod selection;
 mod sides;
 mod stalls;
 mod timeline;
+mod visibility;
 
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level, gauge_label};
 pub use measures::{Fraction, Measures};
 pub(crate) use operations::{Details, Drain};
+pub use prediction::Prediction;
 pub use selection::Limit;
 pub use sides::Side;
+pub(crate) use timeline::Timeline;
 #[cfg(feature = "plot")]
-pub(crate) use {operations::Answer, operations::Probe, timeline::Timeline};
+pub(crate) use {durations::PROCESSING, operations::Answer, operations::Probe};
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
@@ -29,7 +34,7 @@ use crate::network::links::Links;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::staleness::Staleness;
 use crate::protocol::client::RequestId;
-use crate::protocol::process::{Mark, Outcome};
+use crate::protocol::process::{AnyValue, Mark, Outcome};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
@@ -127,6 +132,8 @@ pub struct Metrics {
     /// The number of calls of servers that are left out.
     pub(crate) ignored_calls: u64,
     staleness: Staleness,
+    durations: durations::Durations,
+    visibility: visibility::Visibility,
     types: selection::Types,
     limits: Vec<Limit>,
     bands: Vec<Band>,
@@ -289,8 +296,11 @@ impl Metrics {
 
     /// Returns how long the client of an operation waited: until the outcome, or for as long as it was observed.
     pub fn waited(&self, operation: &Operation) -> Duration {
-        let end = self.drain.as_ref().map_or(self.last, |drain| drain.until);
-        operation.responded.map_or(end, |(time, _)| time) - operation.invoked
+        operation.responded.map_or(self.observed_until(), |(time, _)| time) - operation.invoked
+    }
+
+    fn observed_until(&self) -> Time {
+        self.drain.as_ref().map_or(self.last, |drain| drain.until)
     }
 
     /// Returns the outcomes of all operations after the warm-up.
@@ -479,6 +489,9 @@ pub fn percentile<T: Copy>(sorted: &[T], rank: f64) -> Option<T> {
 impl Observer for Metrics {
     fn observe(&mut self, record: Record<'_>) {
         self.observe_operation(record);
+        if let What::Fault { fault, .. } = record.what {
+            self.durations.fault(record.time, fault);
+        }
         if self.drain.is_some() {
             return;
         }
@@ -522,6 +535,16 @@ impl Observer for Metrics {
 
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
         self.mark(time, operation, mark);
+    }
+
+    fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(timing) = fact.downcast_ref() {
+            self.durations.report(time, node, *timing);
+        } else if let Some(report) = fact.downcast_ref() {
+            for write in self.visibility.report(time, node, report) {
+                self.mark(time, write, Mark::Conflicting);
+            }
+        }
     }
 }
 

@@ -15,13 +15,16 @@ const MAX_PATIENCE: Duration = seconds(600);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Details {
     /// Its number at its client.
-    number: u64,
+    pub number: u64,
     /// The number of its type.
     pub kind: usize,
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
-    is_estimated: bool,
+    pub is_estimated: bool,
+    pub is_conflicting: bool,
+    /// Whether it is a named duration that still runs.
+    pub is_unfinished: bool,
     pub processed: Option<Time>,
     pub times_processed: u32,
     /// `None` unless it is a read that has succeeded.
@@ -139,6 +142,7 @@ impl Metrics {
                 details.times_processed += 1;
             }
             Mark::Estimated => details.is_estimated = true,
+            Mark::Conflicting => details.is_conflicting = true,
             Mark::Withdrawn => self.withdraw(operation, index),
         }
     }

@@ -20,7 +20,7 @@ pub(crate) struct Timeline {
     /// Whether any client has a second operation.
     #[cfg_attr(not(feature = "plot"), expect(dead_code))]
     pub has_repeats: bool,
-    closed_loops: u64,
+    pub closed_loops: u64,
 }
 
 impl Metrics {
@@ -30,13 +30,16 @@ impl Metrics {
     }
 
     /// Returns the queued operations, if there are any. They end when they are processed, unless the queue has rejected them.
-    pub(crate) fn processing(&self, end: Time) -> Option<Timeline> {
+    pub(super) fn processing(&self, end: Time) -> Option<Timeline> {
+        if !self.details.iter().any(|details| details.is_queued) {
+            return None;
+        }
         let queued = self.detailed().filter(|(_, details)| details.is_queued).map(|(operation, details)| {
             let rejected = operation.responded.filter(|(_, outcome)| *outcome == Outcome::Failed);
             let responded = details.processed.map(|time| (time, Outcome::Ok)).or(rejected);
             (Operation { responded, ..operation }, details)
         });
-        Some(self.timeline_of(queued.collect(), end)).filter(|timeline| !timeline.probes.is_empty())
+        Some(self.timeline_of(queued.collect(), end))
     }
 
     pub(crate) fn timeline_of(&self, operations: Vec<(Operation, Details)>, end: Time) -> Timeline {
@@ -186,6 +189,11 @@ impl Timeline {
 fn count_operation(measures: &mut Measures, probe: &Probe) {
     measures.invoked += 1;
     measures.latencies.extend(probe.operation.latency());
+    measures.conflicts += u64::from(probe.details.is_conflicting);
+    if probe.details.is_unfinished {
+        measures.unfinished += 1;
+        measures.unfinished_time += probe.waited;
+    }
     if let Some(is_stale) = probe.details.is_stale {
         measures.stale_reads.add(1, is_stale);
     }

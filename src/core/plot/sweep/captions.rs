@@ -81,6 +81,22 @@ impl SweepData<'_> {
         })
     }
 
+    /// Names the settings in which durations that had not ended matter.
+    pub(super) fn unfinished(&self) -> Option<Caption> {
+        let settings = self.settings.iter().filter(|runs| runs.pooled.all.is_lower_bound());
+        let counts = Vec::from_iter(settings.map(|runs| {
+            let label = self.label(runs, None);
+            let label = if label.is_empty() { label } else { format!(" ({label})") };
+            format!("{} of {}{label}", runs.pooled.all.unfinished[0], runs.pooled.all.whole.invoked)
+        }));
+        let counts = match counts.len() {
+            0 => return None,
+            ..=MAX_NAMED => counts.join(", "),
+            all => format!("{}, and some in {} more settings,", counts[0], all - 1),
+        };
+        Some(Caption::Warning(format!("Times are lower bounds: {counts} had not ended.")))
+    }
+
     /// Returns the warnings that concern a figure. One over time shows the start for what it is.
     pub(in crate::plot) fn cautions(&self, it: &Complete) -> impl Iterator<Item = Caption> {
         let warnings = self.warnings().into_iter();

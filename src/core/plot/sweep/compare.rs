@@ -3,7 +3,7 @@
 use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
 use super::runs::Runs;
-use super::words;
+use super::{theory, words};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Duration;
@@ -11,7 +11,7 @@ use crate::plot::axis::{Keys, number, spans_decades};
 use crate::plot::chart::{
     Caption, Chart, Form, Mark, Point, Quantity, Series, Value, milliseconds, significant,
 };
-use crate::plot::colour::{GREY, PALE, line_colour, scale_colour};
+use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::{PlotError, csv_cell};
 use crate::plot::lines::{cdf, cumulative};
 use crate::plot::measure::Measure;
@@ -53,7 +53,11 @@ fn table(
         });
         [&column, &ends[0], &ends[1]].map(|name| csv_cell(name)).join(",")
     };
+    let predicted = Vec::from_iter(
+        measures.iter().filter(|it| settings.iter().any(|runs| runs.theory.value(it).is_some())),
+    );
     let head = x.map(|x| csv_cell(&x.column().0)).into_iter().chain(measures.iter().map(columns));
+    let head = head.chain(predicted.iter().map(|it| csv_cell(&format!("theory_{}", it.column().0))));
     let mut csv = sweep.csv_header(&Vec::from_iter(head).join(","));
     for runs in settings {
         let first = x.map(|x| {
@@ -61,7 +65,20 @@ fn table(
         });
         let cells =
             first.into_iter().chain(measures.iter().map(|it| estimate_cells(runs.value(it), it.column().1)));
+        let of_theory =
+            |it: &&Measure| Some(significant(runs.theory.value(it)? * 1e9 / it.column().1, 6).to_string());
+        let cells = cells.chain(predicted.iter().map(|it| of_theory(it).unwrap_or_default()));
         let _ = writeln!(csv, "{}{}", runs.csv_values(), Vec::from_iter(cells).join(","));
+    }
+    csv
+}
+
+fn table_of_counts(sweep: &SweepData) -> String {
+    let mut csv = sweep.csv_header("counted,total,seeds");
+    for runs in &sweep.settings {
+        for (name, total) in &runs.counted {
+            let _ = writeln!(csv, "{}{},{total},{}", runs.csv_values(), csv_cell(name), runs.count());
+        }
     }
     csv
 }
@@ -121,6 +138,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     let settings = ordered(sweep, it.along, &x);
     let (is_latency, count, mut series) =
         (it.y[0].quantity() == "latency", names.len() * y.len(), Vec::new());
+    let mut curves = Vec::new();
     let is_unreliable = |runs: &Runs| is_latency && lacks_latencies(runs);
     for (index, (line, place)) in
         (0..names.len()).flat_map(|line| (0..y.len()).map(move |it| (line, it))).enumerate()
@@ -144,6 +162,15 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             _ => (Mark::Joined(line, place), line_colour(line, names.len())),
         };
         series.push(Series { links, ..Series::new(name, mark, colour, own().filter_map(point).collect()) });
+
+        let over_bar = |runs: &&Runs| {
+            let ([left, right], height) = (point(runs)?.x.ends, runs.theory.value(&y[place])?);
+            Some([Point::new(left, height), Point::new(right, height), Point::new(right, f64::NAN)])
+        };
+        curves.push(match it.kind {
+            Kind::Bars => (BLACK, own().filter_map(over_bar).flatten().collect()),
+            _ => (colour, predicted(sweep, it, own().copied(), measured.as_ref(), &y[place])),
+        });
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
@@ -161,22 +188,26 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     }
     let captions = if with.is_empty() { Vec::new() } else { without_values(sweep, it, &with, &without) };
     let columns = Vec::from_iter(y.iter().cloned().chain(is_latency.then_some(Measure::Availability)));
-    let mut csv = table(
-        sweep,
-        if measured.is_some() { &settings } else { &sweep.settings },
-        measured.as_ref(),
-        &columns,
-        it.kind,
-    );
-    if it.y == [Measure::Counts] {
-        csv = sweep.csv_header("counted,total,seeds");
-        for (runs, (name, total)) in
-            sweep.settings.iter().flat_map(|runs| runs.counted.iter().map(move |it| (runs, it)))
-        {
-            let _ = writeln!(csv, "{}{},{total},{}", runs.csv_values(), csv_cell(name), runs.count());
-        }
-    }
-    Ok(Chart { captions, ..Chart::new(x_axis, y_axis, series, csv) })
+    let csv = match &measured {
+        _ if it.y == [Measure::Counts] => table_of_counts(sweep),
+        Some(x) => table(sweep, &settings, Some(x), &columns, it.kind),
+        None => table(sweep, &sweep.settings, None, &columns, it.kind),
+    };
+    Ok(Chart { captions, theory: theory::series(curves), ..Chart::new(x_axis, y_axis, series, csv) })
+}
+
+/// Returns the curve from theory for the settings of a line.
+fn predicted<'r>(
+    sweep: &SweepData,
+    it: &Complete,
+    settings: impl Iterator<Item = &'r Runs>,
+    x: Option<&Measure>,
+    y: &Measure,
+) -> Vec<Point> {
+    let Some(along) = it.along else { return Vec::new() };
+    let key = &sweep.keys[along];
+    let (_, numbers) = key.numbers().unwrap_or_else(|| key.categories());
+    theory::curve(settings.map(|runs| (numbers[sweep.place(runs, along)], runs)).collect(), &key.name, x, y)
 }
 
 /// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough.
@@ -382,6 +413,13 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         true => {
             Chart { x: Quantity::of(&[Measure::Recovery], None), y: Quantity::share("recovered"), ..chart }
         }
-        false => chart,
+        false => {
+            let curves = chart
+                .series
+                .iter()
+                .zip(&sweep.settings)
+                .map(|(line, runs)| (line.colour, runs.theory.distribution()));
+            Chart { theory: theory::series(curves.collect()), ..chart }
+        }
     }
 }

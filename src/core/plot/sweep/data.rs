@@ -1,6 +1,6 @@
 //! The settings of a sweep, and their names in figures.
 
-use super::groups::MAX_GROUPS;
+use super::groups::{MAX_GROUPS, STAGES};
 use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
 use crate::base::number::percentage;
@@ -15,6 +15,9 @@ use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
 use crate::plot::values::{Names, Unit};
 use crate::plot::variables::Variables;
+
+/// The number of straight pieces of a curve from theory between two values of a key.
+const STEPS: u32 = 10;
 
 /// A parameter that a sweep varies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +60,30 @@ impl Key {
     fn rates(&self) -> Option<Vec<f64>> {
         let rate = |value: &String| evaluate(value, &|_| None).ok().filter(|it| it.has_power(-1.0));
         self.values.iter().map(|value| Some(rate(value)?.value)).collect()
+    }
+
+    /// Returns some values between `value` and the next higher one, each as a number and in the syntax of a scenario.
+    #[doc(hidden)]
+    pub fn values_after(&self, value: &str) -> Vec<(f64, String)> {
+        let place = self.values.iter().position(|it| it == value).filter(|_| !value.starts_with('{'));
+        let Some((place, (axis, numbers))) = place.zip(self.numbers()) else { return Vec::new() };
+        let low = numbers[place];
+        let Some(high) = numbers.iter().copied().filter(|it| *it > low).reduce(f64::min) else {
+            return Vec::new();
+        };
+
+        let (precision, unit) = match axis.unit.seconds() {
+            Some(_) => (1e9, "s"),
+            None if axis.is_rate => (1e6, "/s"),
+            None if numbers.iter().all(|it| it.fract() == 0.0) => (1.0, ""),
+            None => (1e6, ""),
+        };
+        let at = |step: u32| {
+            ((low + (high - low) * f64::from(step) / f64::from(STEPS)) * precision).round() / precision
+        };
+        let mut between = Vec::from_iter((1..STEPS).map(at).filter(|it| low < *it && *it < high));
+        between.dedup();
+        between.into_iter().map(|number| (number, format!("{number}{unit}"))).collect()
     }
 
     /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
@@ -164,7 +191,13 @@ impl SweepData<'_> {
         if known.is_empty() {
             return Err(invalid(grouping.needs()));
         }
-        let values = only.map_or(Vec::from_iter(known.clone()), |Names(names)| names.clone());
+        let values = match only {
+            Some(Names(names)) => names.clone(),
+            None if grouping == Grouping::Stage && known.contains(STAGES[1]) => {
+                STAGES.map(String::from).into()
+            }
+            None => Vec::from_iter(known.clone()),
+        };
         if values.is_empty() || values.iter().any(|value| !known.contains(value)) {
             return Err(PlotError::Invalid(format!(
                 "the figure asks for {values:?}: expected some of {:?}",
@@ -200,6 +233,17 @@ impl SweepData<'_> {
     /// Returns the single measures that `measures` stand for, and their axis.
     pub(super) fn axis(&self, measures: &[Measure]) -> Result<(Vec<Measure>, Quantity), PlotError> {
         let quantity = measures[0].quantity();
+        let kinds = Set::from_iter(
+            self.settings.iter().flat_map(|runs| runs.pooled.kinds.keys().map(String::as_str)),
+        );
+        if let Some(unsent) =
+            measures.iter().find(|it| matches!(it, Measure::MessagesOf(kind) if !kinds.contains(&**kind)))
+        {
+            let known = Vec::from_iter(kinds);
+            return Err(PlotError::Invalid(format!(
+                "the figure asks for {unsent}, but servers send each other only {known:?}"
+            )));
+        }
         let single = |it: Measure| if it == Measure::Latency { Measure::P50 } else { it };
         let measures = Vec::from_iter(each_named(measures, &self.names(quantity))?.into_iter().map(single));
         let deadline = self.settings.first().and_then(|runs| runs.deadline);

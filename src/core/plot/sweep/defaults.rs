@@ -30,7 +30,7 @@ pub fn against_key(keys: &[Key], listed: &[&Plot]) -> Vec<Plot> {
     };
     vec![
         figure("latency", latency.clone()),
-        figure("confirmation", latency).stage(STAGES[0]),
+        figure("confirmation", latency).of(STAGES[0]),
         figure("availability", vec![Measure::Availability]),
     ]
 }
@@ -84,11 +84,27 @@ impl SweepData<'_> {
     /// Returns a default figure if it suits the sweep. The latency of a queue then includes the waiting until a message is processed.
     #[doc(hidden)]
     pub fn fitted(&self, plot: Plot) -> Option<Plot> {
-        if !self.is_queue() {
-            return plot.stage.is_none().then_some(plot);
-        }
-        let is_latency = |it: Complete| it.grouping.is_none() && it.y[0].quantity() == "latency";
-        let default = Plot::default().stage(STAGES[1]);
-        Some(if completed(&plot, self.keys).is_ok_and(is_latency) { plot.or(&default) } else { plot })
+        let Ok(it) = completed(&plot, self.keys) else { return Some(plot) };
+        let is_latency = it.grouping.is_none() && it.y[0].quantity() == "latency";
+        let is_against_key = plot.preset.is_none() && plot.y.is_some();
+        let occurs =
+            |measure| self.settings.iter().any(|runs| runs.value(measure).is_some_and(|it| it.median > 0));
+
+        Some(if is_latency && self.is_queue() {
+            plot.or(&Plot::default().of(STAGES[1]))
+        } else if plot.of.is_some() {
+            return None;
+        } else if is_against_key
+            && is_latency
+            && self.settings.iter().any(|runs| runs.theory.value(&Measure::Mean).is_some())
+        {
+            // Most closed forms are about the mean.
+            plot.y(Measure::Mean)
+        } else if is_against_key && it.y == [Measure::Availability] && occurs(&Measure::Refused) {
+            // Refusals count as served.
+            plot.y(vec![Measure::Availability, Measure::Refused])
+        } else {
+            plot
+        })
     }
 }

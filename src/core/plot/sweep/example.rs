@@ -2,7 +2,7 @@
 
 use super::counts::rounded;
 use super::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
-use super::groups::{SIDES, STAGES};
+use super::groups::{LATENCY, SIDES, STAGES};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::observe::metrics::gauge_label;
@@ -67,7 +67,13 @@ impl Datum {
     /// Restricts it to the messages of a queue, from their publication to their processing.
     #[must_use]
     pub fn of_processing(self) -> Datum {
-        Datum { group: Some((Grouping::Stage, STAGES[1].to_string())), ..self }
+        self.of(STAGES[1])
+    }
+
+    /// Lets it be about a named duration.
+    #[must_use]
+    pub fn of(self, duration: &str) -> Datum {
+        Datum { group: Some((Grouping::Stage, duration.to_string())), ..self }
     }
 }
 
@@ -119,6 +125,7 @@ fn rank(subject: &Subject, datum: &Datum) -> Option<[bool; 3]> {
 /// Returns whether an operation is among those from which a value was computed.
 fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
     let wanted = |grouping: Grouping| match (grouping, &datum.measure, &datum.group) {
+        (Grouping::Stage, _, Some((Grouping::Stage, name))) if name == LATENCY => Some(STAGES[0]),
         (.., Some((own, name))) if *own == grouping => Some(name.as_str()),
         (Grouping::Side, Measure::SmallerSide, _) => Some(SIDES[0]),
         (Grouping::Side, Measure::LargerSide, _) => Some(SIDES[1]),
@@ -148,7 +155,9 @@ fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
         Measure::LongestOutage => is_outage == (*value > 0),
         Measure::Throughput if *value == 0 => facts.ending != Ending::Ok || facts.is_stalled,
         Measure::Throughput => matches!(facts.ending, Ending::Ok | Ending::Late),
-        Measure::Load | Measure::Messages | Measure::Syncs => true,
+        Measure::Load | Measure::Conflicts | Measure::Messages | Measure::MessagesOf(_) | Measure::Syncs => {
+            true
+        }
         _ if *value < ONE => is_outage,
         _ => facts.is_served(),
     }
@@ -173,6 +182,10 @@ impl fmt::Display for Example {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (start, took) = (self.during.start, format_span(Duration::from_nanos(rounded(self.value))));
         match (&self.subject, self.client) {
+            (Subject::Operation(facts, [.., name]), Some(node)) if !STAGES.contains(&name.as_str()) => {
+                let ending = if facts.ending == Ending::Ok { "ended" } else { "had not ended" };
+                write!(f, "At {node}, a “{name}” started at {start}. It {ending} after {took}.")
+            }
             (Subject::Operation(facts, groups), Some(client)) => {
                 let kind = match groups[Grouping::Operation as usize].as_str() {
                     "" | "unnamed" => "an operation",

@@ -24,7 +24,7 @@ pub(super) fn period(duration: Duration, window: Duration) -> u64 {
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(super) enum Ending {
     Ok,
-    /// It has succeeded after its deadline.
+    /// It has succeeded after its deadline, or is a named duration that has not ended.
     Late,
     Refused,
     Error,
@@ -118,8 +118,8 @@ impl Examples {
 
         let timeline = metrics.timeline(metrics.end());
         self.add_operations(seed, metrics, &timeline, STAGES[0]);
-        if let Some(processing) = metrics.processing(metrics.end()) {
-            self.add_operations(seed, metrics, &processing, STAGES[1]);
+        for (name, timeline) in metrics.timelines_of_durations(metrics.end()) {
+            self.add_operations(seed, metrics, &timeline, name);
         }
 
         let faults = metrics.bands().iter().map(|band| band.from).filter(|from| *from >= metrics.start());
@@ -176,7 +176,7 @@ impl Examples {
             let groups = Grouping::ALL.map(|grouping| match grouping {
                 Grouping::Region => metrics.regions.get(&client).map_or("no region", String::as_str),
                 Grouping::Side => side.map_or("", |side| SIDES[side]),
-                Grouping::Operation if types.len() > MAX_GROUPS => "",
+                Grouping::Operation if types.len() > MAX_GROUPS || !STAGES.contains(&stage) => "",
                 Grouping::Operation => types[kind],
                 Grouping::Stage => stage,
             });
@@ -234,6 +234,7 @@ fn missed(metrics: &Metrics, probe: &Probe) -> Option<Event> {
 /// Returns `None` for an operation that no measure counts yet.
 fn ending(probe: &Probe) -> Option<Ending> {
     Some(match probe.answer {
+        Answer::Ok if probe.details.is_unfinished => Ending::Late,
         Answer::Ok => Ending::Ok,
         Answer::Refused => Ending::Refused,
         Answer::Error => Ending::Error,

@@ -3,7 +3,7 @@
 use super::pool::Pool;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::observe::metrics::{Details, Metrics, Operation, Timeline};
+use crate::observe::metrics::{Details, Metrics, Operation, PROCESSING, Timeline};
 use crate::plot::grouping::Grouping;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,8 +13,10 @@ pub(super) const MAX_GROUPS: usize = 32;
 
 /// The groups of [`Grouping::Side`], in the order of [`Metrics::sides`].
 pub(super) const SIDES: [&str; 2] = ["smaller side", "larger side"];
-/// The groups of [`Grouping::Stage`].
-pub(super) const STAGES: [&str; 2] = ["confirmation", "processing"];
+/// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
+pub(super) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
+/// The name of the first stage outside of queues.
+pub(super) const LATENCY: &str = "latency";
 
 /// The groups of one [`Grouping`].
 #[derive(Clone, Debug, PartialEq)]
@@ -39,19 +41,24 @@ impl Groups {
         grouping: Grouping,
         metrics: &Metrics,
         measured: Range<Time>,
+        durations: &[(&str, Timeline)],
         pool: &dyn Fn(&Timeline, Range<Time>) -> Pool,
     ) -> Groups {
         let (end, mut interval) = (measured.end, measured);
         let mut members: Map<&str, Vec<(Operation, Details)>> = Map::new();
         match grouping {
+            Grouping::Region if metrics.regions.is_empty() => {}
             Grouping::Region => {
-                for member in metrics.detailed().filter(|_| !metrics.regions.is_empty()) {
+                for member in metrics.detailed() {
                     let region = metrics.regions.get(&member.0.client).map_or("no region", String::as_str);
                     members.entry(region).or_default().push(member);
                 }
             }
             Grouping::Operation => {
                 let names = metrics.type_names();
+                if let ([only], [_, ..]) = (&names[..], metrics.operations()) {
+                    return Groups::One(only.to_string());
+                }
                 metrics
                     .detailed()
                     .for_each(|member| members.entry(names[member.1.kind]).or_default().push(member));
@@ -71,9 +78,8 @@ impl Groups {
             }
             // The first stage is the same as all operations.
             Grouping::Stage => {
-                let processing =
-                    metrics.processing(end).map(|it| (STAGES[1].to_string(), pool(&it, interval)));
-                return Groups::Named(processing.into_iter().collect());
+                let named = durations.iter().map(|(name, it)| (name.to_string(), pool(it, interval.clone())));
+                return Groups::Named(named.collect());
             }
         }
 
@@ -95,6 +101,14 @@ impl Groups {
             Groups::One(name) => Some(vec![(name, all)]),
             Groups::Named(groups) => Some(groups.iter().map(|(name, pool)| (name.as_str(), pool)).collect()),
             Groups::TooMany => None,
+        }
+    }
+
+    pub fn names(&self) -> Vec<&str> {
+        if let Groups::Named(groups) = self {
+            groups.keys().map(String::as_str).collect()
+        } else {
+            Vec::new()
         }
     }
 

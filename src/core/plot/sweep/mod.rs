@@ -20,6 +20,7 @@ mod pool;
 mod pooled;
 mod ratio;
 mod runs;
+mod theory;
 mod trend;
 mod words;
 
@@ -31,9 +32,9 @@ pub use defaults::{against_key, suitable};
 pub use runs::Runs;
 pub use trend::Warning;
 #[doc(hidden)]
-pub use {super::spot::Datum, super::spot::Spot, example::Example, examples::Examples};
+pub use {super::spot::Datum, super::spot::Spot, example::Example, examples::Examples, theory::Theory};
 
-use super::chart::{Caption, Chart, Quantity, Scope, Series, capitalized};
+use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::empty::Missing;
@@ -43,7 +44,7 @@ use super::measure::Measure;
 use super::presets::{Complete, PRESETS, complete};
 use super::released::Figure;
 use super::values::{Kind, Names};
-use groups::STAGES;
+use groups::{LATENCY, STAGES};
 
 #[doc(hidden)]
 #[deprecated(note = "use `SweepData`")]
@@ -76,7 +77,7 @@ impl SweepData<'_> {
     /// If the description is invalid, or does not fit the sweep.
     pub fn draw(&self, plot: &Plot) -> Result<Drawing, PlotError> {
         let it = completed(plot, self.keys)?;
-        let mut chart = match (it.grouping, &it.plot.stage) {
+        let mut chart = match (it.grouping, &it.plot.of) {
             (Some(grouping), _) => self.chart_of_groups(&it, grouping, it.plot.only.as_ref())?,
             (None, Some(stage)) => {
                 let chart = self.chart_of_groups(&it, Grouping::Stage, Some(&Names(vec![stage.clone()])))?;
@@ -85,22 +86,28 @@ impl SweepData<'_> {
             (None, None) => self.chart(&it)?,
         };
 
-        if it.y[0].quantity() == "latency" && it.grouping != Some(Grouping::Stage) && self.is_queue() {
-            self.name_stage(
-                if it.kind == Kind::Cdf { &mut chart.x } else { &mut chart.y },
-                it.plot.stage.as_deref(),
-            );
+        if let Some(noun) = self.noun(&it).filter(|_| it.y[0].quantity() == "latency") {
+            let axis = if it.kind == Kind::Cdf { &mut chart.x } else { &mut chart.y };
+            axis.label = Quantity::latency(&it.y, &noun).label;
+            if it.kind == Kind::Cdf && !self.is_queue() {
+                chart.y.label = "Fraction up to this time".to_string();
+            }
         }
         chart.captions.extend(self.cautions(&it));
         draw(chart, &it.plot, &it.name, self.title)
     }
 
-    /// Lets an axis say which latency of a queue it shows, unless a confirmation waits for the processing.
-    fn name_stage(&self, axis: &mut Quantity, stage: Option<&str>) {
+    /// Returns the words for the durations of a figure, unless these are "latency".
+    fn noun(&self, it: &Complete) -> Option<String> {
         let is_early = |runs: &&Runs| runs.latency_label().is_some_and(|label| !label.contains(STAGES[1]));
-        if let Some(stage) = stage.or(self.settings.iter().all(is_early).then_some(STAGES[0])) {
-            axis.label =
-                capitalized(&axis.label.to_lowercase().replace("latency", &format!("time to {stage}")));
+        match it.plot.of.as_deref() {
+            Some(LATENCY) => None,
+            Some(stage) if STAGES.contains(&stage) => Some(format!("time to {stage}")),
+            Some(name) => Some(name.to_string()),
+            None if it.grouping == Some(Grouping::Stage) => (!self.is_queue()).then(|| "time".to_string()),
+            // A confirmation can wait for the processing.
+            None => (self.is_queue() && self.settings.iter().all(is_early))
+                .then(|| format!("time to {}", STAGES[0])),
         }
     }
 
@@ -175,6 +182,7 @@ impl SweepData<'_> {
         let types = self.settings.iter().find_map(|runs| runs.pooled.method.types.as_ref());
         chart.captions.extend(types.map(|types| Caption::Note(format!("Operations: {}.", types.join(", ")))));
         chart.captions.extend(self.method(it));
+        chart.captions.extend(self.unfinished());
         chart.captions.extend(self.unrecovered().filter(|_| measures.contains(&Measure::Recovery)));
         Ok(chart)
     }

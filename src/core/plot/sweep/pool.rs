@@ -3,7 +3,7 @@
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
-use crate::base::time::{Duration, Time};
+use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Measures, Timeline};
 use crate::plot::measure::Measure;
 use std::ops::Range;
@@ -101,6 +101,11 @@ pub(super) struct Pool {
     pub unrecovered: u64,
     /// The time after all faults, until their recovery or the end of the observation.
     downtime: Ratio,
+    #[cfg_attr(feature = "data", serde(default))]
+    conflicts: Ratio,
+    /// The number of named durations that had not ended, and their nanoseconds so far.
+    #[cfg_attr(feature = "data", serde(default))]
+    pub unfinished: [u64; 2],
 }
 
 impl Pool {
@@ -126,6 +131,8 @@ impl Pool {
             recoveries: Durations::of_run(&recovered, rounded),
             unrecovered: (results.len() - recovered.len()) as u64,
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),
+            conflicts: Ratio::of_run(measures.conflicts, nanoseconds_of(measures.duration)),
+            unfinished: [measures.unfinished, nanoseconds_of(measures.unfinished_time)],
         }
     }
 
@@ -137,6 +144,13 @@ impl Pool {
         self.recoveries.merge(&others.recoveries);
         self.unrecovered += others.unrecovered;
         self.downtime.merge(&others.downtime);
+        self.conflicts.merge(&others.conflicts);
+        self.unfinished = [0, 1].map(|place| self.unfinished[place].saturating_add(others.unfinished[place]));
+    }
+
+    /// Returns whether durations that had not ended make up over 1 % of the time of all. The end of a run always cuts a few short ones.
+    pub fn is_lower_bound(&self) -> bool {
+        100 * u128::from(self.unfinished[1]) > self.whole.latencies.mean.0[1]
     }
 
     /// Sets the stale reads of one run to a fraction that was measured elsewhere, unless the run has reads.
@@ -185,10 +199,20 @@ impl Pool {
                 self.downtime.estimate(Some([low, f64::INFINITY]), 1.0)
             }
             Measure::Recovery => self.recoveries.mean(),
+            Measure::Conflicts => {
+                let slack = self.cut_operations() / self.conflicts.whole();
+                self.conflicts.estimate(self.conflicts.mean_band(slack), 1e18)
+            }
             _ => {
                 let cluster_size = self.whole.latencies.cluster_size();
-                self.whole
-                    .value(measure, Doubt { cluster_size, random_faults, miscount: self.cut_operations() })
+                let doubt = Doubt { cluster_size, random_faults, miscount: self.cut_operations() };
+                let value = self.whole.value(measure, doubt)?;
+                let is_open = self.is_lower_bound() && measure.quantity() == "latency";
+                Some(if is_open {
+                    OverSeeds { band: Some((value.range().0, OverSeeds::OPEN)), ..value }
+                } else {
+                    value
+                })
             }
         }
     }

@@ -5,8 +5,9 @@ use super::groups::{Groups, SIDES, STAGES};
 use super::pool::Pool;
 use super::ratio::Ratio;
 use super::trend::{Trend, Warning};
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::observe::metrics::{Gauge, Metrics, Timeline};
+use crate::observe::metrics::{Gauge, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 
@@ -36,6 +37,9 @@ pub(super) struct Pooled {
     pub faults: u64,
     pub messages: Ratio,
     pub syncs: Ratio,
+    /// The messages of each kind, in the runs that have any.
+    #[cfg_attr(feature = "data", serde(default))]
+    pub kinds: Map<String, Ratio>,
     /// One for each of the [`STAGES`].
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
@@ -55,16 +59,18 @@ impl Pooled {
         let mut faults = Vec::from_iter(metrics.bands().iter().map(|band| band.from));
         faults.dedup();
         let pool = |timeline: &Timeline, interval| Pool::of_run(timeline, interval, window, &faults);
+        let durations = metrics.timelines_of_durations(end);
         let groups = Grouping::ALL.map(|grouping| match grouping {
             Grouping::Region | Grouping::Operation if window.is_none() => Groups::default(),
-            _ => Groups::of_run(grouping, metrics, start..end, &pool),
+            _ => Groups::of_run(grouping, metrics, start..end, &durations, &pool),
         });
 
         let has_faults = metrics.bands().iter().any(|band| band.to.unwrap_or(band.from) > start);
         let queues = queues(metrics);
         let trend = |timeline: &Timeline| Trend::of_run(timeline, &queues, start, has_faults);
         // A log without consumers has no backlog.
-        let processing = metrics.processing(end).filter(|it| it.probes.iter().any(|probe| probe.is_served()));
+        let processing =
+            durations.iter().find(|(name, it)| *name == STAGES[1] && it.probes.iter().any(Probe::is_served));
 
         let prices = metrics.prices.iter().map(|name| name.to_string()).collect();
         let types = metrics.selected_types().map(<[String]>::to_vec);
@@ -80,7 +86,7 @@ impl Pooled {
             all: pool(&timeline, start..end),
             groups,
             faults: metrics.bands().len() as u64,
-            trends: [trend(&timeline), processing.as_ref().map(trend).unwrap_or_default()],
+            trends: [trend(&timeline), processing.map(|(_, it)| trend(it)).unwrap_or_default()],
             ignored_calls: metrics.ignored_calls,
             is_estimated: metrics.is_estimated(),
             has_single_operations: !timeline.has_repeats,
@@ -89,8 +95,14 @@ impl Pooled {
         };
         // A message does not say which operation it serves.
         if pooled.method.types.is_none() {
-            pooled.messages = Ratio::of_run(metrics.sent(), pooled.all.whole.invoked);
-            pooled.syncs = Ratio::of_run(metrics.syncs(), pooled.all.whole.invoked);
+            let per_operation = |count: u64| Ratio::of_run(count, pooled.all.whole.invoked);
+            pooled.messages = per_operation(metrics.sent());
+            pooled.syncs = per_operation(metrics.syncs());
+            pooled.kinds = metrics
+                .sent_by_kind()
+                .iter()
+                .map(|(kind, sent)| (kind.clone(), per_operation(*sent)))
+                .collect();
         }
         pooled
     }
@@ -107,6 +119,7 @@ impl Pooled {
         self.faults += others.faults;
         self.messages.merge(&others.messages);
         self.syncs.merge(&others.syncs);
+        others.kinds.iter().for_each(|(kind, sent)| self.kinds.entry(kind.clone()).or_default().merge(sent));
         self.trends.iter_mut().zip(&others.trends).for_each(|(trend, others)| trend.merge(others));
         self.ignored_calls += others.ignored_calls;
         self.is_estimated |= others.is_estimated;
@@ -114,8 +127,9 @@ impl Pooled {
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();
     }
 
-    pub fn processing(&self) -> Option<&Pool> {
-        self.groups[Grouping::Stage as usize].get(STAGES[1])
+    /// Returns the sums of each named duration.
+    pub fn durations(&self) -> &Groups {
+        &self.groups[Grouping::Stage as usize]
     }
 
     /// Returns the sums that a measure is taken from, and which measure of these it is.
@@ -136,6 +150,9 @@ impl Pooled {
         };
         match self.source(measure)? {
             (_, Measure::Messages) => per_operation(self.messages),
+            (_, Measure::MessagesOf(kind)) => {
+                per_operation(self.kinds.get(kind).copied().unwrap_or_default().within(self.messages))
+            }
             (_, Measure::Syncs) => per_operation(self.syncs),
             (pool, measure) => pool.value(measure, has_random_faults.then_some(self.faults)),
         }
@@ -155,7 +172,12 @@ impl Pooled {
         let mut warnings = Vec::new();
         if self.trends.iter().any(Trend::is_overloaded) {
             warnings.push(Warning::Overload);
-        } else if self.trends.iter().zip([&self.all].into_iter().chain(self.processing())).any(is_biased) {
+        } else if self
+            .trends
+            .iter()
+            .zip([&self.all].into_iter().chain(self.durations().get(STAGES[1])))
+            .any(is_biased)
+        {
             warnings.push(Warning::StartBias);
         }
         warnings.retain(|_| !self.method.shows_overload);
@@ -171,9 +193,9 @@ impl Pooled {
 }
 
 /// Returns the lengths of a model's queues. Its other prices are counters, which never fall.
-fn queues(metrics: &Metrics) -> Vec<Gauge> {
+fn queues(metrics: &Metrics) -> Vec<&Gauge> {
     let prices = metrics.gauges().iter().filter(|((name, _), _)| metrics.prices.contains(name));
     let falls_gradually =
         |gauge: &&Gauge| gauge.steps().windows(2).any(|pair| (1..pair[0].1).contains(&pair[1].1));
-    prices.map(|(_, gauge)| gauge).filter(falls_gradually).cloned().collect()
+    prices.map(|(_, gauge)| gauge).filter(falls_gradually).collect()
 }

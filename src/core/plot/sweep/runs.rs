@@ -2,10 +2,11 @@
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, rounded};
 use super::durations::Spread;
-use super::groups::STAGES;
+use super::groups::{LATENCY, STAGES};
 use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
+use super::theory::Theory;
 use super::trend::Warning;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
@@ -62,6 +63,8 @@ pub struct Runs {
     pub(super) counted: Vec<(String, u64)>,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) variables: Variables,
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(super) theory: Theory,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -113,6 +116,13 @@ impl Runs {
     #[must_use]
     pub fn with_variables(self, variables: Variables) -> Runs {
         Runs { variables, ..self }
+    }
+
+    /// Sets what theory predicts. It is neither merged nor serialized.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_theory(self, theory: Theory) -> Runs {
+        Runs { theory, ..self }
     }
 
     /// Adds a run. `stale_share` is needed only for reads that [`Metrics::staleness`] does not know.
@@ -310,8 +320,18 @@ impl Runs {
 
     /// Like [`value`](Self::value), for the messages of a queue from their publication to their processing.
     pub fn value_of_processing(&self, measure: &Measure) -> Option<OverSeeds> {
-        let pool = self.pooled.processing().filter(|_| !self.is_earlier())?;
+        self.value_of(STAGES[1], measure)
+    }
+
+    /// Like [`value`](Self::value), with a [named duration](crate::process::Context::start_duration) in the place of the latency.
+    pub fn value_of(&self, duration: &str, measure: &Measure) -> Option<OverSeeds> {
+        let pool = self.pooled.durations().get(duration).filter(|_| !self.is_earlier())?;
         pool.value(measure, self.has_random_faults().then_some(self.pooled.faults))
+    }
+
+    /// Returns the names of the durations that the runs have reported, sorted. Queues have `processing`.
+    pub fn durations(&self) -> Vec<&str> {
+        self.pooled.durations().names()
     }
 
     /// Returns whether some clients wait for their operations, so that availability is a fraction of time.
@@ -321,7 +341,7 @@ impl Runs {
 
     /// Returns what latency measures, such as `request to response`, unless that was not saved.
     pub fn latency_label(&self) -> Option<&str> {
-        (self.pooled.runs > 0).then_some(&self.pooled.method.latency)
+        Some(self.pooled.method.latency.as_str()).filter(|label| self.pooled.runs > 0 && !label.is_empty())
     }
 
     /// Returns the reasons to distrust the measures.
@@ -334,15 +354,18 @@ impl Runs {
         let Pooled { runs, all, faults, .. } = &self.pooled;
         let mut groups = self.pooled.groups[grouping as usize].each(all)?;
         if grouping == Grouping::Stage && !groups.is_empty() {
-            groups.insert(0, (STAGES[0], all));
+            let is_queue = groups.iter().any(|(name, _)| *name == STAGES[1]);
+            groups.insert(0, (if is_queue { STAGES[0] } else { LATENCY }, all));
         }
-        let group = |(name, pool): (&str, &Pool)| {
-            let (mut pool, mut method) = (pool.clone(), self.pooled.method.clone());
+        let group = |(name, pool_of_group): (&str, &Pool)| {
+            let mut pool = pool_of_group.clone();
+            let mut method = self.pooled.method.clone();
             if grouping != Grouping::Side {
                 pool.spread_over(all);
             }
-            if grouping == Grouping::Stage {
-                method.latency = format!("publish to {name}");
+            if grouping == Grouping::Stage && name != LATENCY {
+                method.latency =
+                    if STAGES.contains(&name) { format!("publish to {name}") } else { String::new() };
             }
             Runs {
                 values: [&self.values[..], &[name.to_string()]].concat(),
@@ -354,6 +377,11 @@ impl Runs {
                 deadline: self.deadline,
                 victims: self.victims.clone(),
                 variables: self.variables.clone(),
+                theory: if std::ptr::eq(pool_of_group, all) {
+                    self.theory.clone()
+                } else {
+                    self.theory.of(name)
+                },
                 ..Runs::new(&[], self.duration, self.window)
             }
         };

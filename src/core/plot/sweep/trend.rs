@@ -161,7 +161,7 @@ pub(super) struct Trend {
 
 impl Trend {
     /// Returns the trend of a run that is measured from `start` on. With faults, its ends are expected to differ.
-    pub fn of_run(timeline: &Timeline, queues: &[Gauge], start: Time, has_faults: bool) -> Trend {
+    pub fn of_run(timeline: &Timeline, queues: &[&Gauge], start: Time, has_faults: bool) -> Trend {
         let backlog = backlog(timeline, queues);
         let operations = timeline.probes.len() as u64;
         let mut trend =
@@ -212,7 +212,7 @@ impl Trend {
 
 /// Returns the mean backlog in each of the last three quarters of a run, and in its last twentieth. It is the number of open
 /// operations, of undelivered messages or in one of the `queues`, whichever is largest: work piles up even if clients give up.
-fn backlog(timeline: &Timeline, queues: &[Gauge]) -> [f64; 4] {
+fn backlog(timeline: &Timeline, queues: &[&Gauge]) -> [f64; 4] {
     // An operation without an outcome is lost rather than waiting if a later one of its client has overtaken it.
     let mut answered: Set<NodeId> = Set::new();
     let mut waiting: Vec<&Probe> = Vec::new();

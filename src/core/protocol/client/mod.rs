@@ -257,7 +257,9 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         open.server = self.server;
         let id = RequestId { client: ctx.id(), operation: number };
         ctx.send(self.servers[self.server], self.protocol.request(id, &open.operation));
-        ctx.set_timer(ClientTimer::Timeout(number), self.options.timeout);
+        if self.options.timeout < Duration::MAX {
+            ctx.set_timer(ClientTimer::Timeout(number), self.options.timeout);
+        }
     }
 
     /// Handles an attempt that was not answered in time: moves on to the next server, and retries or gives up.

@@ -69,7 +69,7 @@ impl Arrivals {
 pub struct ClientOptions {
     /// When the client invokes operations. By default in a closed loop, 10 ms after each response.
     pub arrivals: Arrivals,
-    /// How long an attempt waits for a reply. 200 ms by default.
+    /// How long an attempt waits for a reply. 200 ms by default; `Duration::MAX` waits for ever.
     ///
     /// When an attempt times out, the client moves on to the next server in its list, in rotation, for retries
     /// and for later operations.

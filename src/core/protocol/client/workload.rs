@@ -296,6 +296,9 @@ pub struct KeyValueWorkload {
     read_share: Decimal,
     count: u64,
     zipf: Option<Zipf>,
+    reads_back: bool,
+    /// The key that it is going to read back.
+    written: Option<u64>,
 }
 
 impl KeyValueWorkload {
@@ -312,7 +315,13 @@ impl KeyValueWorkload {
             Keys::Uniform(count) => (count, None),
             Keys::Zipf { count, exponent } => (count, Some(Zipf::new(count, exponent))),
         };
-        KeyValueWorkload { read_share: options.read_share, count, zipf }
+        KeyValueWorkload { read_share: options.read_share, count, zipf, reads_back: false, written: None }
+    }
+
+    /// Lets each write be followed by a read of its key, to measure how soon writes become visible.
+    #[must_use]
+    pub fn reading_back(self) -> Self {
+        KeyValueWorkload { reads_back: true, ..self }
     }
 }
 
@@ -324,11 +333,16 @@ impl Workload for KeyValueWorkload {
     type Operation = KeyValueOperation;
 
     fn next(&mut self, id: RequestId, draws: &mut Draws<'_>) -> KeyValueOperation {
+        if let Some(key) = self.written.take() {
+            return KeyValueOperation::Read { key };
+        }
+
         let reads = draws.chance(self.read_share);
         let key = match &self.zipf {
             Some(zipf) => draws.key(zipf),
             None => draws.below(self.count),
         };
+        self.written = (self.reads_back && !reads).then_some(key);
         match reads {
             true => KeyValueOperation::Read { key },
             false => KeyValueOperation::Write { key, value: id },

@@ -14,11 +14,13 @@ use crate::protocol::effect::{Mark, Other, QueueCapacity};
 use crate::protocol::exchange::{Answer, Call, Exchange, Request, TimedOut};
 use crate::protocol::request::RequestId;
 use crate::protocol::storage::{StorageError, Write, encode};
+use crate::protocol::timing::{Edge, Timing};
 use crate::protocol::value::{AnyMessage, AnyValue, Value};
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::{Any, TypeId, type_name};
 use std::fmt::{self, Display};
 use std::future::poll_fn;
+use std::hash::Hash;
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::sync::Arc;
@@ -305,6 +307,30 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn gauge(self, name: &'static str, value: u64) {
         observe(&|| Other::Gauge { name, value });
+    }
+
+    /// Starts a duration of this node. See [`Context::start_duration`](crate::process::Context::start_duration).
+    #[track_caller]
+    pub fn start_duration(self, name: &'static str, subject: impl Hash) {
+        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::Start)));
+    }
+
+    /// Ends a duration of this node, if it runs.
+    #[track_caller]
+    pub fn end_duration(self, name: &'static str, subject: impl Hash) {
+        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::End)));
+    }
+
+    /// Starts a duration that any node can end, unless it runs already. It outlasts crashes.
+    #[track_caller]
+    pub fn start_shared_duration(self, name: &'static str, subject: impl Hash) {
+        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::SharedStart)));
+    }
+
+    /// Ends a [shared duration](Self::start_shared_duration), if it runs.
+    #[track_caller]
+    pub fn end_shared_duration(self, name: &'static str, subject: impl Hash) {
+        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::SharedEnd)));
     }
 
     /// See [`Context::show_queue_capacity`](crate::process::Context::show_queue_capacity).

@@ -5,6 +5,7 @@
 
 use super::inbox::{Inbox, Waiter};
 use super::slab::Slab;
+use super::workers::Workers;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::protocol::calls::{CallResult, Open};
@@ -15,7 +16,6 @@ use crate::protocol::storage::Storage;
 use crate::protocol::value::{AnyMessage, AnyValue, without_modules};
 use std::any::{Any, TypeId};
 use std::cell::RefCell;
-use std::collections::VecDeque;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::mem::ManuallyDrop;
@@ -95,13 +95,6 @@ pub(super) struct Runtime {
     pub(super) is_disturbed: Arc<AtomicBool>,
     /// Whether the tasks are being dropped.
     pub(super) is_ending: bool,
-}
-
-/// The workers of a server.
-pub(super) struct Workers {
-    pub(super) idle: usize,
-    /// The waits of the requests that have no worker, oldest first.
-    pub(super) queue: VecDeque<usize>,
 }
 
 /// A request of a task, which the node carries out when all tasks wait.

@@ -2,11 +2,12 @@
 
 use super::node::{Node, poll_message, send, timer};
 use super::runtime::{BoxFuture, Kind, Place, Receiving, with};
+use super::workers::with_worker;
 use crate::base::distribution::Distribution;
 use crate::protocol::exchange::{Answer, Call, Request};
+use crate::protocol::station::Order;
 use crate::protocol::value::Value;
 use std::fmt;
-use std::future::poll_fn;
 use std::panic::Location;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -44,6 +45,7 @@ pub struct Server<R: Request> {
     /// The number of its pool in the runtime.
     workers: Option<usize>,
     service_time: Option<Distribution>,
+    class: fn(&R) -> u32,
     /// The max length of the queue, and the response beyond it.
     limit: Option<(usize, R::Response)>,
     at: Place,
@@ -114,6 +116,7 @@ impl<R: Request> Server<R> {
             handler: Box::new(answer),
             workers: None,
             service_time: None,
+            class: |_| 0,
             limit: None,
             at: Location::caller(),
             receiving: Receiving::default(),
@@ -121,7 +124,7 @@ impl<R: Request> Server<R> {
         }
     }
 
-    /// Handles at most `count` requests at once. The others wait in the order of their arrival, also after their caller has given up.
+    /// Handles at most `count` requests at once. The others wait for their [turn](Self::order), also after their caller has given up.
     ///
     /// A request keeps its worker until the handler returns. The gauge `queue length` counts the waiting requests of the node.
     ///
@@ -142,6 +145,49 @@ impl<R: Request> Server<R> {
     pub fn workers_of<Q: Request>(mut self, other: &Server<Q>) -> Self {
         assert!(other.workers.is_some(), "workers_of: call `workers` on the other server first");
         self.workers = other.workers;
+        self
+    }
+
+    /// Sets the order in which the [workers](Self::workers) serve requests. By default, the first to come is the first to be served.
+    /// Shortest first and processor sharing go by the [service time](Self::service_time).
+    ///
+    /// # Panics
+    /// Panics if the server has no workers yet, or if processor sharing meets batches.
+    #[track_caller]
+    pub fn order(self, order: Order) -> Self {
+        self.configure(Some(order), None)
+    }
+
+    /// Serves requests by [priority](Order::Priority): those of the lowest `class` first.
+    ///
+    /// # Panics
+    /// Panics if the server has no workers yet.
+    #[track_caller]
+    pub fn priority(self, class: fn(&R) -> u32) -> Self {
+        Server { class, ..self }.order(Order::Priority)
+    }
+
+    /// Lets a worker take up to `size` waiting requests at once. They share one [service time](Self::service_time).
+    ///
+    /// # Panics
+    /// Panics if the server has no workers yet, if `size` is zero, or with processor sharing.
+    #[track_caller]
+    pub fn batches(self, size: usize) -> Self {
+        self.configure(None, Some(size))
+    }
+
+    #[track_caller]
+    fn configure(self, order: Option<Order>, batch_size: Option<usize>) -> Self {
+        let Some(workers) = self.workers else {
+            panic!("no request waits at this server: call `workers` first")
+        };
+        let configured = with(|runtime| {
+            let station = &mut runtime.pools[workers].station;
+            station.configure(order.unwrap_or(station.order()), batch_size.unwrap_or(station.batch_size()))
+        });
+        if let Err(error) = configured {
+            panic!("{error}");
+        }
         self
     }
 
@@ -172,7 +218,7 @@ impl<R: Request> Server<R> {
         let Some(workers) = self.workers else {
             panic!("the server at {} has a `queue`, but no `workers` to wait for", self.at)
         };
-        with(|runtime| runtime.is_queue_full(workers, *length)).then(|| rejection.clone())
+        with(|runtime| runtime.pools[workers].station.is_queue_full(*length)).then(|| rejection.clone())
     }
 
     fn accept(&self, call: Call<R>) {
@@ -180,13 +226,14 @@ impl<R: Request> Server<R> {
             return send(call.id.client, Answer::message(call.id, rejection));
         }
 
-        let mut task = (self.handler)(call);
-        if let Some(time) = &self.service_time {
-            task = after(Node::<()>::new().sample(time), task, self.at);
-        }
-        if let Some(workers) = self.workers {
-            task = with_worker(workers, task, self.at);
-        }
+        let class = (self.class)(&call.request);
+        let task = (self.handler)(call);
+        let work = self.service_time.as_ref().map(|time| Node::<()>::new().sample(time));
+        let task = match (self.workers, work) {
+            (Some(workers), _) => with_worker(workers, class, work, task, self.at),
+            (None, Some(work)) => after(work, task, self.at),
+            (None, None) => task,
+        };
         with(|runtime| runtime.spawn(task, self.at));
     }
 }
@@ -195,19 +242,6 @@ fn after(time: Duration, task: BoxFuture, at: Place) -> BoxFuture {
     Box::pin(async move {
         timer(Kind::Sleep, time, at).await;
         task.await;
-    })
-}
-
-fn with_worker(pool: usize, task: BoxFuture, at: Place) -> BoxFuture {
-    // The request queues at once, since the seed decides the order in which tasks begin.
-    let queued = with(|runtime| runtime.take_worker(pool, at));
-    Box::pin(async move {
-        if let Some(mut queued) = queued {
-            poll_fn(|cx| with(|runtime| runtime.poll(&mut queued, (Kind::Worker, at), cx, &mut |_, _| {})))
-                .await;
-        }
-        task.await;
-        with(|runtime| runtime.release_worker(pool));
     })
 }
 

@@ -1,6 +1,6 @@
 //! Phase 1, for all slots at once: how a replica becomes the leader.
 
-use super::{Leadership, Replica, Role, Timer};
+use super::{Batches, Leadership, Replica, Role, Timer};
 use crate::multi_paxos::{Command, Message, Slot, Vote};
 use crate::paxos::Ballot;
 use netsplit::prelude::*;
@@ -21,7 +21,7 @@ impl Replica {
         let ballot = Ballot { round: self.round, proposer: ctx.id() };
         let first = self.learner.next();
         let promises = Map::from([(ctx.id(), self.acceptor.votes_from(first))]);
-        self.role = Role::Candidate(Candidacy { ballot, promises });
+        self.take_role(Role::Candidate(Candidacy { ballot, promises }), ctx);
         ctx.cancel_timer(&Timer::Heartbeat);
         self.await_leader(ctx);
         self.acceptor.promise(ballot, ctx);
@@ -67,7 +67,8 @@ impl Replica {
         let end = highest.last_key_value().map_or(0, |(slot, _)| slot + 1).max(self.learner.end());
         ctx.note(format_args!("leads in {ballot:?}, from slot {end}"));
         let (ballot, proposed) = (*ballot, Map::new());
-        self.role = Role::Leader(Leadership { ballot, next: end, proposed, announced: 0 });
+        let batches = Batches::default();
+        self.take_role(Role::Leader(Leadership { ballot, next: end, proposed, announced: 0, batches }), ctx);
         ctx.cancel_timer(&Timer::Election);
         let command = |slot| highest.get(&slot).map_or(Command::Nothing, |vote| vote.command);
         let open = (self.learner.next()..end).filter(|slot| !self.learner.chosen().contains_key(slot));
@@ -83,9 +84,21 @@ impl Replica {
 
     fn step_down(&mut self, round: u64, leader: Option<NodeId>, ctx: &mut Context<Self>) {
         self.round = self.round.max(round);
-        self.role = Role::Follower(leader);
+        self.take_role(Role::Follower(leader), ctx);
         ctx.cancel_timer(&Timer::Heartbeat);
         self.await_leader(ctx);
+    }
+
+    fn take_role(&mut self, role: Role, ctx: &mut Context<Self>) {
+        let has_led = self.leads();
+        self.role = role;
+        if self.leads() != has_led {
+            self.report_leadership(ctx);
+        }
+    }
+
+    pub(super) fn report_leadership(&self, ctx: &mut Context<Self>) {
+        ctx.hold_off_duration(crate::TIME_WITHOUT_LEADER, self.replicas.first(), self.leads().is_some());
     }
 
     /// The timeout is random, so that replicas rarely campaign at the same time.

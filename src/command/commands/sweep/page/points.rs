@@ -133,7 +133,7 @@ impl Points<'_> {
         };
 
         let datum = Datum::new(row, stated.measure.clone(), value.median);
-        let point = self.add_value(&if stated.is_of_processing { datum.of_processing() } else { datum });
+        let point = self.add_value(&stated.of.iter().fold(datum, |datum, duration| datum.of(duration)));
         Some(
             json!({"text": (stated.text)(value.median), "withBand": with_band(Some(value), stated.text), "point": point}),
         )

@@ -1,0 +1,85 @@
+//! Follows the writes of a key-value store to its replicas: how long they take to become visible, and which of them conflict.
+
+use super::durations::Lapse;
+use crate::base::node::NodeId;
+use crate::base::time::Time;
+use crate::protocol::client::RequestId;
+use crate::protocol::timing::Replication;
+use std::collections::BTreeMap;
+
+const NAME: &str = "time until visible";
+
+/// A write that a replica lacks.
+#[derive(Clone, Copy, Debug)]
+struct Missing {
+    id: RequestId,
+    version: u64,
+    writer: NodeId,
+    /// The index of its duration.
+    lapse: usize,
+}
+
+/// What a replica has of one key.
+#[derive(Clone, Debug, Default)]
+struct Replicated {
+    version: Option<u64>,
+    missing: Vec<Missing>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Visibility {
+    lapses: Vec<Lapse>,
+    /// By replica and key.
+    copies: BTreeMap<(NodeId, u64), Replicated>,
+}
+
+impl Visibility {
+    pub fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
+        (NAME, &self.lapses)
+    }
+
+    /// Records a report of `node`, and returns the writes that it shows to conflict.
+    pub fn report(&mut self, time: Time, node: NodeId, report: &Replication) -> Vec<RequestId> {
+        match *report {
+            Replication::Write { id, key, version, known, ref replicas } => {
+                // A coordinator that stores nothing has no view of its own.
+                let writer =
+                    replicas.first().filter(|_| !replicas.contains(&node)).map_or(node, |first| *first);
+                let conflicts = self.conflicts(id, writer, key, known);
+
+                for &replica in replicas {
+                    let copy = self.copies.entry((replica, key)).or_default();
+                    let is_replaced = copy.version >= Some(version);
+                    copy.missing.extend((!is_replaced).then_some(Missing {
+                        id,
+                        version,
+                        writer,
+                        lapse: self.lapses.len(),
+                    }));
+                    self.lapses.push(Lapse { node: replica, start: time, end: is_replaced.then_some(time) });
+                }
+                conflicts
+            }
+            Replication::Stored { key, version } => {
+                let copy = self.copies.entry((node, key)).or_default();
+                for write in copy.missing.extract_if(.., |write| write.version <= version) {
+                    self.lapses[write.lapse].end = Some(time);
+                }
+                copy.version = copy.version.max(Some(version));
+                Vec::new()
+            }
+        }
+    }
+
+    /// Returns a new write with those of other nodes that its `writer` lacks, if there are any.
+    fn conflicts(&self, id: RequestId, writer: NodeId, key: u64, known: Option<u64>) -> Vec<RequestId> {
+        let missing = self.copies.get(&(writer, key)).into_iter().flat_map(|copy| &copy.missing);
+        let mut conflicts = Vec::from_iter(
+            missing
+                .filter(|write| write.writer != writer && Some(write.version) > known)
+                .map(|write| write.id),
+        );
+        conflicts.extend((!conflicts.is_empty()).then_some(id));
+        conflicts
+    }
+}

@@ -1,0 +1,267 @@
+//! Servers with a queue: which job is served next, and for how long.
+//!
+//! A [`Station`] has no timers of its own. After each change, its process sets a timer for each job that [starts](Station::start), and
+//! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
+//! [`Server`](crate::service::server::Server) does all this for an async node.
+
+use crate::base::sorted::{LargeMap, LargeSet};
+use crate::base::time::{Duration, Time, nanoseconds_of};
+use std::collections::VecDeque;
+
+/// An order of service, or queueing discipline. No job is interrupted for another.
+#[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Order {
+    /// First come, first served (FCFS, FIFO).
+    #[default]
+    #[cfg_attr(feature = "data", serde(alias = "fcfs", alias = "fifo"))]
+    FirstCome,
+    /// Last come, first served (LCFS, LIFO).
+    #[cfg_attr(feature = "data", serde(alias = "lcfs", alias = "lifo"))]
+    LastCome,
+    /// All jobs are served at once, and share the servers equally (PS).
+    #[cfg_attr(feature = "data", serde(alias = "ps"))]
+    ProcessorSharing,
+    /// The job with the least work is next (SJF).
+    #[cfg_attr(feature = "data", serde(alias = "sjf"))]
+    ShortestFirst,
+    /// The oldest job of the lowest class is next.
+    Priority,
+}
+
+/// The needs of a waiting job.
+#[derive(Clone, Copy, Debug, Hash)]
+struct Demand {
+    /// Lower ranks are served first.
+    rank: u64,
+    work: Option<Duration>,
+}
+
+/// The jobs that one server has taken together.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+struct Batch {
+    number: u64,
+    /// The number of waiting jobs that are still to join.
+    joining: usize,
+    work: Duration,
+}
+
+/// The jobs of type `J` that some servers work on, and those that wait for one.
+#[derive(Clone, Debug, Hash)]
+pub struct Station<J> {
+    servers: usize,
+    order: Order,
+    batch_size: usize,
+    /// In the order of service.
+    waiting: VecDeque<J>,
+    /// One for each waiting job.
+    demands: VecDeque<Demand>,
+    /// The jobs that have started, each with the number of its batch. If they share the servers, with its key in `ends`.
+    serving: LargeMap<J, u64>,
+    /// The number of jobs that are left of each batch, beside the last one.
+    companions: LargeMap<u64, usize>,
+    latest: Batch,
+    busy: usize,
+    /// The nanoseconds of service that a job would have got by sharing since the start, as of `now`.
+    attained: u64,
+    now: Time,
+    /// The jobs that share the servers, by the value of `attained` at which they are finished.
+    ends: LargeSet<(u64, J)>,
+}
+
+impl<J: Copy + Ord> Station<J> {
+    /// Creates a station without jobs.
+    ///
+    /// # Panics
+    /// Panics if `servers` is zero.
+    #[track_caller]
+    pub fn new(servers: usize) -> Self {
+        assert!(servers > 0, "servers is 0: expected at least 1");
+        Station {
+            servers,
+            order: Order::FirstCome,
+            batch_size: 1,
+            waiting: VecDeque::new(),
+            demands: VecDeque::new(),
+            serving: LargeMap::new(),
+            companions: LargeMap::new(),
+            latest: Batch::default(),
+            busy: 0,
+            attained: 0,
+            now: Time::ZERO,
+            ends: LargeSet::new(),
+        }
+    }
+
+    /// Sets the order, and how many waiting jobs a server takes at once. A batch takes as long as its first job would alone.
+    /// Call it before the first job arrives.
+    ///
+    /// # Errors
+    /// If `batch_size` is zero, or above one with processor sharing.
+    pub fn configure(&mut self, order: Order, batch_size: usize) -> Result<(), String> {
+        match (order, batch_size) {
+            (_, 0) => return Err("batch_size is 0: expected at least 1".to_string()),
+            (Order::ProcessorSharing, 2..) => {
+                return Err(format!(
+                    "batch_size is {batch_size}: expected 1, as no job waits with processor sharing"
+                ));
+            }
+            _ => {}
+        }
+        self.order = order;
+        self.batch_size = batch_size;
+        Ok(())
+    }
+
+    /// Returns the order of service.
+    pub fn order(&self) -> Order {
+        self.order
+    }
+
+    /// Returns the largest number of jobs that a server takes at once.
+    pub fn batch_size(&self) -> usize {
+        self.batch_size
+    }
+
+    /// Returns the jobs that wait, the next one first.
+    pub fn waiting(&self) -> &VecDeque<J> {
+        &self.waiting
+    }
+
+    /// Returns the number of jobs that wait or are served.
+    pub fn jobs(&self) -> usize {
+        self.waiting.len() + self.serving.len()
+    }
+
+    /// Returns the number of busy servers.
+    pub fn busy(&self) -> usize {
+        self.busy + self.ends.len().min(self.servers)
+    }
+
+    /// Returns the number of jobs that wait. With processor sharing, it is the number beyond one for each server.
+    pub fn queue_length(&self) -> usize {
+        self.waiting.len() + self.ends.len().saturating_sub(self.servers)
+    }
+
+    /// Returns whether one more job would make the queue longer than `max`.
+    pub fn is_queue_full(&self, max: usize) -> bool {
+        self.busy() == self.servers && self.queue_length() >= max
+    }
+
+    fn shares(&self) -> bool {
+        self.order == Order::ProcessorSharing
+    }
+
+    /// Accounts for the service up to now. Call it before each change. Only processor sharing reads the `clock`.
+    pub fn advance(&mut self, clock: impl FnOnce() -> Time) {
+        if self.shares() {
+            let now = clock();
+            let elapsed = u128::from(nanoseconds_of(now.since(self.now)));
+            self.attained += (elapsed * self.busy() as u128 / self.ends.len().max(1) as u128) as u64;
+            self.now = now;
+        }
+    }
+
+    /// Adds a job to the queue. Its `work` can be left open until it starts, unless the shortest is served first.
+    pub fn arrive(&mut self, job: J, class: u32, work: Option<Duration>) {
+        let rank = match self.order {
+            Order::ShortestFirst => work.map_or(0, nanoseconds_of),
+            Order::Priority => class.into(),
+            _ => 0,
+        };
+        let place = match self.order {
+            Order::LastCome => 0,
+            Order::ShortestFirst | Order::Priority => {
+                self.demands.partition_point(|other| other.rank <= rank)
+            }
+            Order::FirstCome | Order::ProcessorSharing => self.waiting.len(),
+        };
+        self.latest.joining = 0;
+        self.waiting.insert(place, job);
+        self.demands.insert(place, Demand { rank, work });
+    }
+
+    /// Returns the job that can start now.
+    pub fn upcoming(&self) -> Option<J> {
+        self.waiting.front().copied().filter(|_| self.busy < self.servers || self.latest.joining > 0)
+    }
+
+    /// Starts the upcoming job, and returns it with its work. Call it until it returns `None`. It takes open work from `sample`, and drops
+    /// copies of the jobs that are being served.
+    pub fn start(&mut self, sample: impl FnOnce() -> Duration) -> Option<(J, Duration)> {
+        let (job, demand) = loop {
+            let job = self.upcoming()?;
+            self.waiting.pop_front();
+            let demand = self.demands.pop_front()?;
+            if !self.serving.contains_key(&job) {
+                break (job, demand);
+            }
+        };
+
+        if self.shares() {
+            let work = demand.work.unwrap_or_else(sample);
+            let end = self.attained + nanoseconds_of(work);
+            self.ends.insert((end, job));
+            self.serving.insert(job, end);
+            return Some((job, work));
+        }
+
+        if self.latest.joining > 0 {
+            self.latest.joining -= 1;
+            *self.companions.entry(self.latest.number).or_default() += 1;
+        } else {
+            let joining = self.waiting.len().min(self.batch_size - 1);
+            self.latest =
+                Batch { number: self.latest.number + 1, joining, work: demand.work.unwrap_or_else(sample) };
+            self.busy += 1;
+        }
+        self.serving.insert(job, self.latest.number);
+        Some((job, self.latest.work))
+    }
+
+    /// With processor sharing, returns the job that finishes next, and the time until then.
+    pub fn next_to_finish(&self) -> Option<(J, Duration)> {
+        let &(end, job) = self.ends.first()?;
+        let left = u128::from(end.saturating_sub(self.attained));
+        let time = (left * self.ends.len() as u128).div_ceil(self.busy() as u128);
+        Some((job, Duration::from_nanos(time as u64)))
+    }
+
+    /// Returns whether the work of a job is done, when its timer has expired. Processor sharing can have slowed it down since.
+    ///
+    /// The job keeps its server until it [leaves](Self::leave), but no share of the processors.
+    pub fn finish(&mut self, job: J) -> bool {
+        if !self.shares() {
+            return true;
+        }
+        let end = self.serving.get(&job).filter(|end| **end <= self.attained);
+        end.is_some_and(|end| self.ends.remove(&(*end, job)))
+    }
+
+    /// Removes a job that has started, finished or not. Returns whether there was one.
+    pub fn leave(&mut self, job: J) -> bool {
+        let Some(key) = self.serving.remove(&job) else { return false };
+        if self.shares() {
+            self.ends.remove(&(key, job));
+            return true;
+        }
+
+        match self.companions.get_mut(&key) {
+            None => self.busy -= 1,
+            Some(1) => _ = self.companions.remove(&key),
+            Some(more) => *more -= 1,
+        }
+        true
+    }
+
+    /// Removes a job from the queue, and returns whether it was there. The search begins at both ends.
+    pub fn withdraw(&mut self, job: J) -> bool {
+        let length = self.waiting.len();
+        let mut places = (0..length.div_ceil(2)).flat_map(|place| [place, length - 1 - place]);
+        let Some(place) = places.find(|place| self.waiting[*place] == job) else { return false };
+        self.waiting.remove(place);
+        self.demands.remove(place);
+        true
+    }
+}
