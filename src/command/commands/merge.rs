@@ -1,6 +1,7 @@
 //! `netsplit merge`: adds up the parts of a sweep, and reports them like a sweep on one machine. Of a finished
 //! sweep, it only draws the figures again.
 
+use super::sweep::row::Figures;
 use crate::Exit;
 use crate::arguments::PlotOptions;
 use crate::commands::sweep::figures;
@@ -64,7 +65,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     let sample = parts.values().find(has_scenario).or(parts.values().next());
     let (first, sample) = sample.context("there is no part among these files and directories")?;
     let plan = &sample.plan().with_consent(&options.consent);
-    let mut rows = plan.rows(models, true, &options.report.plots)?;
+    let mut rows = plan.rows(models, Figures::Later, &options.report.plots)?;
     sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
     sample.warn_of_engine(first);
     let directory = options.report.directory(plan, &rows)?;
@@ -103,7 +104,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     );
     inputs::record(&path);
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
-    let mut rows = plan.rows(models, true, &plots)?;
+    let mut rows = plan.rows(models, Figures::Later, &plots)?;
     finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
     finished.add_runs(&path, &mut rows)?;
 

@@ -11,6 +11,7 @@ use crate::network::Address;
 use crate::observe::print::print;
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, DiskEvent, Mark, Outcome, Status};
+use crate::protocol::timing::Timing;
 use std::any::Any;
 use std::fmt::{self, Debug, Write};
 use std::hash::Hash;
@@ -175,6 +176,11 @@ pub trait Observer: Any {
     #[doc(hidden)]
     #[allow(unused_variables)]
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {}
+
+    /// Called for each report about a [named duration](crate::process::Context::start_duration). Not part of the digest.
+    #[doc(hidden)]
+    #[allow(unused_variables)]
+    fn observe_timing(&mut self, time: Time, node: NodeId, timing: Timing) {}
 
     /// Returns whether the observer wants the events of `tracing` and `log` as [notes](What::Noted), with the feature `tracing`.
     /// They are not part of the digest.

@@ -67,6 +67,8 @@ pub(super) enum Mark {
     Line(usize),
     /// A line with the number of the symbol at its points, and that of its pattern.
     Joined(usize, usize),
+    /// Points with error bars and the number of their symbol. A curve from theory takes the place of their line.
+    Unjoined(usize),
     /// A point with error bars, and the name beside it instead of in the legend.
     Named,
     /// The ends of the x value of a point are the sides of its bar.
@@ -84,6 +86,11 @@ pub(super) enum Mark {
 impl Mark {
     pub fn is_line(self) -> bool {
         matches!(self, Mark::Line(..) | Mark::Joined(..))
+    }
+
+    /// Returns whether its points belong to one line, drawn or not.
+    pub fn is_curve(self) -> bool {
+        self.is_line() || matches!(self, Mark::Unjoined(_))
     }
 }
 
@@ -261,7 +268,7 @@ pub(super) struct Chart {
     pub x: Quantity,
     pub y: Quantity,
     pub series: Vec<Series>,
-    /// The curves from theory. References take their place.
+    /// The curves from theory.
     pub theory: Vec<Series>,
     /// At least one.
     pub panels: Vec<Panel>,

@@ -63,7 +63,6 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
     let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
 
-    chart.theory.retain(|_| plot.reference.is_none());
     name_single_line(chart, plot);
     let lines = chart.series.len();
     let formulas = curves::add(chart, plot, units, warnings)?;
@@ -109,7 +108,7 @@ fn name_single_line(chart: &mut Chart, plot: &Plot) {
         && let ([Panel { name, .. }], Some(first)) = (&chart.panels[..], chart.series.first_mut())
         && name.is_empty()
         && first.name.is_empty()
-        && first.mark.is_line()
+        && first.mark.is_curve()
     {
         first.name = "simulation".to_string();
     }
@@ -124,7 +123,7 @@ fn apply_bands(chart: &mut Chart, plot: &Plot) {
                 point.y = point.y.middle.into();
                 point.x = if series.mark == Mark::Bar { point.x } else { point.x.middle.into() };
             }
-            has_band |= point.y.ends[0] < point.y.ends[1] && series.mark.is_line();
+            has_band |= point.y.ends[0] < point.y.ends[1] && series.mark.is_curve();
         }
     }
     chart.series.extend(has_band.then(|| Series::new("95 % confidence", Mark::Band, GREY, Vec::new())));

@@ -172,7 +172,7 @@ impl Area<'_> {
             |point: &Point| above.iter().filter(|upper| is_solid(upper) && self.has(upper, point)).count();
         let depths = Vec::from_iter(series.points.iter().map(depth));
 
-        for (lines, width) in (1..).zip(COVERED) {
+        for (lines, width) in (1..=depths.iter().copied().max().unwrap_or(0)).zip(COVERED) {
             let covered = |(point, depth): (&Point, &usize)| {
                 if *depth >= lines { *point } else { Point::new(point.x, f64::NAN) }
             };
@@ -265,7 +265,9 @@ impl Area<'_> {
                 let bars = [((left, y), (right, y)), ((x, low), (x, high))];
                 return bars.map(|(from, to)| error_bar(canvas, from, to, series.colour)).into();
             }
-            mark @ Mark::Joined(..) if point.y.is_open() || series.points.len() == 1 => {
+            mark if matches!(mark, Mark::Unjoined(_))
+                || mark.is_line() && (point.y.is_open() || series.points.len() == 1) =>
+            {
                 error_bar(canvas, (x, low), (x, high), series.colour);
                 symbol(canvas, mark, series.colour, centre, point.is_hollow);
             }
@@ -347,8 +349,10 @@ fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Position, is_
     let shape = match mark {
         Mark::Text | Mark::Line(..) | Mark::Named | Mark::Cell | Mark::Band => return,
         Mark::Bar => Shape::Polygon(moved(&[(-10, -9), (10, -9), (10, 9), (-10, 9)])),
-        Mark::Joined(symbol, _) if symbol % 4 > 0 => Shape::Polygon(moved(SYMBOLS[symbol % 4 - 1])),
-        Mark::Joined(..) | Mark::Ring => Shape::Disc((x, y), 7),
+        Mark::Joined(symbol, _) | Mark::Unjoined(symbol) if symbol % 4 > 0 => {
+            Shape::Polygon(moved(SYMBOLS[symbol % 4 - 1]))
+        }
+        Mark::Joined(..) | Mark::Unjoined(_) | Mark::Ring => Shape::Disc((x, y), 7),
         Mark::Dot => Shape::Disc((x, y), 3),
         Mark::Cross => Shape::Line(moved(&[(-5, -5), (5, 5), (0, 0), (-5, 5), (5, -5)]), 2),
         Mark::Stroke => Shape::Line(moved(&[(0, -6), (0, 6)]), 2),

@@ -4,9 +4,8 @@
 //! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
-use crate::base::sorted::{LargeMap, LargeSet};
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// An order of service, or queueing discipline. No job is interrupted for another.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
@@ -58,16 +57,16 @@ pub struct Station<J> {
     /// One for each waiting job.
     demands: VecDeque<Demand>,
     /// The jobs that have started, each with the number of its batch. If they share the servers, with its key in `ends`.
-    serving: LargeMap<J, u64>,
+    serving: BTreeMap<J, u64>,
     /// The number of jobs that are left of each batch, beside the last one.
-    companions: LargeMap<u64, usize>,
+    companions: BTreeMap<u64, usize>,
     latest: Batch,
     busy: usize,
     /// The nanoseconds of service that a job would have got by sharing since the start, as of `now`.
     attained: u64,
     now: Time,
     /// The jobs that share the servers, by the value of `attained` at which they are finished.
-    ends: LargeSet<(u64, J)>,
+    ends: BTreeSet<(u64, J)>,
 }
 
 impl<J: Copy + Ord> Station<J> {
@@ -84,13 +83,13 @@ impl<J: Copy + Ord> Station<J> {
             batch_size: 1,
             waiting: VecDeque::new(),
             demands: VecDeque::new(),
-            serving: LargeMap::new(),
-            companions: LargeMap::new(),
+            serving: BTreeMap::new(),
+            companions: BTreeMap::new(),
             latest: Batch::default(),
             busy: 0,
             attained: 0,
             now: Time::ZERO,
-            ends: LargeSet::new(),
+            ends: BTreeSet::new(),
         }
     }
 

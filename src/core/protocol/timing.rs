@@ -7,16 +7,16 @@ use crate::base::fingerprint::Fingerprinter;
 use crate::base::node::NodeId;
 use std::hash::{Hash, Hasher};
 
-/// A report about a named duration. Observers get it as a fact.
-#[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct Timing {
-    pub name: &'static str,
+/// A report about a named duration.
+#[derive(Clone, Copy, Debug)]
+pub struct Timing {
+    pub(crate) name: &'static str,
     /// The hash of the value that tells durations of one name apart.
-    pub subject: u64,
-    pub edge: Edge,
+    pub(crate) subject: u64,
+    pub(crate) edge: Edge,
 }
 
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) enum Edge {
     Start,
     End,
@@ -26,7 +26,7 @@ pub(crate) enum Edge {
 }
 
 impl Timing {
-    pub fn new(name: &'static str, subject: &impl Hash, edge: Edge) -> Timing {
+    pub(crate) fn new(name: &'static str, subject: &impl Hash, edge: Edge) -> Timing {
         let mut hasher = Fingerprinter::new();
         subject.hash(&mut hasher);
         Timing { name, subject: hasher.finish(), edge }

@@ -16,14 +16,18 @@ impl Engine {
     /// Panics if `metrics` is not attached to this simulation.
     #[track_caller]
     pub fn drain(&mut self, metrics: Observed<Metrics>) -> Metrics {
-        self.drain_unless(metrics, &|| false)
+        self.follow(self.observer(metrics).clone(), &|| false)
     }
 
-    /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true.
+    /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true, and leaves the observer empty.
     #[doc(hidden)]
     #[track_caller]
     pub fn drain_unless(&mut self, metrics: Observed<Metrics>, is_stopped: &dyn Fn() -> bool) -> Metrics {
-        let mut metrics = self.observer(metrics).clone();
+        let metrics = std::mem::take(self.observer_mut(metrics));
+        self.follow(metrics, is_stopped)
+    }
+
+    fn follow(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
         metrics.ended(self.now);
         metrics.drain = Some(Drain::default());
         let region = |node| Some((node, self.network.region(node)?.to_string()));

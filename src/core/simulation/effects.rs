@@ -14,7 +14,6 @@ use crate::protocol::disk::DiskEvent;
 use crate::protocol::effect::{Effect, Mark, Other};
 use crate::protocol::storage::Write;
 use crate::protocol::timers::Alarm;
-use crate::protocol::value::AnyValue;
 use crate::world::Event;
 use std::time::Duration;
 
@@ -114,9 +113,15 @@ impl Engine {
                 Other::Resume => unreachable!("the world resumes processes"),
                 Other::Disk(event) => self.record_disk(node, event),
                 Other::Note(text) => self.record(What::Noted { node, text: &text }),
-                Other::Timing(timing) => self.record_fact(node, &timing),
+                Other::Timing(timing) => {
+                    self.observers
+                        .iter_mut()
+                        .for_each(|observer| observer.observe_timing(self.now, node, timing));
+                }
                 Other::Fact(fact) => {
-                    self.record_fact(node, &*fact);
+                    self.observers
+                        .iter_mut()
+                        .for_each(|observer| observer.observe_fact(self.now, node, &*fact));
                     if self.cues.ambushes.are_waiting()
                         && let Some(moment) = fact.downcast_ref()
                     {
@@ -146,10 +151,6 @@ impl Engine {
                 }
             },
         }
-    }
-
-    fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
-        self.observers.iter_mut().for_each(|observer| observer.observe_fact(self.now, node, fact));
     }
 
     fn record_disk(&mut self, node: NodeId, event: DiskEvent) {

@@ -45,6 +45,12 @@ impl Engine {
         self.observer_at(observed.index).downcast_ref().expect("the observer is attached to this simulation")
     }
 
+    #[track_caller]
+    pub(super) fn observer_mut<O: Observer>(&mut self, observed: Observed<O>) -> &mut O {
+        let observer = self.observers.get_mut(observed.index).map(|observer| &mut **observer as &mut dyn Any);
+        observer.and_then(<dyn Any>::downcast_mut).expect("the observer is attached to this simulation")
+    }
+
     pub(crate) fn observe_any(&mut self, mut observer: Box<dyn Observer>) -> usize {
         for id in self.world.ids() {
             observer.observe(Self::added(self.now, &self.world, id));

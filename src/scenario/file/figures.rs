@@ -45,6 +45,11 @@ pub struct Plots {
 }
 
 impl Plots {
+    /// Returns whether a sweep may draw a figure over time.
+    pub fn may_be_over_time(&self) -> bool {
+        self.listed.is_empty() || self.listed.iter().any(|(_, plot)| plot.may_be_over_time())
+    }
+
     /// Replaces the listed figures by those `given`. Descriptions without data apply to all figures instead.
     pub fn choose(&mut self, given: Vec<(String, Plot)>) {
         let (styles, figures): (Vec<_>, Vec<_>) = given.into_iter().partition(|(_, plot)| plot.is_style());

@@ -11,7 +11,7 @@ mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod results;
-mod row;
+pub(crate) mod row;
 pub(crate) mod running;
 mod saved;
 pub(crate) mod state;
@@ -37,6 +37,7 @@ use page::SweepPage;
 use part::Progress;
 use plan::Plan;
 use results::ReportOptions;
+use row::Figures;
 use saved::Saved;
 use state::{Shared, SweepResults};
 use std::sync::OnceLock;
@@ -68,7 +69,12 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let plan = &plan.with_all_sets(models)?;
     let out = report.out.as_deref();
     let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
-    let rows = || preparing(|| plan.rows(models, out.is_some(), &report.plots));
+    let figures = match (out, part) {
+        (None, _) => Figures::None,
+        (Some(_), None) => Figures::Now,
+        (Some(_), Some(_)) => Figures::Later,
+    };
+    let rows = || preparing(|| plan.rows(models, figures, &report.plots));
     let mut rows = interrupt::prepare_within(time, rows)?;
     let directory = match part {
         Some(_) if !report.plots.plot.is_empty() => {

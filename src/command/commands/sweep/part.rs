@@ -191,11 +191,10 @@ impl Progress {
     pub(crate) fn write(&self, writer: &mut impl Write, rows: &[Row]) -> io::Result<()> {
         serde_json::to_writer(&mut *writer, self)?;
         for row in rows {
-            writer.write_all(b"\n")?;
-            serde_json::to_writer(
-                &mut *writer,
-                &Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() },
-            )?;
+            // `to_writer` would escape the long strings in this crate, which is not optimized.
+            let line = Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() };
+            let line = serde_json::to_value(line)?.to_string();
+            write!(writer, "\n{line}")?;
         }
         Ok(())
     }

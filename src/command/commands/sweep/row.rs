@@ -57,11 +57,21 @@ pub(super) struct Failure {
     pub(super) file: Option<String>,
 }
 
+/// When the figures of a sweep are chosen.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Figures {
+    None,
+    Now,
+    /// By `netsplit merge`.
+    Later,
+}
+
 impl Plan {
     /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
     ///
     /// Values over time are only kept for figures.
-    pub(crate) fn rows(&self, models: &Models, has_figures: bool, plots: &PlotOptions) -> Result<Vec<Row>> {
+    pub(crate) fn rows(&self, models: &Models, figures: Figures, plots: &PlotOptions) -> Result<Vec<Row>> {
+        let has_figures = figures != Figures::None;
         let set = self.input.set.0.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
         if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
             bail!("seed: use --seeds to choose the seeds of a sweep");
@@ -93,12 +103,15 @@ impl Plan {
             let scenario = &runner.scenario;
             let content = &scenario.content;
             let window = has_figures.then(|| scenario.window()).transpose()?;
+            let is_over_time = figures == Figures::Later || scenario.plots.may_be_over_time();
+            let period =
+                window.map(|window| if is_over_time { window } else { content.duration.max(window) });
             let runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);
             Ok(Row {
                 values,
                 tally: runner.tally(),
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
-                examples: window.map(|window| Examples::new(content.duration, window)),
+                examples: period.map(|period| Examples::new(content.duration, period)),
                 theory: Theory::default(),
                 absent_types: Vec::new(),
                 runner: Box::leak(Box::new(runner)),

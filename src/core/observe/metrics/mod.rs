@@ -5,6 +5,7 @@
 
 mod durations;
 mod gauge;
+mod indices;
 mod measures;
 mod messages;
 mod operations;
@@ -35,6 +36,7 @@ use crate::observe::record::{Observer, Record, What};
 use crate::observe::staleness::Staleness;
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Mark, Outcome};
+use crate::protocol::timing::Timing;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
@@ -128,7 +130,7 @@ pub struct Metrics {
     operations: Vec<Operation>,
     /// One for each operation.
     details: Vec<Details>,
-    indices: BTreeMap<RequestId, usize>,
+    indices: indices::Indices,
     /// The number of calls of servers that are left out.
     pub(crate) ignored_calls: u64,
     staleness: Staleness,
@@ -258,8 +260,8 @@ impl Metrics {
 
     /// Returns the [queued](Mark::Queued) operations, including those of the warm-up, and how often each was [processed](Mark::Processed).
     pub fn queued(&self) -> impl Iterator<Item = (RequestId, &Operation, u32)> {
-        let queued = self.indices.iter().filter(|(_, index)| self.details[**index].is_queued);
-        queued.map(|(id, index)| (*id, &self.operations[*index], self.details[*index].times_processed))
+        let queued = self.indices.iter().filter(|(_, index)| self.details[*index].is_queued);
+        queued.map(|(id, index)| (id, &self.operations[index], self.details[index].times_processed))
     }
 
     /// Returns all gauges by name and node; see [`Context::gauge`](crate::process::Context::gauge).
@@ -290,7 +292,7 @@ impl Metrics {
     pub fn latencies(&self) -> Vec<Duration> {
         let mut latencies: Vec<Duration> =
             self.measured_operations().iter().filter_map(Operation::latency).collect();
-        latencies.sort_unstable();
+        sort(&mut latencies);
         latencies
     }
 
@@ -480,6 +482,16 @@ impl Metrics {
     }
 }
 
+/// Sorts durations. Their nanoseconds compare several times faster than they do.
+fn sort(durations: &mut [Duration]) {
+    let mut nanoseconds = Vec::from_iter(durations.iter().copied().map(nanoseconds_of));
+    nanoseconds.sort_unstable();
+    durations
+        .iter_mut()
+        .zip(nanoseconds)
+        .for_each(|(duration, sorted)| *duration = Duration::from_nanos(sorted));
+}
+
 /// Returns the value at `rank` (0 to 1) of sorted values by the nearest-rank method, or `None` if there are none.
 pub fn percentile<T: Copy>(sorted: &[T], rank: f64) -> Option<T> {
     let nearest = (rank * sorted.len() as f64).ceil().max(1.0) as usize;
@@ -537,10 +549,12 @@ impl Observer for Metrics {
         self.mark(time, operation, mark);
     }
 
+    fn observe_timing(&mut self, time: Time, node: NodeId, timing: Timing) {
+        self.durations.report(time, node, timing);
+    }
+
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
-        if let Some(timing) = fact.downcast_ref() {
-            self.durations.report(time, node, *timing);
-        } else if let Some(report) = fact.downcast_ref() {
+        if let Some(report) = fact.downcast_ref() {
             for write in self.visibility.report(time, node, report) {
                 self.mark(time, write, Mark::Conflicting);
             }

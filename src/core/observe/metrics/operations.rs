@@ -90,7 +90,7 @@ impl Metrics {
         let stale = later.iter().find(|it| (it.client, it.invoked) == (read.client, read.invoked))?.stale?;
 
         // A client that has restarted may have used the number again.
-        let write = &self.operations[*self.indices.get(&stale.first)?];
+        let write = &self.operations[self.indices.get(stale.first)?];
         (write.responded?.0 + stale.age == read.invoked).then_some(write)
     }
 
@@ -106,7 +106,7 @@ impl Metrics {
                 self.ignored_calls += u64::from(!is_counted);
                 if !is_counted || self.drain.is_some() {
                     // A node that has restarted can use a number again.
-                    self.indices.remove(&id);
+                    self.indices.remove(id);
                     return;
                 }
 
@@ -116,7 +116,7 @@ impl Metrics {
                 self.details.push(Details { number: operation, kind, undelivered, ..Details::default() });
             }
             What::Responded { client, operation, outcome, .. } => {
-                let Some(&index) = self.indices.get(&RequestId { client, operation }) else { return };
+                let Some(index) = self.indices.get(RequestId { client, operation }) else { return };
                 // Only the first response counts.
                 if self.operations[index].responded.is_none() {
                     self.operations[index].responded = Some((record.time, outcome));
@@ -131,7 +131,7 @@ impl Metrics {
     }
 
     pub(super) fn mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
-        let Some(&index) = self.indices.get(&operation) else { return };
+        let Some(index) = self.indices.get(operation) else { return };
         let details = &mut self.details[index];
         match mark {
             Mark::OpenLoop => details.is_open_loop = true,
@@ -149,15 +149,15 @@ impl Metrics {
 
     /// Takes time in proportion to the number of later operations.
     fn withdraw(&mut self, id: RequestId, index: usize) {
-        self.indices.remove(&id);
+        self.indices.remove(id);
         self.operations.remove(index);
         self.details.remove(index);
 
         for later in index..self.operations.len() {
             let id =
                 RequestId { client: self.operations[later].client, operation: self.details[later].number };
-            if let Some(place) = self.indices.get_mut(&id).filter(|place| **place == later + 1) {
-                *place = later;
+            if self.indices.get(id) == Some(later + 1) {
+                self.indices.insert(id, later);
             }
         }
     }
@@ -171,7 +171,7 @@ impl Metrics {
     pub(super) fn forget_server_calls(&mut self) {
         self.operations.clear();
         self.details.clear();
-        self.indices.clear();
+        self.indices = Default::default();
         self.staleness.retain_reads(|_| false);
     }
 

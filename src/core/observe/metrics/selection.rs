@@ -106,7 +106,7 @@ impl Metrics {
         (metrics.operations, metrics.details) =
             self.detailed().filter(|(it, details)| keeps(it, details.kind)).unzip();
         // The indices are those of all operations.
-        metrics.indices.clear();
+        metrics.indices = Default::default();
         metrics
     }
 }

@@ -7,7 +7,6 @@ use super::operations::{Answer, Probe};
 use super::stalls::{self, Stoppages};
 use super::{Details, Measures, Metrics, Operation};
 use crate::base::node::NodeId;
-use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::protocol::process::Outcome;
 use std::collections::BTreeMap;
@@ -26,7 +25,7 @@ pub(crate) struct Timeline {
 impl Metrics {
     /// Returns all operations of a run that lasts until `end`.
     pub(crate) fn timeline(&self, end: Time) -> Timeline {
-        self.timeline_of(self.detailed().collect(), end)
+        self.timeline_of(self.detailed(), end)
     }
 
     /// Returns the queued operations, if there are any. They end when they are processed, unless the queue has rejected them.
@@ -39,17 +38,23 @@ impl Metrics {
             let responded = details.processed.map(|time| (time, Outcome::Ok)).or(rejected);
             (Operation { responded, ..operation }, details)
         });
-        Some(self.timeline_of(queued.collect(), end))
+        Some(self.timeline_of(queued, end))
     }
 
-    pub(crate) fn timeline_of(&self, operations: Vec<(Operation, Details)>, end: Time) -> Timeline {
+    pub(crate) fn timeline_of(
+        &self,
+        operations: impl IntoIterator<Item = (Operation, Details)>,
+        end: Time,
+    ) -> Timeline {
         let probe = |(operation, details): (Operation, Details)| {
             let (answer, waited) = (self.answer(&operation, &details), self.waited(&operation));
             Probe { operation, details, answer, waited, until: end, is_stalled: false }
         };
-        let mut probes: Vec<Probe> = operations.into_iter().map(probe).collect();
+        self.timeline_of_probes(operations.into_iter().map(probe).collect(), end)
+    }
 
-        let mut clients: LargeMap<NodeId, Vec<&mut Probe>> = LargeMap::new();
+    fn timeline_of_probes(&self, mut probes: Vec<Probe>, end: Time) -> Timeline {
+        let mut clients: BTreeMap<NodeId, Vec<&mut Probe>> = BTreeMap::new();
         for probe in &mut probes {
             clients.entry(probe.operation.client).or_default().push(probe);
         }
@@ -132,7 +137,7 @@ impl Timeline {
             {
                 windows[index(time)].completed += 1;
             }
-            if probe.answer == Answer::Pending && !probe.is_stalled {
+            if probe.answer == Answer::Pending && !probe.is_stalled || probe.until <= invoked {
                 continue;
             }
 
@@ -154,7 +159,7 @@ impl Timeline {
                 from = to;
             }
         }
-        windows.iter_mut().for_each(|window| window.latencies.sort_unstable());
+        windows.iter_mut().for_each(|window| super::sort(&mut window.latencies));
         windows
     }
 

@@ -2,6 +2,7 @@
 
 use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
+use super::groups::STAGES;
 use super::runs::Runs;
 use super::{theory, words};
 use crate::base::sort::ColdSort;
@@ -161,16 +162,23 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             _ if names.len() == 1 => (Mark::Joined(place, 0), line_colour(place, y.len())),
             _ => (Mark::Joined(line, place), line_colour(line, names.len())),
         };
-        series.push(Series { links, ..Series::new(name, mark, colour, own().filter_map(point).collect()) });
 
         let over_bar = |runs: &&Runs| {
             let ([left, right], height) = (point(runs)?.x.ends, runs.theory.value(&y[place])?);
             Some([Point::new(left, height), Point::new(right, height), Point::new(right, f64::NAN)])
         };
-        curves.push(match it.kind {
-            Kind::Bars => (BLACK, own().filter_map(over_bar).flatten().collect()),
-            _ => (colour, predicted(sweep, it, own().copied(), measured.as_ref(), &y[place])),
-        });
+        let curve = match it.kind {
+            _ if it.plot.reference.is_some() => Vec::new(),
+            Kind::Bars => own().filter_map(over_bar).flatten().collect(),
+            _ => predicted(sweep, it, own().copied(), measured.as_ref(), &y[place]),
+        };
+        // Straight lines between the points would seem to contradict the curve.
+        let mark = match mark {
+            Mark::Joined(symbol, _) if curve.len() > 1 => Mark::Unjoined(symbol),
+            _ => mark,
+        };
+        curves.push((if it.kind == Kind::Bars { BLACK } else { colour }, curve));
+        series.push(Series { links, ..Series::new(name, mark, colour, own().filter_map(point).collect()) });
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
@@ -187,7 +195,8 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         x_axis.without_points = without.iter().filter_map(|runs| x(runs)).collect();
     }
     let captions = if with.is_empty() { Vec::new() } else { without_values(sweep, it, &with, &without) };
-    let columns = Vec::from_iter(y.iter().cloned().chain(is_latency.then_some(Measure::Availability)));
+    let has_operations = is_latency && it.plot.of.as_deref().is_none_or(|of| STAGES.contains(&of));
+    let columns = Vec::from_iter(y.iter().cloned().chain(has_operations.then_some(Measure::Availability)));
     let csv = match &measured {
         _ if it.y == [Measure::Counts] => table_of_counts(sweep),
         Some(x) => table(sweep, &settings, Some(x), &columns, it.kind),
@@ -413,6 +422,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         true => {
             Chart { x: Quantity::of(&[Measure::Recovery], None), y: Quantity::share("recovered"), ..chart }
         }
+        false if it.plot.reference.is_some() => chart,
         false => {
             let curves = chart
                 .series

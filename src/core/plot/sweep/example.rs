@@ -85,6 +85,11 @@ impl Examples {
 
     /// Returns the best example for a value, if any fits.
     pub fn find(&self, datum: &Datum) -> Option<Example> {
+        let is_finer = |period: &Range<Time>| period.start.as_nanoseconds() % self.period != 0;
+        if datum.period.as_ref().is_some_and(is_finer) {
+            return None;
+        }
+
         let period = datum.period.as_ref().map(|period| period.start.as_nanoseconds() / self.period);
         let slots = (period.unwrap_or(0), 0)..=(period.unwrap_or(u64::MAX), u64::MAX);
         let fitting =

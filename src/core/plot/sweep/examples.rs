@@ -5,10 +5,11 @@
 
 use super::counts::coarse;
 use super::groups::{MAX_GROUPS, SIDES, STAGES};
-use crate::base::sorted::{LargeMap, Map};
+use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
+use std::collections::BTreeMap;
 
 /// Longer runs have several windows in each period.
 const MAX_PERIODS: u64 = 200;
@@ -75,7 +76,7 @@ pub(super) type Sample = (u64, Event, Option<Event>);
 pub struct Examples {
     runs: u64,
     pub(super) period: u64,
-    pub(super) samples: Map<Subject, LargeMap<Slot, Sample>>,
+    pub(super) samples: Map<Subject, BTreeMap<Slot, Sample>>,
 }
 
 /// The form of [`Examples`] in files.
@@ -89,13 +90,14 @@ impl From<Examples> for Stored {
 
 impl From<Stored> for Examples {
     fn from((runs, period, samples): Stored) -> Examples {
-        let samples = samples.into_iter().map(|(subject, all)| (subject, LargeMap::from_iter(all)));
+        let samples = samples.into_iter().map(|(subject, all)| (subject, BTreeMap::from_iter(all)));
         Examples { runs, period, samples: samples.collect() }
     }
 }
 
 impl Examples {
-    /// Creates an empty collection for runs of this duration, whose figures have this window.
+    /// Creates an empty collection for runs of this duration, whose figures have this window. Without figures over time, a window
+    /// as long as the run saves most of the work.
     pub fn new(duration: Duration, window: Duration) -> Examples {
         Examples { period: period(duration, window), ..Examples::default() }
     }
@@ -105,8 +107,13 @@ impl Examples {
         self.runs
     }
 
-    /// Adds the examples of other runs of the same setting.
+    /// Adds the examples of other runs of the same setting. They are dropped if both have runs, and their periods differ.
     pub fn merge(&mut self, others: Examples) {
+        if self.runs == 0 {
+            self.period = others.period;
+        } else if self.period != others.period {
+            return;
+        }
         self.runs += others.runs;
         others.samples.into_iter().for_each(|(subject, samples)| self.keep(subject, samples));
     }
@@ -145,7 +152,7 @@ impl Examples {
         let partition =
             partition.map(|Band { from, to, .. }| *from..to.unwrap_or(Time::MAX)).unwrap_or_default();
 
-        let mut kinds: Map<_, Vec<(Slot, Sample)>> = Map::new();
+        let mut kinds: BTreeMap<_, Vec<(Slot, Sample)>> = BTreeMap::new();
         for probe in &timeline.probes {
             let Some(ending) = ending(probe) else { continue };
             let (client, invoked, waited) =
