@@ -8,6 +8,7 @@ mod clocks;
 mod debug;
 mod defects;
 mod disks;
+mod durations;
 mod engine;
 mod events;
 mod evidence;

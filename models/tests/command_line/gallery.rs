@@ -44,6 +44,55 @@ fn succeeds(directory: &Path, line: &str) -> String {
     output.stdout
 }
 
+/// Values from closed forms, or from simulations that share no code with netsplit: a figure, the first cells of a row of its CSV file, and
+/// the value that the first band in that row must hold.
+const EXPECTED: [(&str, &str, f64); 33] = [
+    ("sizes", "2,first_come", 45.0),
+    ("sizes", "8,first_come", 115.0),
+    ("sizes", "8,processor_sharing", 33.33),
+    ("open", "3,closed", 11.97),
+    ("open", "8,closed", 20.9),
+    ("open", "8,open", 50.0),
+    ("retries", "0.5,three retries", 1.875),
+    ("retries", "0.9,three retries", 3.439),
+    ("retries", "0.9,a token bucket", 1.0),
+    ("storm", "1,30", 70.0),
+    ("storm", "2,30", 0.0),
+    ("slowest", "1", 20.0),
+    ("slowest", "10", 33.11),
+    ("slowest", "50", 42.48),
+    ("locks", "16,two-phase-commit", 307.1),
+    ("locks", "64,two-phase-commit", 198.9),
+    ("locks", "16,three-phase-commit", 219.2),
+    ("locks", "64,three-phase-commit", 159.5),
+    ("doubt", "8s,two-phase-commit", 8000.0),
+    ("doubt", "8s,three-phase-commit", 610.0),
+    ("doubt", "8s,paxos-commit", 450.0),
+    ("flexible", "2", 2.87),
+    ("flexible", "5", 8.735),
+    ("batches", "2", 500.0),
+    ("batches", "10", 833.3),
+    ("batches", "50", 961.5),
+    ("failures", "3,0.1", 0.972),
+    ("failures", "7,0.3", 0.874),
+    ("failures", "7,0.7", 0.126),
+    ("stale", "0ms", 0.578),
+    ("stale", "10ms", 0.213),
+    ("conflicts", "4", 1.182),
+    ("conflicts", "16", 22.29),
+];
+
+fn assert_bands_hold(name: &str, csv: &str) {
+    let low = csv.lines().next().and_then(|head| head.split(',').position(|column| column.contains("_low")));
+    for (_, row, expected) in EXPECTED.iter().filter(|(figure, ..)| *figure == name) {
+        let line = csv.lines().find(|line| line.starts_with(&format!("{row},"))).expect(row);
+        let ends = Vec::from_iter(
+            line.split(',').skip(low.expect(name)).take(2).map(|it| it.parse::<f64>().unwrap()),
+        );
+        assert!((ends[0]..=ends[1]).contains(expected), "{name}: {line} does not hold {expected}");
+    }
+}
+
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_picture_is_what_the_command_above_it_writes() {
@@ -56,7 +105,9 @@ fn each_picture_is_what_the_command_above_it_writes() {
         let written = text.lines().find_map(|line| {
             line.strip_prefix("  wrote ")?.strip_suffix(&format!("/{name}.{{svg,png,pdf,csv}}"))
         });
-        let drawn = fs::read(directory.join(written.expect(name)).join(format!("{name}.svg"))).expect(name);
+        let file = directory.join(written.expect(name)).join(name);
+        let drawn = fs::read(file.with_extension("svg")).expect(name);
+        assert_bands_hold(name, &fs::read_to_string(file.with_extension("csv")).expect(name));
         let path = docs().join(format!("figures/{name}.svg"));
         if std::env::var_os("NETSPLIT_BLESS").is_some() {
             fs::write(&path, &drawn).expect("a file");
@@ -77,7 +128,7 @@ fn the_table_the_files_and_the_figures_state_one_p99() {
     let text = succeeds(
         &directory,
         &format!(
-            "sweep mm1.toml --seeds 0..3 --set duration=60s --set warm_up=30s --vary arrivals.exponential=1s,125ms {plots} --out out"
+            "sweep mm1 --seeds 0..3 --set service_time=100ms --set duration=300s --set warm_up=100s --vary utilization=0.1,0.8 {plots} --out out"
         ),
     );
     let read = |name: &str| fs::read_to_string(directory.join("out").join(name)).expect(name);

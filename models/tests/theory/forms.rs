@@ -5,11 +5,12 @@
 #![allow(clippy::disallowed_methods, reason = "tolerances cover the last bit of a logarithm")]
 
 use crate::queueing::erlang_c;
+use crate::station;
 
 type Form = fn(&mut Sampler) -> Case;
 
 /// Each form, with its name and the number of seeds that its tolerances need.
-pub const FORMS: [(&str, u64, Form); 17] = [
+pub const FORMS: [(&str, u64, Form); 31] = [
     ("M/M/1", 60, single_server),
     ("M/G/1, publish to processing", 40, general_service),
     ("M/M/c, Little's law", 30, several_servers),
@@ -22,6 +23,20 @@ pub const FORMS: [(&str, u64, Form); 17] = [
     ("Paxos, delays", 1000, paxos_delays),
     ("Paxos, two quorums", 1000, paxos_quorums),
     ("Multi-Paxos, quorum of phase 2", 40, leader_quorum),
+    ("Multi-Paxos, batches", 6, batches),
+    ("2PC, time in doubt", 20, time_in_doubt),
+    ("2PC, locks", 20, locks),
+    ("quorum, conflicts", 30, conflicts),
+    ("mm1, variability", 40, station::variability),
+    ("mm1, a distribution", 40, station::distribution),
+    ("mm1, servers", 40, station::servers),
+    ("mm1, processor sharing", 40, station::sharing),
+    ("mm1, shortest first", 40, station::shortest_first),
+    ("mm1, batches", 40, station::batches),
+    ("mm1, capacity", 40, station::capacity),
+    ("mm1, Erlang's loss system", 40, station::loss),
+    ("mm1, patience", 40, station::patience),
+    ("mm1, closed", 40, station::closed),
     ("quorum, loss", 60, quorum_loss),
     ("quorum, failures", 100, quorum_failures),
     ("quorum, delays", 60, quorum_delays),
@@ -34,12 +49,12 @@ pub struct Sampler(pub u64);
 
 impl Sampler {
     /// Includes both ends.
-    fn integer(&mut self, low: i32, high: i32) -> i32 {
+    pub fn integer(&mut self, low: i32, high: i32) -> i32 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         low + (self.0 >> 33) as i32 % (high - low + 1)
     }
 
-    fn real(&mut self, low: f64, high: f64) -> f64 {
+    pub fn real(&mut self, low: f64, high: f64) -> f64 {
         low + (high - low) * f64::from(self.integer(0, 1000)) / 1000.0
     }
 }
@@ -63,7 +78,7 @@ pub struct Case {
 
 impl Case {
     /// Messages and syncs take no time, unless `keys` has `links`.
-    fn new(figure: &'static str, keys: &str) -> Case {
+    pub fn new(figure: &'static str, keys: &str) -> Case {
         let scenario = format!(
             "checks = []
             availability_window = '1min'
@@ -74,12 +89,12 @@ impl Case {
         Case { scenario, figure, truths: Vec::new(), is_steady: true }
     }
 
-    fn absolute(mut self, column: &'static str, value: f64, tolerance: f64) -> Case {
+    pub fn absolute(mut self, column: &'static str, value: f64, tolerance: f64) -> Case {
         self.truths.push(Truth { column, value, tolerance });
         self
     }
 
-    fn relative(self, column: &'static str, value: f64, tolerance: f64) -> Case {
+    pub fn relative(self, column: &'static str, value: f64, tolerance: f64) -> Case {
         self.absolute(column, value, value * tolerance)
     }
 }
@@ -323,6 +338,78 @@ fn leader_quorum(sampler: &mut Sampler) -> Case {
     let waits =
         |step: i32| 1.0 - at_least(quorum - 1, replicas - 1, has_returned((f64::from(step) + 0.5) / 100.0));
     Case::new("mean", &keys).relative("mean_ms", delay * (0..3000).map(waits).sum::<f64>() / 100.0, 0.03)
+}
+
+/// The leader takes 1 ms for each request of a batch, and for the answer of each follower.
+fn batches(sampler: &mut Sampler) -> Case {
+    let (replicas, size) = (sampler.integer(3, 5), sampler.integer(2, 6));
+    let keys = format!(
+        "model = 'multi-paxos'
+        processing.replica = '1ms'
+        warm_up = '1s'
+        duration = '4s'
+        [parameters]
+        clients = 30
+        client = {{ arrivals.closed = '0ms', timeout = '10s' }}
+        heartbeat_interval = '1min'
+        election_timeout = '2min'
+        replicas = {replicas}
+        batch_size = {size}"
+    );
+    let throughput = 1000.0 * f64::from(size) / f64::from(size + replicas - 1);
+    Case::new("throughput", &keys).relative("operations_per_s", throughput, 0.03)
+}
+
+/// A participant is in doubt until the slowest vote has arrived, and then for the delay of the decision. Only votes vary.
+fn time_in_doubt(sampler: &mut Sampler) -> Case {
+    let (participants, delay) = (sampler.integer(2, 6), sampler.real(2.0, 6.0));
+    let keys = format!(
+        "model = 'two-phase-commit'
+        duration = '5s'
+        network.delay_of = {{ Prepared.exponential = '{delay:.3}ms', Decided = '3ms' }}
+        parameters = {{ start_at = 'coordinator', participants = {participants}, vote_timeout = '1s' }}"
+    );
+    let slowest = delay * order_statistic(participants, participants);
+    let case = Case::new("mean", &keys).relative("mean_ms", slowest, 0.04);
+    case.relative("time_in_doubt_mean_ms", slowest + 3.0, 0.04)
+}
+
+/// With one participant, each key is Erlang's loss system with one server: a transaction holds it for a round trip.
+fn locks(sampler: &mut Sampler) -> Case {
+    let (count, gap) = (sampler.integer(1, 4), sampler.real(5.0, 15.0));
+    let keys = format!(
+        "model = 'two-phase-commit'
+        warm_up = '500ms'
+        duration = '5s'
+        network.delay_of = {{ Prepared = '5ms', Decided = '5ms' }}
+        [parameters]
+        start_at = 'coordinator'
+        participants = 1
+        clients = 1
+        keys = {count}
+        client.arrivals.open.exponential = '{gap:.3}ms'"
+    );
+    let offered = 10.0 / gap / f64::from(count);
+    Case::new("errors", &keys).absolute("errors_share", offered / (1.0 + offered), 0.015)
+}
+
+/// A write conflicts if another node writes its key less than the lag before or after it (Gray and others, 1996).
+fn conflicts(sampler: &mut Sampler) -> Case {
+    let (nodes, lag) = (sampler.integer(3, 5), sampler.real(20.0, 40.0));
+    let keys = format!(
+        "model = 'dynamo'
+        warm_up = '500ms'
+        duration = '10s'
+        network.delay_of.Put = '{lag:.3}ms'
+        [parameters]
+        replicas = {nodes}
+        clients = {nodes}
+        workload = {{ read_share = 0, keys.uniform = 40 }}
+        client.arrivals.open.exponential = '50ms'"
+    );
+    let others = f64::from(nodes - 1);
+    let conflicts = 20.0 * f64::from(nodes) * (1.0 - (-2.0 * others * lag / 50.0 / 40.0).exp());
+    Case::new("conflicts", &keys).relative("conflicts_per_s", conflicts, 0.13)
 }
 
 /// Returns the keys of a store whose coordinator asks each replica once.

@@ -4,6 +4,7 @@ mod bands;
 mod forms;
 #[path = "../queues/theory.rs"]
 mod queueing;
+mod station;
 #[path = "../support/mod.rs"]
 mod support;
 mod sweep;
@@ -24,6 +25,10 @@ fn tables_and_figures_agree_with_closed_forms() {
         for (index, case) in cases.iter().enumerate() {
             let plotted = case.truths[0].column;
             assert_eq!(sweep.plotted(index), table[index].estimate(plotted), "{name}");
+            if name.starts_with("mm1") {
+                let ratio = sweep.predicted(index) / case.truths[0].value;
+                assert!((ratio - 1.0).abs() < 1e-3, "{name}: the model's theory is off by {ratio}");
+            }
 
             for truth in &case.truths {
                 let estimate = table[index].estimate(truth.column);

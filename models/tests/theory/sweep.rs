@@ -49,6 +49,13 @@ impl Sweep {
         Estimate::parse([&cells[2], &cells[3], &cells[4]])
     }
 
+    /// Returns the value from the model's own theory in the same figure.
+    pub fn predicted(&self, index: usize) -> f64 {
+        let lines = self.read("figure.csv");
+        let column = lines[0].iter().position(|name| name.starts_with("theory_")).expect("a theory");
+        lines[1 + index][column].parse().unwrap()
+    }
+
     fn read(&self, file: &str) -> Vec<Vec<String>> {
         let text = fs::read_to_string(self.directory.join("out").join(file)).unwrap();
         text.lines().map(|line| line.split(',').map(String::from).collect()).collect()

@@ -189,7 +189,9 @@ impl Area<'_> {
     fn has(&self, series: &Series, point: &Point) -> bool {
         let later = &series.points[series.points.partition_point(|other| other.x.middle < point.x.middle)..];
         let mut others = later.iter().take_while(|other| other.x.middle == point.x.middle);
-        let height = |point: &Point| self.place(point).map(|(_, y)| y);
+        let height = |point: &Point| {
+            Some((0.0, self.y.share(point.y.middle))).filter(is_inside).map(|at| self.pixel(at).1)
+        };
         others.any(|other| height(other).zip(height(point)).is_some_and(|(a, b)| (a - b).abs() < LINE))
     }
 

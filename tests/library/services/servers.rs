@@ -2,6 +2,8 @@
 
 use super::{Add, assert_has, panic_of};
 use netsplit::distribution::exponential;
+use netsplit::process::station::Order;
+use netsplit::service::server::Server;
 use netsplit::{prelude::*, service::*};
 use std::sync::{Arc, Mutex};
 
@@ -43,6 +45,47 @@ fn losses_and_latency_are_those_of_queueing_theory() {
     assert!((f64::from(served) / CALLS as f64 - 9.0 / 11.0).abs() < 0.01, "{served}");
     // Little's law: 30/11 requests are in the system, and 9/11 of one enter every 25 ms.
     assert!((micros as f64 / f64::from(served) / (25_000.0 * 30.0 / 9.0) - 1.0).abs() < 0.03, "{micros}");
+}
+
+#[derive(Clone, Debug, Hash)]
+struct Ticket(u32);
+impl Request for Ticket {
+    type Response = ();
+}
+
+/// Sends the tickets 3, 2, 1 and 4 to one worker, 10 ms apart. Each takes 100 ms. Returns when each is done.
+fn ends(configure: fn(Server<Ticket>) -> Server<Ticket>) -> Vec<u128> {
+    let mut sim = Simulation::new(1);
+    sim.set_delay(milliseconds(0));
+    let server = |node: Node| node.server(async |_: Ticket| ()).workers(1).service_time(milliseconds(100));
+    let server = sim.add("server", Async::new(move |node| configure(server(node))));
+
+    sim.run_client("user", async move |node| {
+        let start = node.now();
+        let mut tasks = Vec::new();
+        for number in [3, 2, 1, 4] {
+            tasks.push(node.spawn(async move {
+                node.call(server, Ticket(number)).await.unwrap();
+                (node.now().since(start).as_micros() + 500) / 1_000
+            }));
+            node.sleep(milliseconds(10)).await;
+        }
+        let mut ends = Vec::new();
+        for task in tasks {
+            ends.push(task.await);
+        }
+        ends
+    })
+}
+
+#[test]
+fn workers_serve_in_any_order() {
+    assert_eq!(ends(|server| server), [100, 200, 300, 400]);
+    assert_eq!(ends(|server| server.order(Order::LastCome)), [100, 400, 300, 200]);
+    assert_eq!(ends(|server| server.priority(|ticket| ticket.0)), [100, 300, 200, 400]);
+    assert_eq!(ends(|server| server.batches(2)), [100, 200, 200, 300]);
+    // By 30 ms, the first three have got 18 1/3, 8 1/3 and 3 1/3 ms.
+    assert_eq!(ends(|server| server.order(Order::ProcessorSharing)), [357, 387, 397, 400]);
 }
 
 #[test]

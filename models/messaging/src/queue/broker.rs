@@ -246,12 +246,9 @@ impl Broker {
         self.hand_out(ctx);
     }
 
-    /// Enabled when a silent consumer has sent any message.
-    fn on_sign_of_life(&mut self, from: NodeId, ctx: &mut Context<Self>) {
-        if let Some(subscription) = self.consumers.get_mut(&from).filter(|it| it.is_silent) {
-            subscription.is_silent = false;
-            self.hand_out(ctx);
-        }
+    /// Notes a message from a node, and returns whether that is a consumer that was silent.
+    fn end_silence(&mut self, from: NodeId) -> bool {
+        self.consumers.get_mut(&from).is_some_and(|subscription| std::mem::take(&mut subscription.is_silent))
     }
 
     fn release(&mut self, tag: Tag, ctx: &mut Context<Self>) -> Option<Delivery> {
@@ -283,6 +280,7 @@ impl Process for Broker {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        let was_silent = self.end_silence(from);
         match message {
             Message::Publish { incarnation, .. } if incarnation != self.incarnation => {
                 ctx.send(from, Message::Restarted(self.incarnation));
@@ -294,7 +292,9 @@ impl Process for Broker {
             Message::Acknowledge(tag) => self.on_acknowledge(tag, ctx),
             _ => {}
         }
-        self.on_sign_of_life(from, ctx);
+        if was_silent {
+            self.hand_out(ctx);
+        }
     }
 
     /// [`BrokerTimer::VisibilityOver`] is enabled while the delivery is not acknowledged.

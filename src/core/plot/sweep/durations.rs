@@ -11,6 +11,8 @@ use std::fmt::Write;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
 const BOUNDED_FROM: f64 = 30.0;
+/// A merge looks at so many steps before it searches.
+const NEAR: usize = 16;
 
 /// Sums over runs, where a run has `n` values in nanoseconds, of which `c` are at most a given one.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -68,11 +70,16 @@ impl Durations {
 
     pub fn merge(&mut self, others: &Durations) {
         self.mean.merge(&others.mean);
-        let (steps, mut new) = (&mut self.steps.0, Vec::new());
+        let steps = &mut self.steps.0;
+        let mut new = Vec::new();
+        let mut at = 0;
         for &(value, rise) in &others.steps.0 {
-            match steps.binary_search_by_key(&value, |step| step.0) {
-                Ok(at) => steps[at].1 = [0, 1, 2].map(|sum| steps[at].1[sum].saturating_add(rise[sum])),
-                Err(_) => new.push((value, rise)),
+            // After a long run, the next value is usually near.
+            let near = steps[at..].iter().take(NEAR).position(|step| step.0 >= value);
+            at += near.unwrap_or_else(|| steps[at..].partition_point(|step| step.0 < value));
+            match steps.get_mut(at).filter(|step| step.0 == value) {
+                Some((_, sums)) => *sums = [0, 1, 2].map(|sum| sums[sum].saturating_add(rise[sum])),
+                None => new.push((value, rise)),
             }
         }
         if !new.is_empty() {
