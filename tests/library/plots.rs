@@ -139,7 +139,7 @@ fn every_figure_has_its_title_axes_and_faults() {
         &[
             "Title",
             "Time (s)",
-            "Waiting time (ms)",
+            "Response time (ms)",
             "unknown (30)",
             "failed (33)",
             "crash replica-0",

@@ -108,7 +108,7 @@ pub struct Service {
     options: Arc<Parameters>,
     /// The services that it calls for each request.
     callees: Vec<NodeId>,
-    station: Station<RequestId>,
+    backlog: Station<RequestId>,
     /// How often each request is in the backlog: the network may have copied it.
     waiting: LargeMap<RequestId, usize>,
     /// The requests that have a thread, each with the number of calls that are not over.
@@ -120,15 +120,15 @@ impl Service {
     /// Creates a service that calls `callees`, all at once, for each request. It sends them plain messages, which may be lost.
     pub fn new(options: Arc<Parameters>, callees: Vec<NodeId>) -> Self {
         let stub = Stub::new(options.clone(), &callees);
-        let station = Station::new(if options.threads == 0 { usize::MAX } else { options.threads });
+        let backlog = Station::new(if options.threads == 0 { usize::MAX } else { options.threads });
         let waiting = LargeMap::new();
         let threads = LargeMap::new();
-        Service { options, callees, station, waiting, threads, stub }
+        Service { options, callees, backlog, waiting, threads, stub }
     }
 
     /// Sets the order in which it and its callees serve requests, and the size of its batches.
     fn in_order(mut self, order: Order, batch_size: usize) -> Self {
-        self.station.configure(order, batch_size).expect("the parameters are valid");
+        self.backlog.configure(order, batch_size).expect("the parameters are valid");
         self.stub.marks_retries = order == Order::Priority;
         self
     }
@@ -142,7 +142,7 @@ impl Service {
 
     /// Returns the requests that wait for a thread.
     pub fn backlog(&self) -> &VecDeque<RequestId> {
-        self.station.waiting()
+        self.backlog.waiting()
     }
 
     /// Returns whether it waits for the response to this request of its own.
@@ -154,49 +154,49 @@ impl Service {
 
     /// Returns whether it has no request.
     pub fn is_idle(&self) -> bool {
-        self.station.jobs() == 0
+        self.backlog.jobs() == 0
     }
 
     /// Refuses the request if the backlog is full.
     fn on_request(&mut self, id: RequestId, ctx: &mut Context<Self>) {
-        if self.options.backlog > 0 && self.station.is_queue_full(self.options.backlog) {
+        if self.options.backlog > 0 && self.backlog.is_queue_full(self.options.backlog) {
             return self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
         }
-        let work = (self.station.order() == Order::ShortestFirst).then(|| ctx.sample(&self.options.work));
-        self.station.arrive(id, stub::is_retry(id).into(), work);
+        let work = (self.backlog.order() == Order::ShortestFirst).then(|| ctx.sample(&self.options.work));
+        self.backlog.arrive(id, stub::is_retry(id).into(), work);
         *self.waiting.entry(id).or_default() += 1;
         self.serve(ctx);
     }
 
     /// Enabled while there is a free thread and a request for it.
     fn serve(&mut self, ctx: &mut Context<Self>) {
-        while let Some(id) = self.station.upcoming() {
+        while let Some(id) = self.backlog.upcoming() {
             let copies = self.waiting.get_mut(&id).expect("it is in the backlog");
             *copies -= 1;
             if *copies == 0 {
                 self.waiting.remove(&id);
             }
             if self.threads.contains_key(&id) {
-                self.station.withdraw(id); // the network has copied the request
-            } else if let Some((_, work)) = self.station.start(|| ctx.sample(&self.options.work)) {
+                self.backlog.withdraw(id); // the network has copied the request
+            } else if let Some((_, work)) = self.backlog.start(|| ctx.sample(&self.options.work)) {
                 self.threads.insert(id, self.callees.len());
                 ctx.set_timer(Timer::Worked(id), work);
             }
         }
         self.time_next(ctx);
-        ctx.gauge(BACKLOG, self.station.queue_length() as u64);
+        ctx.gauge(BACKLOG, self.backlog.queue_length() as u64);
     }
 
     /// With processor sharing, each change moves the end of the work on all requests.
     fn time_next(&self, ctx: &mut Context<Self>) {
-        if let Some((id, after)) = self.station.next_to_finish() {
+        if let Some((id, after)) = self.backlog.next_to_finish() {
             ctx.set_timer(Timer::Worked(id), after);
         }
     }
 
     /// Its own work is done. Calls all other services, or responds if it needs none.
     fn on_worked(&mut self, id: RequestId, ctx: &mut Context<Self>) {
-        let is_done = self.station.finish(id);
+        let is_done = self.backlog.finish(id);
         self.time_next(ctx);
         if !is_done {
             return;
@@ -233,14 +233,14 @@ impl Service {
     /// Removes all copies of a request from the backlog.
     fn forget(&mut self, id: RequestId) {
         for _ in 0..self.waiting.remove(&id).unwrap_or(0) {
-            self.station.withdraw(id);
+            self.backlog.withdraw(id);
         }
     }
 
     /// Frees the thread of a request, and cancels what is left of its calls.
     fn release(&mut self, id: RequestId, ctx: &mut Context<Self>) {
         if self.threads.remove(&id).is_some() {
-            self.station.leave(id);
+            self.backlog.leave(id);
             ctx.cancel_timer(&Timer::Worked(id));
             for &service in &self.callees {
                 self.stub.cancel(Call { request: id, service }, ctx);
@@ -274,7 +274,7 @@ impl Process for Service {
     type Timer = Timer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        self.station.advance(|| ctx.monotonic());
+        self.backlog.advance(|| ctx.monotonic());
         match message {
             Message::Request(id) => self.on_request(id, ctx),
             Message::Response(id, status) => {
@@ -298,7 +298,7 @@ impl Process for Service {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
-        self.station.advance(|| ctx.monotonic());
+        self.backlog.advance(|| ctx.monotonic());
         let ended = match timer {
             Timer::Worked(id) => return self.on_worked(id, ctx),
             Timer::HalfOpen(service) => return self.stub.half_open(service),
@@ -316,7 +316,7 @@ impl Process for Service {
     /// Its connections close, so all callers notice at once. Those without a connection get a response instead.
     fn on_kill(&mut self, ctx: &mut Context<Self>) {
         self.stub.sockets.abort(ctx);
-        for &id in self.threads.keys().chain(self.station.waiting()) {
+        for &id in self.threads.keys().chain(self.backlog.waiting()) {
             self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
         }
         if !self.stub.connects {

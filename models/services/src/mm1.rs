@@ -13,17 +13,20 @@
 //!   |<---------------|
 //! ```
 //!
-//! The latency is the response time. A job that finds the station full counts as `refused`, and one that leaves the queue as `unanswered`.
+//! The latency is the response time. The measure `errors` is the fraction of jobs that find the station full, and `unanswered` that of
+//! those that leave the queue.
 //! A station that crashes loses its jobs.
 //!
 //! L. Kleinrock, "Queueing Systems", volumes 1 and 2 (1975, 1976); M. Harchol-Balter, "Performance Modeling and Design of Computer
 //! Systems" (2013).
 
 mod jobs;
-mod parameters;
+mod load;
+pub mod parameters;
 mod theory;
 
 pub use jobs::Job;
+pub use load::{Rate, ThinkTime};
 pub use parameters::{Mm1, Parameters, System};
 
 use netsplit::client::RequestId;

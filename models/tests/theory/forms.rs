@@ -350,7 +350,7 @@ fn batches(sampler: &mut Sampler) -> Case {
         duration = '4s'
         [parameters]
         clients = 30
-        client = {{ arrivals.closed = '0ms', timeout = '10s' }}
+        client = {{ arrivals.closed = '0ms', timeout = '200ms' }}
         heartbeat_interval = '1min'
         election_timeout = '2min'
         replicas = {replicas}

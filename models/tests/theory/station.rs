@@ -1,5 +1,7 @@
 //! The closed forms of the model `mm1`, derived in other ways than its own. The mean service time is 10 ms.
 
+#![allow(clippy::disallowed_methods, reason = "expected values are compared with a tolerance")]
+
 use crate::forms::{Case, Sampler};
 use crate::queueing::erlang_c;
 use crate::support::{Capture, command, empty_directory};
@@ -71,8 +73,8 @@ pub fn batches(sampler: &mut Sampler) -> Case {
 pub fn capacity(sampler: &mut Sampler) -> Case {
     let (capacity, load) = (sampler.integer(2, 6), sampler.real(1.1, 1.5));
     let refused = (1.0 - load) * load.powi(capacity) / (1.0 - load.powi(capacity + 1));
-    case("refused", &format!("capacity = {capacity}\nutilization = {load:.4}")).absolute(
-        "refused_share",
+    case("errors", &format!("capacity = {capacity}\nutilization = {load:.4}")).absolute(
+        "errors_share",
         refused,
         0.01,
     )
@@ -84,7 +86,7 @@ pub fn loss(sampler: &mut Sampler) -> Case {
     let refused = (1..=servers).fold(1.0, |b, k| offered * b / (f64::from(k) + offered * b));
     let keys =
         format!("servers = {servers}\ncapacity = {servers}\nutilization = 0.7\nvariability = {variability}");
-    case("refused", &keys).absolute("refused_share", refused, 0.01)
+    case("errors", &keys).absolute("errors_share", refused, 0.01)
 }
 
 /// If patience is distributed like the service time, the number of jobs is that of M/M/∞.
@@ -139,4 +141,23 @@ fn there_is_no_theory_with_a_delay_or_a_fault() {
         let csv = figure(name, &format!("--seeds 1 --vary servers=1,2 --plot name={name},y=mean {flag}"));
         assert!(!csv.contains("theory"), "{csv}");
     }
+}
+
+#[test]
+fn clients_that_do_not_think_keep_the_server_busy() {
+    let flags =
+        "--seeds 1 --set system=closed --set think_time=0ms --vary clients=2,4 --plot name=batch,y=mean";
+    let csv = figure("batch", flags);
+    assert_eq!(
+        Vec::from_iter(csv.lines().filter_map(|line| line.rsplit(',').next())),
+        ["theory_mean_ms", "20", "40"]
+    );
+}
+
+#[test]
+fn the_theory_is_that_of_the_selected_operations() {
+    let settings = "--set order=priority --set utilization=0.8 --set figures.operations=[\"Class1\"]";
+    let csv =
+        figure("selected", &format!("--seeds 1 {settings} --vary servers=1,2 --plot name=selected,y=mean"));
+    assert!(csv.lines().nth(1).unwrap().ends_with(",23.3333"), "{csv}");
 }

@@ -2,13 +2,12 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
-use crate::commands::sweep::values::QUEUED;
 use crate::inert;
 use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
-use crate::results::operations::{Operations, percent, rate, rounded, three_digits};
+use crate::results::operations::{Operations, QUEUED, percent, rate, rounded, three_digits};
 use crate::results::outcome;
 use crate::results::received::{Per, Received};
 use crate::results::timeouts;

@@ -6,6 +6,9 @@ use netsplit_scenario::file::format_long;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+/// The named duration of a queue's messages from their publication to their processing.
+pub(crate) const QUEUED: &str = "processing";
+
 /// Numbers of operations by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Operations {

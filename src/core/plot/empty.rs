@@ -8,6 +8,7 @@ pub(super) enum Missing {
     Partition,
     Recovery,
     Costs,
+    Durations,
     Successes,
     Outcomes,
     /// An earlier version has saved the runs, without this measure.
@@ -25,6 +26,7 @@ impl Missing {
             Missing::Partition => "no partition separates clients",
             Missing::Recovery => "no recovery from a fault",
             Missing::Costs => "no costs for single types of operation",
+            Missing::Durations => "no such duration started in the measured time",
             Missing::Successes => "no operation succeeded",
             Missing::Outcomes => "no operations finished",
             Missing::SavedMeasure => "missing from runs that an earlier version saved",
@@ -45,6 +47,7 @@ impl Missing {
                 "clients whose operations succeed: programs must have `client = true` and send requests over \
                  TCP, or print a history"
             }
+            Missing::Durations => "a duration that starts after the warm-up",
             Missing::SavedMeasure => "a new sweep",
             Missing::Measurements => "at least one measurement",
         }

@@ -48,14 +48,6 @@ impl Complete {
     }
 }
 
-impl Plot {
-    /// Returns whether its horizontal axis is time in some sweep.
-    #[doc(hidden)]
-    pub fn may_be_over_time(&self) -> bool {
-        complete(self, &[]).is_ok_and(|it| it.is_over_time()) || self.x == Some(Measure::Time)
-    }
-}
-
 /// Returns the groups that a description names. A varied key hides groups of the same name.
 fn grouping(plot: &Plot, keys: &[(&str, bool)]) -> Result<Option<Grouping>, PlotError> {
     let names = [plot.x.as_ref().map(Measure::to_string), plot.lines.clone()];

@@ -59,15 +59,22 @@ impl Plot {
         runs.add(metrics, None);
         let alone = SweepData { title, keys: &[], settings: vec![&runs] };
 
-        let mut chart = match &y[..] {
+        let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
+        let durations =
+            it.plot.of.as_ref().filter(|_| has_points).and_then(|of| Some((of, metrics.of_duration(of)?)));
+
+        let mut chart = match (&y[..], &durations) {
             _ if !self.shows_a_run() => {
                 return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
+            }
+            (_, Some((of, durations))) => {
+                Chart { y: Quantity::latency(y, of), ..each_operation(durations, end) }
             }
             _ if is_divided && window.is_zero() => return Err(PlotError::EmptyWindow),
             _ if is_divided || *y == [Measure::Recovery] => return alone.draw(self),
             _ if kind == Kind::Cdf => distribution(metrics),
-            [Measure::Latency] => each_operation(metrics, end),
-            [Measure::Gauge(_) | Measure::Gauges, ..] => gauges(metrics, y, end)?,
+            ([Measure::Latency], _) => each_operation(metrics, end),
+            ([Measure::Gauge(_) | Measure::Gauges, ..], _) => gauges(metrics, y, end)?,
             _ if window.is_zero() => return Err(PlotError::EmptyWindow),
             _ => by_window(metrics, y, end, window),
         };
@@ -105,7 +112,8 @@ impl Plot {
         let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
         chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
         chart.scopes[0].variables = variables.clone();
-        chart.captions.extend(alone.method(&it).into_iter().chain(alone.cautions(&it)));
+        chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
+        chart.captions.extend(alone.cautions(&it));
         draw(chart, &it.plot, name, title)
     }
 }
@@ -158,7 +166,7 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
         series.push(Series::new(name, mark, colour, if sides.is_empty() { all } else { Vec::new() }));
         series.extend(sides.iter().map(|((_, side), colour)| Series::new("", mark, *colour, points(side))));
     }
-    let y = Quantity { label: "Waiting time".to_string(), ..Quantity::of(&[Measure::Latency], None) };
+    let y = Quantity { label: "Response time".to_string(), ..Quantity::of(&[Measure::Latency], None) };
     Chart::new(Quantity::time("time", end.as_seconds()), y, series, csv)
 }
 

@@ -6,6 +6,7 @@
 
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
 
 /// An order of service, or queueing discipline. No job is interrupted for another.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
@@ -30,7 +31,7 @@ pub enum Order {
 }
 
 /// The needs of a waiting job.
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Copy, Hash)]
 struct Demand {
     /// Lower ranks are served first.
     rank: u64,
@@ -38,7 +39,7 @@ struct Demand {
 }
 
 /// The jobs that one server has taken together.
-#[derive(Clone, Copy, Debug, Default, Hash)]
+#[derive(Clone, Copy, Default, Hash)]
 struct Batch {
     number: u64,
     /// The number of waiting jobs that are still to join.
@@ -46,8 +47,8 @@ struct Batch {
     work: Duration,
 }
 
-/// The jobs of type `J` that some servers work on, and those that wait for one.
-#[derive(Clone, Debug, Hash)]
+/// The jobs of type `J` that some servers work on, and those that wait for one. It prints as the list of the latter.
+#[derive(Clone, Hash)]
 pub struct Station<J> {
     servers: usize,
     order: Order,
@@ -67,6 +68,12 @@ pub struct Station<J> {
     now: Time,
     /// The jobs that share the servers, by the value of `attained` at which they are finished.
     ends: BTreeSet<(u64, J)>,
+}
+
+impl<J: fmt::Debug> fmt::Debug for Station<J> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.waiting.fmt(f)
+    }
 }
 
 impl<J: Copy + Ord> Station<J> {
@@ -198,25 +205,29 @@ impl<J: Copy + Ord> Station<J> {
             }
         };
 
+        if self.latest.joining > 0 {
+            self.latest.joining -= 1;
+            *self.companions.entry(self.latest.number).or_default() += 1;
+            self.serving.insert(job, self.latest.number);
+            return Some((job, self.latest.work));
+        }
+
+        let work = demand.work.unwrap_or_else(sample);
         if self.shares() {
-            let work = demand.work.unwrap_or_else(sample);
             let end = self.attained + nanoseconds_of(work);
             self.ends.insert((end, job));
             self.serving.insert(job, end);
             return Some((job, work));
         }
 
-        if self.latest.joining > 0 {
-            self.latest.joining -= 1;
-            *self.companions.entry(self.latest.number).or_default() += 1;
-        } else {
+        // Without batches, a counter would only multiply the states of a search.
+        if self.batch_size > 1 {
             let joining = self.waiting.len().min(self.batch_size - 1);
-            self.latest =
-                Batch { number: self.latest.number + 1, joining, work: demand.work.unwrap_or_else(sample) };
-            self.busy += 1;
+            self.latest = Batch { number: self.latest.number + 1, joining, work };
         }
+        self.busy += 1;
         self.serving.insert(job, self.latest.number);
-        Some((job, self.latest.work))
+        Some((job, work))
     }
 
     /// With processor sharing, returns the job that finishes next, and the time until then.

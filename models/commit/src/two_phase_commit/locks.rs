@@ -1,7 +1,8 @@
 //! The locks of a participant. Two-phase, three-phase and Paxos Commit share them.
 //!
 //! A transaction writes one key at each participant, which locks it from its promise until it knows the outcome. A transaction that finds
-//! its key locked does not wait, but aborts, so there are no deadlocks (the *no-wait* policy).
+//! its key locked does not wait, but aborts, so there are no deadlocks (the *no-wait* policy). With very few keys, transactions that
+//! begin together at different participants can abort each other for ever.
 
 use super::{Ledger, TransactionId};
 use netsplit::fingerprint::fingerprint;

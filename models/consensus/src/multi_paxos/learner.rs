@@ -71,7 +71,7 @@ impl Learner {
     /// Panics if another command is known for `slot`, which intersecting quorums rule out.
     pub(super) fn learn(&mut self, slot: Slot, command: Command) -> Vec<RequestId> {
         let known = *self.chosen.entry(slot).or_insert(command);
-        assert_eq!(known, command, "two commands are chosen for slot {slot}");
+        assert!(known == command, "two commands are chosen for slot {slot}");
         let mut requests = Vec::new();
         while let Some(&command) = self.chosen.get(&self.next) {
             self.next += 1;

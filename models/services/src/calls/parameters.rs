@@ -161,7 +161,7 @@ impl Protocol for Rpc {
 pub struct Calls;
 
 fn has_backlog(world: &World, node: NodeId) -> bool {
-    world.get::<Service>(node).is_some_and(|service| service.station.queue_length() > 0)
+    world.get::<Service>(node).is_some_and(|service| service.backlog.queue_length() > 0)
 }
 
 /// Each backlog empties while clients go on. Without their load, even a metastable failure would end.
@@ -184,6 +184,10 @@ impl MoreParameters<Calls> for Discipline {
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
         Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
+        if parameters.threads == 0 && *self != Discipline::default() {
+            return Err("threads is 0: expected a limit, without which order and batch_size have no effect"
+                .to_string());
+        }
 
         let mut sim = setup.simulation(seed);
         let Cluster { frontend, .. } = add_services(&mut sim, parameters, self);

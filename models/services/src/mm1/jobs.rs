@@ -93,10 +93,6 @@ impl Protocol for Requests {
         }
     }
 
-    fn is_refusal(_: &Ending) -> bool {
-        true
-    }
-
     /// A customer who leaves counts like a client that gives up.
     fn is_unknown(ending: &Ending) -> bool {
         *ending == Ending::Left

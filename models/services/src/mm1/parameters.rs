@@ -1,7 +1,7 @@
 //! The model of the queue: its parameters, its nodes and its properties.
 
 use super::jobs::{Jobs, Requests};
-use super::{Message, QUEUE_LENGTH, Station, theory};
+use super::{Message, QUEUE_LENGTH, Rate, Station, ThinkTime, theory};
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential, mixture};
 use netsplit::metrics::Prediction;
@@ -42,23 +42,23 @@ netsplit_scenario::parameters! {
         variability: Decimal = Decimal::ONE,
         /// offered load of a server: arrival rate x mean service time / servers; a closed system stays below it
         utilization: Decimal = UTILIZATION,
-        /// jobs per second of all clients, in place of utilization; 0: not set
-        rate: Decimal = Decimal::default(),
-        /// mean time between the jobs of one client, in place of utilization; 0s: not set
-        think_time: Duration = Duration::ZERO,
-        /// like variability, for the time between the jobs of a client; 1 makes Poisson arrivals
+        /// jobs per second of all clients, in place of utilization
+        rate: Rate = Rate(None),
+        /// mean time between the jobs of one client, in place of utilization
+        think_time: ThinkTime = ThinkTime(None),
+        /// like variability, for the time between the jobs of a client; 1 makes Poisson arrivals; with 0, all clients keep in step
         arrival_variability: Decimal = Decimal::ONE,
         /// open, or closed: each client waits for its job before it thinks about the next
         system: System = System::Open,
         /// number of clients
         clients: usize = 1,
-        /// most jobs in the system, waiting or served; further ones are refused; 0: no limit
+        /// most jobs in the system, waiting or served; further ones are refused, which the measure errors counts; 0: no limit
         capacity: usize = 0,
-        /// time after which a waiting job leaves, such as { exponential = "50ms" }; 0s: never
+        /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts; 0s: never
         patience: Distribution = constant(Duration::ZERO),
         /// order of service: first_come, last_come, processor_sharing, shortest_first or priority
         order: Order = Order::FirstCome,
-        /// fractions of the jobs in Class1, Class2 and so on; Class1 has the highest priority; []: two halves with priority, else none
+        /// weights of Class1, Class2 and so on; Class1 has the highest priority; []: two halves with priority, else none
         classes: Weights = Vec::new(),
         /// waiting jobs that a server takes at once; they share one service time
         batch_size: usize = 1,
@@ -96,10 +96,10 @@ impl Parameters {
     /// Returns the mean seconds between the jobs of one client.
     pub(super) fn interval(&self) -> f64 {
         let clients = self.clients as f64;
-        if !self.think_time.is_zero() {
-            self.think_time.as_secs_f64()
-        } else if self.rate > Decimal::default() {
-            clients / f64::from(self.rate)
+        if let ThinkTime(Some(time)) = self.think_time {
+            time.as_secs_f64().max(*INTERVALS.start())
+        } else if let Rate(Some(rate)) = self.rate {
+            clients / f64::from(rate)
         } else {
             clients * self.service_time.mean().as_secs_f64()
                 / (self.servers as f64 * f64::from(self.utilization))
@@ -122,6 +122,9 @@ impl Parameters {
         crate::validate_count("servers", self.servers, 1_000_000)?;
         crate::validate_count("clients", self.clients, crate::MOST_NODES)?;
         crate::validate_span("service_time", self.service_time.mean())?;
+        if !INTERVALS.contains(&self.service_time.mean().as_secs_f64()) {
+            return Err("service_time has no finite mean: expected at most 100 days".to_string());
+        }
         for (name, square) in
             [("variability", self.variability), ("arrival_variability", self.arrival_variability)]
         {
@@ -144,16 +147,23 @@ impl Parameters {
             return Err("patience has no effect: no job waits with processor sharing".to_string());
         }
         if !self.classes.is_empty() && self.classes.iter().all(|weight| *weight == Decimal::default()) {
-            return Err("classes are all 0: expected fractions, such as [0.2, 0.8]".to_string());
+            return Err("classes are all 0: expected weights, such as [0.2, 0.8]".to_string());
         }
         self.validate_load()
     }
 
     fn validate_load(&self) -> Result<(), String> {
+        let may_flood = self.system == System::Open || (1..self.clients).contains(&self.capacity);
+        if self.think_time.0 == Some(Duration::ZERO) && may_flood {
+            return Err(
+                "think_time is 0s: expected system=closed, with room for the jobs of all clients".to_string()
+            );
+        }
+
         let keys = [
             ("utilization", self.utilization != UTILIZATION),
-            ("rate", self.rate > Decimal::default()),
-            ("think_time", !self.think_time.is_zero()),
+            ("rate", self.rate.0.is_some()),
+            ("think_time", self.think_time.0.is_some()),
         ];
         match Vec::from_iter(keys.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name))[..] {
             [one, other, ..] => {

@@ -33,7 +33,7 @@ pub(super) fn of(parameters: &Parameters) -> Vec<Prediction> {
     let mut all = vec![
         Prediction::new("load", load),
         Prediction::new("throughput", load * (1.0 - refused - left)),
-        Prediction::new("refused", refused),
+        Prediction::new("errors", refused),
         Prediction::new("unanswered", left),
         Prediction::new(format!("gauge:{QUEUE_LENGTH}"), queue_length),
         Prediction::new(format!("gauge:{BUSY_SERVERS}"), busy),
@@ -63,14 +63,10 @@ fn means(parameters: &Parameters) -> Option<Means> {
     let load = parameters.clients as f64 / parameters.interval();
     let work = parameters.work();
 
-    // Processor sharing and loss systems depend only on the mean service time, and closed systems only on the mean think time.
+    // Processor sharing and loss systems depend only on the mean service time.
     let is_insensitive = order == Order::ProcessorSharing || capacity == servers;
     let is_markov = is_insensitive || is_exponential(parameters) && order != Order::ShortestFirst;
-    let has_any_think_time =
-        parameters.system == System::Closed && capacity == 0 && parameters.patience().is_none();
-    if !parameters.timeout.is_zero()
-        || parameters.arrival_variability != Decimal::ONE && !(is_markov && has_any_think_time)
-    {
+    if !parameters.timeout.is_zero() || parameters.arrival_variability != Decimal::ONE {
         return None;
     }
     if is_markov && batch_size == 1 {

@@ -18,7 +18,7 @@ pub(crate) mod state;
 mod summary;
 mod table;
 mod theory;
-pub(crate) mod values;
+mod values;
 mod verdicts;
 
 use crate::Exit;

@@ -103,7 +103,7 @@ impl Plan {
             let scenario = &runner.scenario;
             let content = &scenario.content;
             let window = has_figures.then(|| scenario.window()).transpose()?;
-            let is_over_time = figures == Figures::Later || scenario.plots.may_be_over_time();
+            let is_over_time = figures == Figures::Later || scenario.plots.may_be_over_time(&free);
             let period =
                 window.map(|window| if is_over_time { window } else { content.duration.max(window) });
             let runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);

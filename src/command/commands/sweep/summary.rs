@@ -3,12 +3,12 @@
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use super::table;
-use super::values::{QUEUED, Stated, latency, ok_per_second, with_band};
+use super::values::{Stated, latency, ok_per_second, with_band};
 use super::verdicts;
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
-use crate::results::operations::{rate, rounded, three_digits};
+use crate::results::operations::{QUEUED, rate, rounded, three_digits};
 use crate::results::received::Per;
 use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_heading, say_under};

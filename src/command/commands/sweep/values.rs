@@ -1,7 +1,7 @@
 //! The measures that a sweep states, and how it prints them.
 
 use super::row::Row;
-use crate::results::operations::{percent, rounded, three_digits};
+use crate::results::operations::{QUEUED, percent, rounded, three_digits};
 use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::{OverSeeds, Runs, Warning, share_text};
@@ -25,9 +25,6 @@ pub(super) const DETAIL: &str = "(detail)";
 /// Marks the latency of a queue that includes its waiting. It comes before all other measures.
 pub(super) const PROCESSING: &str = "(processing)";
 
-/// The name of that duration.
-pub(crate) const QUEUED: &str = "processing";
-
 impl Stated {
     fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
         Stated { label: label.to_string(), text: text_of(&measure), measure, of: None, figure }
@@ -43,10 +40,12 @@ impl Stated {
         };
 
         let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
+        // Most closed forms are about the mean.
+        let has_theory = !rows[0].runner.model.theory(&rows[0].runner.scenario).is_empty();
         let mut all = vec![
             new("ok per second", Measure::Throughput, "throughput"),
             new("invoked per second", Measure::Load, DETAIL),
-            new("mean", Measure::Mean, DETAIL),
+            new("mean", Measure::Mean, if has_theory { "latency" } else { DETAIL }),
             new("p50", Measure::P50, "latency"),
             new("p90", Measure::P90, DETAIL),
             new("p99", Measure::P99, "latency"),
@@ -87,7 +86,7 @@ impl Stated {
             let (label, figure) = match (name, &measure) {
                 (QUEUED, Measure::Mean) => (format!("{measure} to {name}"), DETAIL),
                 (QUEUED, _) => (format!("{measure} to {name}"), PROCESSING),
-                (_, Measure::Mean) => (format!("{measure} {name}"), "of"),
+                (_, Measure::Mean) => (format!("{measure} {name}"), "of = "),
                 _ => (format!("{measure} {name}"), DETAIL),
             };
             Stated { of: Some(name.to_string()), ..Stated::new(&label, measure, figure) }
@@ -97,7 +96,9 @@ impl Stated {
     /// Returns the same in the order of a table.
     pub(super) fn for_readers(rows: &[Row]) -> Vec<Stated> {
         let mut all = Stated::all(rows);
-        all.sort_by_key(|stated| stated.of.as_deref() != Some(QUEUED));
+        all.sort_by_key(|stated| {
+            (stated.of.as_deref() != Some(QUEUED), matches!(stated.measure, Measure::Gauge(_)))
+        });
         all
     }
 

@@ -126,8 +126,30 @@ impl Metrics {
         timelines
     }
 
-    /// A duration that still runs counts with its time so far.
+    /// Returns a copy that has the durations of one name as its operations. Those that still run are open.
+    #[cfg(feature = "plot")]
+    pub(crate) fn of_duration(&self, name: &str) -> Option<Metrics> {
+        let (_, timeline) =
+            self.timelines_of_durations(self.end()).into_iter().find(|(own, _)| *own == name)?;
+        let operation = |Probe { operation, details, .. }: Probe| {
+            (
+                Operation { responded: operation.responded.filter(|_| !details.is_unfinished), ..operation },
+                details,
+            )
+        };
+        let (operations, details) = timeline.probes.into_iter().map(operation).unzip();
+        Some(Metrics {
+            operations,
+            details,
+            last: self.last,
+            drain: self.drain.clone(),
+            ..Metrics::default()
+        })
+    }
+
+    /// A duration that still runs counts with its time so far, even if it started in the warm-up.
     fn probe_of(&self, &Lapse { node, start, end }: &Lapse) -> Probe {
+        let start = if end.is_none() { start.max(self.start()) } else { start };
         let ended = end.unwrap_or(self.observed_until().max(start));
         Probe {
             operation: Operation { client: node, invoked: start, responded: Some((ended, Outcome::Ok)) },

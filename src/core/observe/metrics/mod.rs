@@ -25,7 +25,9 @@ pub use selection::Limit;
 pub use sides::Side;
 pub(crate) use timeline::Timeline;
 #[cfg(feature = "plot")]
-pub(crate) use {durations::PROCESSING, operations::Answer, operations::Probe};
+pub(crate) use {
+    durations::PROCESSING, operations::Answer, operations::Probe, visibility::TIME_UNTIL_VISIBLE,
+};
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;

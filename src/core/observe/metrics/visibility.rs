@@ -7,7 +7,7 @@ use crate::protocol::client::RequestId;
 use crate::protocol::timing::Replication;
 use std::collections::BTreeMap;
 
-const NAME: &str = "time until visible";
+pub(crate) const TIME_UNTIL_VISIBLE: &str = "time until visible";
 
 /// A write that a replica lacks.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +35,7 @@ pub(super) struct Visibility {
 
 impl Visibility {
     pub fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
-        (NAME, &self.lapses)
+        (TIME_UNTIL_VISIBLE, &self.lapses)
     }
 
     /// Records a report of `node`, and returns the writes that it shows to conflict.

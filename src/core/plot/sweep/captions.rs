@@ -91,7 +91,7 @@ impl SweepData<'_> {
         }));
         let counts = match counts.len() {
             0 => return None,
-            ..=MAX_NAMED => counts.join(", "),
+            1..=MAX_NAMED => counts.join(", "),
             all => format!("{}, and some in {} more settings,", counts[0], all - 1),
         };
         Some(Caption::Warning(format!("Times are lower bounds: {counts} had not ended.")))

@@ -6,6 +6,7 @@ use super::words::{self, is_quantity, plain};
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
 use crate::base::time::parse_span;
+use crate::observe::metrics::TIME_UNTIL_VISIBLE;
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity};
 use crate::plot::drawing::{PlotError, csv_cell};
@@ -244,6 +245,16 @@ impl SweepData<'_> {
                 "the figure asks for {unsent}, but servers send each other only {known:?}"
             )));
         }
+        let counts_conflicts = |runs: &&Runs| {
+            runs.durations().contains(&TIME_UNTIL_VISIBLE)
+                || runs.value(&Measure::Conflicts).is_some_and(|it| it.median > 0)
+        };
+        if quantity == "conflicts" && !self.settings.iter().any(counts_conflicts) {
+            let why =
+                "no run has conflicting writes; stores count them, and aborts because of locks are `errors`";
+            return Err(PlotError::Invalid(why.to_string()));
+        }
+
         let single = |it: Measure| if it == Measure::Latency { Measure::P50 } else { it };
         let measures = Vec::from_iter(each_named(measures, &self.names(quantity))?.into_iter().map(single));
         let deadline = self.settings.first().and_then(|runs| runs.deadline);

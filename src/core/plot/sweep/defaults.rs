@@ -87,8 +87,6 @@ impl SweepData<'_> {
         let Ok(it) = completed(&plot, self.keys) else { return Some(plot) };
         let is_latency = it.grouping.is_none() && it.y[0].quantity() == "latency";
         let is_against_key = plot.preset.is_none() && plot.y.is_some();
-        let occurs =
-            |measure| self.settings.iter().any(|runs| runs.value(measure).is_some_and(|it| it.median > 0));
 
         Some(if is_latency && self.is_queue() {
             plot.or(&Plot::default().of(STAGES[1]))
@@ -100,9 +98,6 @@ impl SweepData<'_> {
         {
             // Most closed forms are about the mean.
             plot.y(Measure::Mean)
-        } else if is_against_key && it.y == [Measure::Availability] && occurs(&Measure::Refused) {
-            // Refusals count as served.
-            plot.y(vec![Measure::Availability, Measure::Refused])
         } else {
             plot
         })

@@ -85,7 +85,7 @@ impl Examples {
 
     /// Returns the best example for a value, if any fits.
     pub fn find(&self, datum: &Datum) -> Option<Example> {
-        let is_finer = |period: &Range<Time>| period.start.as_nanoseconds() % self.period != 0;
+        let is_finer = |period: &Range<Time>| !period.start.as_nanoseconds().is_multiple_of(self.period);
         if datum.period.as_ref().is_some_and(is_finer) {
             return None;
         }

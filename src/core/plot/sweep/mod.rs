@@ -58,6 +58,12 @@ impl Plot {
     pub fn check(&self, keys: &[Key]) -> Result<String, PlotError> {
         Ok(completed(self, keys)?.name)
     }
+
+    /// Returns whether its horizontal axis is time in a sweep over `keys`.
+    #[doc(hidden)]
+    pub fn is_over_time(&self, keys: &[Key]) -> bool {
+        completed(self, keys).is_ok_and(|it| it.is_over_time())
+    }
 }
 
 fn completed(plot: &Plot, keys: &[Key]) -> Result<Complete, PlotError> {
@@ -77,6 +83,15 @@ impl SweepData<'_> {
     /// If the description is invalid, or does not fit the sweep.
     pub fn draw(&self, plot: &Plot) -> Result<Drawing, PlotError> {
         let it = completed(plot, self.keys)?;
+        if let Some(of) =
+            it.plot.of.as_deref().filter(|of| !STAGES.contains(of) && it.y[0].quantity() != "latency")
+        {
+            return Err(PlotError::Invalid(format!(
+                "`{of}` has no {}: expected mean or a percentile as y",
+                it.y[0]
+            )));
+        }
+
         let mut chart = match (it.grouping, &it.plot.of) {
             (Some(grouping), _) => self.chart_of_groups(&it, grouping, it.plot.only.as_ref())?,
             (None, Some(stage)) => {
@@ -87,8 +102,11 @@ impl SweepData<'_> {
         };
 
         if let Some(noun) = self.noun(&it).filter(|_| it.y[0].quantity() == "latency") {
-            let axis = if it.kind == Kind::Cdf { &mut chart.x } else { &mut chart.y };
-            axis.label = Quantity::latency(&it.y, &noun).label;
+            if it.kind == Kind::Cdf {
+                chart.x.label = Quantity::latency(&it.y, &noun).label;
+            } else {
+                chart.y.label = Quantity::latency(&self.axis(&it.y)?.0, &noun).label;
+            }
             if it.kind == Kind::Cdf && !self.is_queue() {
                 chart.y.label = "Fraction up to this time".to_string();
             }
@@ -160,6 +178,9 @@ impl SweepData<'_> {
         };
         let measures = Vec::from_iter(it.y.iter().chain([&it.x]).cloned());
         let mut chart = chart.or_empty(&measures, self.settings.iter().any(|runs| runs.has_outcomes()));
+        if it.plot.of.as_deref().is_some_and(|of| !STAGES.contains(&of)) {
+            chart.why_empty = chart.why_empty.and(Some(Missing::Durations));
+        }
         if chart.panels.len() == 1 && it.y.len() == 1 {
             chart.heading = self.heading(it.along.filter(|_| it.kind != Kind::Cdf));
         }

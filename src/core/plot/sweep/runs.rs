@@ -122,6 +122,8 @@ impl Runs {
     #[doc(hidden)]
     #[must_use]
     pub fn with_theory(self, theory: Theory) -> Runs {
+        let theory =
+            self.pooled.method.types.as_deref().map_or(theory.clone(), |types| theory.of_types(types));
         Runs { theory, ..self }
     }
 
@@ -366,6 +368,10 @@ impl Runs {
             if grouping == Grouping::Stage && name != LATENCY {
                 method.latency =
                     if STAGES.contains(&name) { format!("publish to {name}") } else { String::new() };
+            }
+            if method.latency.is_empty() {
+                // A named duration belongs to no type of operation.
+                method.types = None;
             }
             Runs {
                 values: [&self.values[..], &[name.to_string()]].concat(),

@@ -19,12 +19,23 @@ pub struct Theory {
 impl Theory {
     /// Returns the predictions about a group, as if it were all operations.
     pub(super) fn of(&self, group: &str) -> Theory {
-        let of_group = |all: &[Prediction]| {
-            let own = all.iter().filter(|it| it.of.as_deref() == Some(group));
-            own.map(|it| Prediction::new(&it.measure, it.value)).collect()
-        };
-        let onward = self.onward.iter().map(|(key, place, all)| (key.clone(), *place, of_group(all)));
-        Theory { own: of_group(&self.own), onward: onward.collect() }
+        self.filter_map(&|it| {
+            (it.of.as_deref() == Some(group)).then(|| Prediction::new(&it.measure, it.value))
+        })
+    }
+
+    /// Returns the predictions that still hold if figures show only these types of operation.
+    pub(super) fn of_types(&self, types: &[String]) -> Theory {
+        self.filter_map(&|it| match &it.of {
+            Some(of) if types == std::slice::from_ref(of) => Some(Prediction::new(&it.measure, it.value)),
+            of => (of.is_some() || it.measure.starts_with("gauge:")).then(|| it.clone()),
+        })
+    }
+
+    fn filter_map(&self, change: &dyn Fn(&Prediction) -> Option<Prediction>) -> Theory {
+        let changed = |all: &[Prediction]| all.iter().filter_map(change).collect();
+        let onward = self.onward.iter().map(|(key, place, all)| (key.clone(), *place, changed(all)));
+        Theory { own: changed(&self.own), onward: onward.collect() }
     }
 
     pub(super) fn value(&self, measure: &Measure) -> Option<f64> {
