@@ -1,4 +1,4 @@
-"""M/M/1 in SimPy, for `benches/figures/run`: five loads, ten seeds, a million requests, and a figure of the mean latency."""
+"""M/M/1 in SimPy: five loads, ten seeds, a million requests, and a figure of the mean latency."""
 
 import random
 import statistics

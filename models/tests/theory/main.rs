@@ -44,6 +44,55 @@ fn tables_and_figures_agree_with_closed_forms() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Returns one measure of a scenario.
+fn measured(name: &str, keys: &str, column: &str) -> f64 {
+    Sweep::new(name, &[forms::Case::new("mean", keys)]).json(0..6).estimate(column).value
+}
+
+/// One thread at half of its capacity. The means are those of M/D/1, of M/G/1-PS, and of the forms for `mm1`.
+#[test]
+fn calls_has_the_orders_of_service() {
+    for (name, parameters, expected) in [
+        ("last come", "work = '10ms'\norder = 'last_come'", 15.0),
+        ("sharing", "work = '10ms'\norder = 'processor_sharing'", 20.0),
+        ("shortest", "work.exponential = '10ms'\norder = 'shortest_first'", 17.1),
+        ("batches", "work.exponential = '10ms'\nbatch_size = 2", 15.1),
+    ] {
+        let keys = format!(
+            "model = 'calls'\nduration = '40s'\n[parameters]\nclients = 1\narrivals.exponential = '20ms'\nthreads = 1\n{parameters}"
+        );
+        let mean = measured(name, &keys, "mean_ms");
+        assert!((mean / expected - 1.0).abs() < 0.05, "{name}: {mean}");
+    }
+}
+
+/// The leader takes 1 ms for each of four requests, and for two answers.
+#[test]
+fn a_batch_of_raft_shares_the_answers_of_its_followers() {
+    let keys = "model = 'raft'
+        processing.replica = '1ms'
+        warm_up = '2s'
+        duration = '4s'
+        parameters = { clients = 60, batch_size = 4, client = { arrivals.closed = '0ms', timeout = '300ms' } }";
+    let throughput = measured("raft", keys, "operations_per_s");
+    assert!((throughput / (4000.0 / 6.0) - 1.0).abs() < 0.04, "{throughput}");
+}
+
+/// A write conflicts if the other coordinator begins one less than 10 ms before or after it.
+#[test]
+fn coordinators_that_store_nothing_have_conflicts() {
+    let keys = "model = 'dynamo'
+        duration = '60s'
+        network.delay_of.Put = '10ms'
+        [parameters]
+        coordinators = 2
+        clients = 2
+        workload = { read_share = 0, keys.uniform = 1 }
+        client.arrivals.open.exponential = '100ms'";
+    let conflicts = measured("coordinators", keys, "conflicts_per_s");
+    assert!((conflicts / 3.625 - 1.0).abs() < 0.1, "{conflicts}");
+}
+
 /// The tests of bands read JSON, which saves the time to draw.
 #[test]
 fn json_has_the_estimates_and_warnings_of_the_csv() {

@@ -15,13 +15,13 @@ const MAX_PATIENCE: Duration = seconds(600);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Details {
     /// Its number at its client.
-    pub number: u64,
+    pub(super) number: u64,
     /// The number of its type.
     pub kind: usize,
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
-    pub is_estimated: bool,
+    pub(super) is_estimated: bool,
     pub is_conflicting: bool,
     /// Whether it is a named duration that still runs.
     pub is_unfinished: bool,

@@ -42,10 +42,10 @@ impl Visibility {
     pub fn report(&mut self, time: Time, node: NodeId, report: &Replication) -> Vec<RequestId> {
         match *report {
             Replication::Write { id, key, version, known, ref replicas } => {
-                // A coordinator that stores nothing has no view of its own.
-                let writer =
-                    replicas.first().filter(|_| !replicas.contains(&node)).map_or(node, |first| *first);
-                let conflicts = self.conflicts(id, writer, key, known);
+                let view = self.view(node, key, replicas).into_iter().flat_map(|copy| &copy.missing);
+                let concurrent = view.filter(|write| write.writer != node && Some(write.version) > known);
+                let mut conflicts = Vec::from_iter(concurrent.map(|write| write.id));
+                conflicts.extend((!conflicts.is_empty()).then_some(id));
 
                 for &replica in replicas {
                     let copy = self.copies.entry((replica, key)).or_default();
@@ -53,7 +53,7 @@ impl Visibility {
                     copy.missing.extend((!is_replaced).then_some(Missing {
                         id,
                         version,
-                        writer,
+                        writer: node,
                         lapse: self.lapses.len(),
                     }));
                     self.lapses.push(Lapse { node: replica, start: time, end: is_replaced.then_some(time) });
@@ -71,15 +71,13 @@ impl Visibility {
         }
     }
 
-    /// Returns a new write with those of other nodes that its `writer` lacks, if there are any.
-    fn conflicts(&self, id: RequestId, writer: NodeId, key: u64, known: Option<u64>) -> Vec<RequestId> {
-        let missing = self.copies.get(&(writer, key)).into_iter().flat_map(|copy| &copy.missing);
-        let mut conflicts = Vec::from_iter(
-            missing
-                .filter(|write| write.writer != writer && Some(write.version) > known)
-                .map(|write| write.id),
-        );
-        conflicts.extend((!conflicts.is_empty()).then_some(id));
-        conflicts
+    /// Returns the copy of a key that a writer sees. A coordinator that stores nothing is taken to see the newest one.
+    fn view(&self, writer: NodeId, key: u64, replicas: &[NodeId]) -> Option<&Replicated> {
+        let copy = |replica: &NodeId| self.copies.get(&(*replica, key));
+        if replicas.contains(&writer) {
+            copy(&writer)
+        } else {
+            replicas.iter().filter_map(copy).max_by_key(|it| it.version)
+        }
     }
 }
