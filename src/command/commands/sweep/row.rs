@@ -133,7 +133,7 @@ impl Plan {
         let mut rows = Vec::from_iter(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values());
 
         for row in rows.iter_mut().filter(|_| has_figures) {
-            row.theory = theory::of(self, models, row, all.len());
+            row.theory = theory::of(self, models, row.runner, &row.values, all.len());
         }
         Ok(rows)
     }
