@@ -5,6 +5,7 @@ pub mod client;
 mod delegate;
 pub(crate) mod disk;
 pub mod driver;
+mod durations;
 pub(crate) mod effect;
 pub(crate) mod exchange;
 pub(crate) mod forecast;

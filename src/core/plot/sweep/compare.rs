@@ -216,7 +216,12 @@ fn predicted<'r>(
     let Some(along) = it.along else { return Vec::new() };
     let key = &sweep.keys[along];
     let (_, numbers) = key.numbers().unwrap_or_else(|| key.categories());
-    theory::curve(settings.map(|runs| (numbers[sweep.place(runs, along)], runs)).collect(), &key.name, x, y)
+    theory::curve(
+        settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.theory)).collect(),
+        &key.name,
+        x,
+        y,
+    )
 }
 
 /// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough.

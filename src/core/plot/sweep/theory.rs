@@ -1,6 +1,5 @@
 //! The dashed curves of what a model's theory predicts.
 
-use super::runs::Runs;
 use crate::observe::metrics::Prediction;
 use crate::plot::chart::{Mark, Point, Series};
 use crate::plot::colour::{BLACK, Colour, darker};
@@ -56,7 +55,7 @@ fn find(predictions: &[Prediction], measure: &Measure) -> Option<f64> {
 
 /// Returns the curve of `y` through settings, each with its number for `key`. That number is the horizontal axis, unless there is an `x`.
 pub(super) fn curve(
-    mut settings: Vec<(f64, &Runs)>,
+    mut settings: Vec<(f64, &Theory)>,
     key: &str,
     x: Option<&Measure>,
     y: &Measure,
@@ -68,10 +67,10 @@ pub(super) fn curve(
     };
 
     let mut points = Vec::new();
-    for (index, (place, Runs { theory, .. })) in settings.iter().enumerate() {
+    for (index, (place, theory)) in settings.iter().enumerate() {
         points.extend(point(*place, &theory.own));
         // Towards a setting without a steady state, the curve has no bound.
-        if settings.get(index + 1).is_some_and(|(_, next)| next.theory.value(y).is_some()) {
+        if settings.get(index + 1).is_some_and(|(_, next)| next.value(y).is_some()) {
             let onward = theory.onward.iter().filter(|(own, ..)| own == key);
             points.extend(onward.filter_map(|(_, place, predictions)| point(*place, predictions)));
         }

@@ -5,13 +5,13 @@
 
 use super::inbox::{Inbox, Waiter};
 use super::slab::Slab;
-use super::workers::Workers;
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::{LargeMap, Map, Set};
 use crate::protocol::calls::{CallResult, Open};
 use crate::protocol::effect::{Nameless, Names, Other};
 use crate::protocol::forecast::Forecast;
 use crate::protocol::process::Unfinished;
+use crate::protocol::station::Station;
 use crate::protocol::storage::Storage;
 use crate::protocol::value::{AnyMessage, AnyValue, without_modules};
 use std::any::{Any, TypeId};
@@ -95,6 +95,17 @@ pub(super) struct Runtime {
     pub(super) is_disturbed: Arc<AtomicBool>,
     /// Whether the tasks are being dropped.
     pub(super) is_ending: bool,
+}
+
+/// The workers of a server. Its jobs are the numbers of requests.
+pub(super) struct Workers {
+    pub(super) station: Station<u64>,
+    /// The number of requests so far.
+    pub(super) requests: u64,
+    /// The wait of each request that has no worker, or that shares the workers.
+    pub(super) waits: LargeMap<u64, usize>,
+    /// The service time of each request that has got a worker, until its task takes it.
+    pub(super) granted: LargeMap<u64, Duration>,
 }
 
 /// A request of a task, which the node carries out when all tasks wait.

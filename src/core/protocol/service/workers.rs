@@ -1,7 +1,7 @@
 //! The workers of servers, and the requests that wait for one.
 
 use super::node::{Node, timer};
-use super::runtime::{Action, BoxFuture, Kind, Place, Runtime, Waiting, Wakeup, with};
+use super::runtime::{Action, BoxFuture, Kind, Place, Runtime, Waiting, Wakeup, Workers, with};
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::protocol::effect::Other;
@@ -9,17 +9,6 @@ use crate::protocol::station::{Order, Station};
 use std::future::poll_fn;
 use std::task::{Context, Waker};
 use std::time::Duration;
-
-/// The workers of a server. Its jobs are the numbers of requests.
-pub(super) struct Workers {
-    pub(super) station: Station<u64>,
-    /// The number of requests so far.
-    requests: u64,
-    /// The wait of each request that has no worker, or that shares the workers.
-    waits: LargeMap<u64, usize>,
-    /// The service time of each request that has got a worker, until its task takes it.
-    granted: LargeMap<u64, Duration>,
-}
 
 /// A request in a pool of workers.
 #[derive(Clone, Copy)]
