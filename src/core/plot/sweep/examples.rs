@@ -107,9 +107,9 @@ impl Examples {
         self.runs
     }
 
-    /// Adds the examples of other runs of the same setting. They are dropped if both have runs, and their periods differ.
+    /// Adds the examples of other runs of the same setting. They are dropped if it has runs with another period.
     pub fn merge(&mut self, others: Examples) {
-        if self.runs == 0 {
+        if self.runs == 0 && others.runs > 0 {
             self.period = others.period;
         } else if self.period != others.period {
             return;

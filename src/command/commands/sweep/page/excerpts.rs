@@ -19,7 +19,7 @@ const MAX_EXCERPTS: usize = 1_000;
 const MAX_ROWS: usize = 6_000;
 /// A run of real programs can take minutes.
 const MAX_PROGRAM_RUNS: usize = 4;
-/// Models repeat one run of each row, or one in so many of all runs if that is more.
+/// Models repeat one run of each row, and one in so many of all runs.
 const ONE_IN: u64 = 4;
 /// Short runs cost little, so up to [`SHORT_RUNS`] of them are repeated while they have at most so many messages and operations.
 const FREE_WORK: u64 = 50_000;
@@ -77,7 +77,7 @@ pub(super) fn budget(rows: &[Row]) -> usize {
     let runs: u64 = rows.iter().map(|row| row.tally.seeds).sum();
     let work: u64 = rows.iter().map(|row| row.measured.sent + row.measured.runs.operations()).sum();
     let short = (FREE_WORK.saturating_mul(runs) / work.max(1)).min(SHORT_RUNS);
-    rows.len().max(short.max(runs / ONE_IN) as usize)
+    short.max(rows.len() as u64 + runs / ONE_IN) as usize
 }
 
 /// Returns the indices of the excerpts of each run that is worth repeating.
