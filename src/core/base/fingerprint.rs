@@ -66,7 +66,7 @@ impl Default for Fingerprinter {
 }
 
 #[inline]
-fn folded_multiply(a: u64, b: u64) -> u64 {
+pub(super) fn folded_multiply(a: u64, b: u64) -> u64 {
     let product = u128::from(a) * u128::from(b);
     (product as u64) ^ (product >> 64) as u64
 }

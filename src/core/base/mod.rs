@@ -6,6 +6,7 @@ pub mod clock;
 pub(crate) mod components;
 pub mod distribution;
 pub mod fingerprint;
+pub(crate) mod index;
 pub(crate) mod names;
 pub mod node;
 pub(crate) mod number;

@@ -41,6 +41,12 @@ impl Time {
         Time(self.0.checked_add(nanoseconds).expect("virtual time ends 584 years after the start"))
     }
 
+    /// Like [`since`](Self::since), in nanoseconds.
+    #[inline]
+    pub(crate) const fn nanoseconds_since(self, earlier: Time) -> u64 {
+        self.0.saturating_sub(earlier.0)
+    }
+
     /// Cuts off the digits that a sentence does not need: those after the milliseconds, and after the third significant one.
     pub(crate) fn brief(self) -> Time {
         let digits = self.0.max(1).ilog10().saturating_sub(2).min(6);
@@ -48,8 +54,9 @@ impl Time {
     }
 
     /// Returns the duration from `earlier` to this instant, or zero if `earlier` is later.
+    #[inline]
     pub const fn since(self, earlier: Time) -> Duration {
-        Duration::from_nanos(self.0.saturating_sub(earlier.0))
+        Duration::from_nanos(self.nanoseconds_since(earlier))
     }
 }
 
@@ -65,6 +72,7 @@ impl Add<Duration> for Time {
 
 impl Sub for Time {
     type Output = Duration;
+    #[inline]
     fn sub(self, earlier: Time) -> Duration {
         self.since(earlier)
     }

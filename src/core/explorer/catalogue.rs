@@ -296,7 +296,7 @@ impl<'s> Catalogue<'s> {
                         delta = delta.wrapping_add(self.envelopes[envelope].fingerprint);
                         sends.push(envelope);
                     }
-                    Effect::Other(other) => client_events.extend(match *other {
+                    Effect::Other(other) => client_events.extend(match other {
                         Other::Invoke { operation, value } => Some(ClientEvent::Invoke(operation, value)),
                         Other::Respond { operation, outcome, value } => {
                             Some(ClientEvent::Respond(operation, outcome, value))

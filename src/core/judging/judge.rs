@@ -135,7 +135,8 @@ const MANY_NODES: usize = 1_024;
 /// Returns whether properties are evaluated after so many events.
 #[inline]
 pub(crate) fn is_sampled(events: usize, world: &World) -> bool {
-    events.is_multiple_of(world.count() / MANY_NODES + 1)
+    // The first test saves a division.
+    world.count() < MANY_NODES || events.is_multiple_of(world.count() / MANY_NODES + 1)
 }
 
 /// A property and its verdict so far.

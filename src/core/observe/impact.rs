@@ -98,30 +98,8 @@ impl Impact {
         self.applied.iter().any(|applied| applied.touched && applied.fault.kind() == Some(kind))
     }
 
-    fn fault(&mut self, at: Time, fault: &Fault, touched: bool) {
-        self.in_force.happen(fault, self.applied.len());
-        if fault.kind().is_some() {
-            self.places.entry((at, fault.node())).or_default().push(self.applied.len());
-            self.applied.push(Applied { at, fault: fault.clone(), touched });
-        }
-    }
-
-    fn touch_link(&mut self, kind: FaultKind, Address { from, to, .. }: Address) {
-        self.touch(None, |fault| {
-            fault.kind() == Some(kind) && fault.links().is_some_and(|it| it.contains(from, to))
-        });
-    }
-
-    /// Marks the faults in force that match a condition, of a node or of links.
-    fn touch(&mut self, node: Option<NodeId>, matches: impl Fn(&Fault) -> bool) {
-        for (_, place) in self.in_force.of(node).filter(|(fault, _)| matches(fault)) {
-            self.applied[*place].touched = true;
-        }
-    }
-}
-
-impl Observer for Impact {
-    fn observe(&mut self, record: Record<'_>) {
+    #[inline(never)]
+    fn follow(&mut self, record: Record<'_>) {
         match record.what {
             What::Fault { fault, lost_writes, lost_state } => {
                 let runs_handler = matches!(
@@ -158,6 +136,36 @@ impl Observer for Impact {
             }),
             What::Slowed { address } => self.touch_link(FaultKind::SlowLinks, address),
             _ => {}
+        }
+    }
+
+    fn fault(&mut self, at: Time, fault: &Fault, touched: bool) {
+        self.in_force.happen(fault, self.applied.len());
+        if fault.kind().is_some() {
+            self.places.entry((at, fault.node())).or_default().push(self.applied.len());
+            self.applied.push(Applied { at, fault: fault.clone(), touched });
+        }
+    }
+
+    fn touch_link(&mut self, kind: FaultKind, Address { from, to, .. }: Address) {
+        self.touch(None, |fault| {
+            fault.kind() == Some(kind) && fault.links().is_some_and(|it| it.contains(from, to))
+        });
+    }
+
+    /// Marks the faults in force that match a condition, of a node or of links.
+    fn touch(&mut self, node: Option<NodeId>, matches: impl Fn(&Fault) -> bool) {
+        for (_, place) in self.in_force.of(node).filter(|(fault, _)| matches(fault)) {
+            self.applied[*place].touched = true;
+        }
+    }
+}
+
+impl Observer for Impact {
+    fn observe(&mut self, record: Record<'_>) {
+        // Most records of most runs come before the first fault.
+        if !self.applied.is_empty() || matches!(record.what, What::Fault { .. }) {
+            self.follow(record);
         }
     }
 

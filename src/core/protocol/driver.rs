@@ -201,7 +201,7 @@ impl<P: Process> Driver<P> {
                 None
             }
             effect::Effect::Sync { .. } => std::mem::take(&mut self.is_dirty).then_some(Effect::Sync),
-            effect::Effect::Other(other) => match *other {
+            effect::Effect::Other(other) => match other {
                 Other::Write(write) => {
                     self.is_dirty = true;
                     Some(Effect::Store(write.to_journal()))

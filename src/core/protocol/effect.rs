@@ -110,8 +110,7 @@ pub(crate) enum Effect {
     Sync {
         writes: usize,
     },
-    /// Rare effects, boxed to keep the others small.
-    Other(Box<Other>),
+    Other(Other),
 }
 
 #[derive(Clone, Debug)]
@@ -142,7 +141,7 @@ pub(crate) enum Other {
 
 impl Effect {
     pub(crate) fn is_resume(&self) -> bool {
-        matches!(self, Effect::Other(other) if matches!(**other, Other::Resume))
+        matches!(self, Effect::Other(Other::Resume))
     }
 }
 
@@ -260,7 +259,8 @@ impl Core<'_> {
         self.request(Other::Write(write));
     }
 
+    #[inline]
     pub(crate) fn request(&mut self, other: Other) {
-        self.effects.push(Effect::Other(Box::new(other)));
+        self.effects.push(Effect::Other(other));
     }
 }

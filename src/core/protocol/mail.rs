@@ -127,8 +127,13 @@ pub(crate) trait AnyMail: Any + Debug + Send + Sync {
 
 impl<M: Value> AnyMail for Mail<M> {
     fn message(&self, letter: Letter) -> &dyn AnyValue {
-        let stored = self.stored(letter);
-        stored.downcast_ref::<AnyMessage>().map_or(stored, |message| &*message.0)
+        match letter.among_others() {
+            None => {
+                let message = self.get(letter);
+                (message as &dyn Any).downcast_ref::<AnyMessage>().map_or(message, |any| &*any.0)
+            }
+            Some(letter) => &*self.others.as_ref().expect(TAKEN).get(letter).0,
+        }
     }
     fn stored(&self, letter: Letter) -> &dyn AnyValue {
         match letter.among_others() {

@@ -4,6 +4,7 @@
 //! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
+use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -58,7 +59,7 @@ pub struct Station<J> {
     /// One for each waiting job.
     demands: VecDeque<Demand>,
     /// The jobs that have started, each with the number of its batch. If they share the servers, with its key in `ends`.
-    serving: BTreeMap<J, u64>,
+    serving: LargeMap<J, u64>,
     /// The number of jobs that are left of each batch, beside the last one.
     companions: BTreeMap<u64, usize>,
     latest: Batch,
@@ -90,7 +91,7 @@ impl<J: Copy + Ord> Station<J> {
             batch_size: 1,
             waiting: VecDeque::new(),
             demands: VecDeque::new(),
-            serving: BTreeMap::new(),
+            serving: LargeMap::new(),
             companions: BTreeMap::new(),
             latest: Batch::default(),
             busy: 0,
@@ -184,8 +185,14 @@ impl<J: Copy + Ord> Station<J> {
             Order::FirstCome | Order::ProcessorSharing => self.waiting.len(),
         };
         self.latest.joining = 0;
-        self.waiting.insert(place, job);
-        self.demands.insert(place, Demand { rank, work });
+        if place == self.waiting.len() {
+            // `insert` is slow even at the end.
+            self.waiting.push_back(job);
+            self.demands.push_back(Demand { rank, work });
+        } else {
+            self.waiting.insert(place, job);
+            self.demands.insert(place, Demand { rank, work });
+        }
     }
 
     /// Returns the job that can start now.

@@ -1,7 +1,7 @@
 //! The reports about named durations that observers get.
 
 use super::request::RequestId;
-use crate::base::fingerprint::Fingerprinter;
+use crate::base::index::WordHasher;
 use crate::base::node::NodeId;
 use std::hash::{Hash, Hasher};
 
@@ -24,8 +24,9 @@ pub(crate) enum Edge {
 }
 
 impl Timing {
+    #[inline]
     pub(crate) fn new(name: &'static str, subject: &impl Hash, edge: Edge) -> Timing {
-        let mut hasher = Fingerprinter::new();
+        let mut hasher = WordHasher::default();
         subject.hash(&mut hasher);
         Timing { name, subject: hasher.finish(), edge }
     }

@@ -74,82 +74,77 @@ impl Engine {
 
     #[inline(never)]
     fn perform_in_order(&mut self, node: NodeId) {
-        for at in 0..self.effects.len() {
-            match self.effects[at] {
+        let mut effects = std::mem::take(&mut self.effects);
+        for effect in &effects {
+            match *effect {
                 Effect::Send { to, letter } => self.transmit(node, to, letter),
                 Effect::SetTimer { slot, after } => self.set_timer(node, slot, after),
-                ref mut other => {
-                    let other = std::mem::replace(other, Effect::Sync { writes: 0 });
-                    self.perform_other(node, other);
-                }
+                Effect::CancelTimer { slot } => self.cancel_timer(node, slot),
+                Effect::Sync { writes: 0 } => {}
+                Effect::Sync { writes } => self.start_sync(node, writes),
+                Effect::Other(ref other) => self.perform_other(node, other),
             }
         }
-        self.effects.clear();
+        effects.clear();
+        self.effects = effects;
         self.check_pending();
     }
 
-    fn perform_other(&mut self, node: NodeId, effect: Effect) {
-        match effect {
-            Effect::Send { .. } | Effect::SetTimer { .. } => unreachable!("`perform_in_order` handles these"),
-            Effect::CancelTimer { slot } => self.cancel_timer(node, slot),
-            Effect::Sync { writes: 0 } => {}
-            Effect::Sync { writes } => {
-                self.record(What::Syncing { node, writes });
-                self.record_disk(node, DiskEvent::Sync);
-                let end = self.now + self.draw_sync_latency(node);
-                self.backlogs.of(node).sync = Some(self.scheduler.schedule(end, Pending::Synced(node)));
+    fn start_sync(&mut self, node: NodeId, writes: usize) {
+        self.record(What::Syncing { node, writes });
+        self.record_disk(node, DiskEvent::Sync);
+        let end = self.now + self.draw_sync_latency(node);
+        self.backlogs.of(node).sync = Some(self.scheduler.schedule(end, Pending::Synced(node)));
+    }
+
+    #[inline(always)]
+    fn perform_other(&mut self, node: NodeId, other: &Other) {
+        match *other {
+            Other::Write(ref write) => {
+                let record = if let Write::Record(name, _) = *write { Some(name) } else { None };
+                self.observers.iter_mut().for_each(|observer| observer.observe_write(self.now, node, record));
+                if self.cues.are_waiting() {
+                    self.cue_local(Verb::Writes, node, record.unwrap_or("log").to_string());
+                }
             }
-            Effect::Other(other) => match *other {
-                Other::Write(write) => {
-                    let record = if let Write::Record(name, _) = write { Some(name) } else { None };
-                    self.observers
-                        .iter_mut()
-                        .for_each(|observer| observer.observe_write(self.now, node, record));
-                    if self.cues.are_waiting() {
-                        self.cue_local(Verb::Writes, node, record.unwrap_or("log").to_string());
-                    }
+            Other::Caveat(kind, ref what) => self.caveats.add(kind, what.clone(), self.world.name(node)),
+            Other::Resume => unreachable!("the world resumes processes"),
+            Other::Disk(event) => self.record_disk(node, event),
+            Other::Note(ref text) => self.record(What::Noted { node, text }),
+            Other::Timing(timing) => {
+                self.observers
+                    .iter_mut()
+                    .for_each(|observer| observer.observe_timing(self.now, node, timing));
+            }
+            Other::Fact(ref fact) => {
+                self.observers.iter_mut().for_each(|observer| observer.observe_fact(self.now, node, &**fact));
+                if self.cues.ambushes.are_waiting()
+                    && let Some(moment) = fact.downcast_ref()
+                {
+                    self.sight(node, *moment);
                 }
-                Other::Caveat(kind, what) => self.caveats.add(kind, what, self.world.name(node)),
-                Other::Resume => unreachable!("the world resumes processes"),
-                Other::Disk(event) => self.record_disk(node, event),
-                Other::Note(text) => self.record(What::Noted { node, text: &text }),
-                Other::Timing(timing) => {
-                    self.observers
-                        .iter_mut()
-                        .for_each(|observer| observer.observe_timing(self.now, node, timing));
+            }
+            Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
+            Other::Mark(operation, mark) => {
+                if let (Some(operations), Mark::Refused) = (&mut self.operations, mark) {
+                    operations.refuse((operation.client, operation.operation));
                 }
-                Other::Fact(fact) => {
-                    self.observers
-                        .iter_mut()
-                        .for_each(|observer| observer.observe_fact(self.now, node, &*fact));
-                    if self.cues.ambushes.are_waiting()
-                        && let Some(moment) = fact.downcast_ref()
-                    {
-                        self.sight(node, *moment);
-                    }
+                self.observers
+                    .iter_mut()
+                    .for_each(|observer| observer.observe_mark(self.now, operation, mark));
+            }
+            Other::Invoke { operation, ref value } => {
+                self.record(What::Invoked { client: node, operation, value: &**value });
+                if let Some(operations) = &mut self.operations {
+                    operations.invoke((node, operation), value.clone(), self.now);
                 }
-                Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
-                Other::Mark(operation, mark) => {
-                    if let (Some(operations), Mark::Refused) = (&mut self.operations, mark) {
-                        operations.refuse((operation.client, operation.operation));
-                    }
-                    self.observers
-                        .iter_mut()
-                        .for_each(|observer| observer.observe_mark(self.now, operation, mark));
+            }
+            Other::Respond { operation, outcome, ref value } => {
+                self.record(What::Responded { client: node, operation, outcome, value: &**value });
+                if let Some(operations) = &mut self.operations {
+                    operations.respond((node, operation), outcome, value.clone(), &self.world);
                 }
-                Other::Invoke { operation, value } => {
-                    self.record(What::Invoked { client: node, operation, value: &*value });
-                    if let Some(operations) = &mut self.operations {
-                        operations.invoke((node, operation), value, self.now);
-                    }
-                }
-                Other::Respond { operation, outcome, value } => {
-                    self.record(What::Responded { client: node, operation, outcome, value: &*value });
-                    if let Some(operations) = &mut self.operations {
-                        operations.respond((node, operation), outcome, value, &self.world);
-                    }
-                }
-            },
+            }
         }
     }
 

@@ -94,6 +94,7 @@ impl Engine {
         Record { time, what: What::Added { node, name: world.name(node), client: world.is_client(node) } }
     }
 
+    #[inline]
     pub(super) fn notify(observers: &mut [Box<dyn Observer>], record: Record<'_>) {
         for observer in observers {
             observer.observe(record);

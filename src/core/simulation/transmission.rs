@@ -261,7 +261,7 @@ impl Engine {
         self.transition_of(to, Event::Message { from, to, letter });
     }
 
-    #[cold]
+    #[inline(never)]
     fn note_delivery(&mut self, address: Address, letter: Letter, copy: bool) {
         if let Some(operations) = &mut self.operations {
             operations.deliver(address.to);

@@ -4,6 +4,7 @@ use super::World;
 use crate::base::node::{Handle, NodeId};
 use crate::protocol::process::Process;
 use std::hash::{Hash, Hasher};
+use std::ops::Range;
 
 /// How far a property has followed the changes of a world, for [`World::changed`].
 ///
@@ -51,28 +52,22 @@ impl Changes {
         self.are_unknown = true;
     }
 
-    /// Returns the nodes that have changed since change number `since`, sorted, and how many there are. Returns `None` if any
-    /// node may have changed.
+    /// Returns the numbers of the changes from `since` on, or `None` if any node may have changed.
     #[inline]
-    fn since(&self, since: u64) -> Option<([NodeId; RECENT], usize)> {
-        let missed = self.count.wrapping_sub(since);
-        if self.are_unknown || missed > RECENT as u64 {
-            return None;
+    fn since(&self, since: u64) -> Option<Range<u64>> {
+        let is_known = !self.are_unknown && self.count.wrapping_sub(since) <= RECENT as u64;
+        is_known.then_some(since..self.count)
+    }
+
+    /// Returns the lowest index from `first` on of a node that these changes concern. Nearly always, there is one change.
+    #[inline]
+    fn lowest(&self, changes: Range<u64>, first: usize) -> Option<usize> {
+        let mut lowest = usize::MAX;
+        for change in changes {
+            let index = self.recent[change as usize % RECENT].index();
+            lowest = if index >= first { lowest.min(index) } else { lowest };
         }
-        // Nearly always, one event has changed one node.
-        if missed <= 1 {
-            return Some(([self.recent[since as usize % RECENT]; RECENT], missed as usize));
-        }
-        let (mut nodes, mut count) = ([NodeId::new(0); RECENT], 0);
-        for change in since..self.count {
-            let node = self.recent[change as usize % RECENT];
-            if let Err(place) = nodes[..count].binary_search(&node) {
-                nodes.copy_within(place..count, place + 1);
-                nodes[place] = node;
-                count += 1;
-            }
-        }
-        Some((nodes, count))
+        (lowest < usize::MAX).then_some(lowest)
     }
 }
 
@@ -114,10 +109,18 @@ impl World {
         let known = self.changes.since(since.0);
         since.0 = self.changes.count;
         let mut all = known.is_none().then(|| self.nodes_of::<P>());
-        let (nodes, count) = known.unwrap_or(([NodeId::new(0); RECENT], 0));
-        let nodes = nodes.into_iter().take(count).filter(move |node| self.roster.runs::<P>(node.index()));
+        let mut next = 0;
 
-        // With `flatten`, the iterator is so large that moving it shows in the time of a sweep.
-        nodes.map(Handle::new).chain(std::iter::from_fn(move || all.as_mut()?.next()))
+        // With adapters, the iterator is so large that moving it shows in the time of a sweep.
+        std::iter::from_fn(move || {
+            let Some(changes) = &known else { return all.as_mut()?.next() };
+            loop {
+                let index = self.changes.lowest(changes.clone(), next)?;
+                next = index + 1;
+                if self.roster.runs::<P>(index) {
+                    return Some(Handle::new(NodeId::new(index)));
+                }
+            }
+        })
     }
 }

@@ -94,11 +94,7 @@ impl Node {
     pub(super) fn apply_writes(&mut self, effects: &mut Vec<Effect>, first: usize, ignores_syncs: bool) {
         for at in first..effects.len() {
             match &mut effects[at] {
-                Effect::Other(other) => {
-                    if let Other::Write(write) = &**other {
-                        Arc::make_mut(&mut self.storage).issue(write.clone());
-                    }
-                }
+                Effect::Other(Other::Write(write)) => Arc::make_mut(&mut self.storage).issue(write.clone()),
                 Effect::Sync { writes } if !ignores_syncs && self.storage.unsynced() > 0 => {
                     *writes = self.storage.unsynced();
                     match effects.pop_if(|last| last.is_resume()) {

@@ -39,7 +39,8 @@ impl World {
         (process, &node.storage, node.is_paused()).hash(&mut hasher);
 
         // A search that continues an observed run may find marks among the held effects.
-        let is_state = |effect: &&Effect| !matches!(effect, Effect::Other(it) if matches!(**it, Other::Mark(..) | Other::Timing(_)));
+        let is_state =
+            |effect: &&Effect| !matches!(effect, Effect::Other(Other::Mark(..) | Other::Timing(_)));
         let held = node.held().map(|held| held.iter().filter(is_state));
         held.clone().map(Iterator::count).hash(&mut hasher);
         held.into_iter().flatten().for_each(|effect| feed(effect, mail, &mut hasher));

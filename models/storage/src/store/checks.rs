@@ -17,6 +17,8 @@ pub(super) struct Told {
     /// What the latest answer to each client tells it, by client and by key and value.
     answers: Map<NodeId, (u64, RequestId)>,
     clients: LargeSet<(u64, RequestId, NodeId)>,
+    /// What each replica that is up stored when it was last looked at.
+    copies: Map<NodeId, Map<u64, Numbered>>,
     /// Up to where replicas and clients were followed.
     seen: [Checkpoint; 2],
 }
@@ -42,19 +44,23 @@ pub(super) const READ: Tells = |operation, response| match (*operation, *respons
 /// This runs after every event, so it only looks at what is new: the latest answers to clients that have changed, what changed
 /// replicas store, or all keys if a replica has just restarted.
 pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Result<(), String> {
-    let Some(first) = world.each::<Replica>().next() else { return Ok(()) };
-    let members = first.replicas();
-    let replicas = || members.iter().map(|&node| (node, world.get::<Replica>(node)));
-    let Told { newest, down, answers, clients, seen } = told;
+    let Told { newest, down, answers, clients, copies, seen } = told;
     let mut has_restarted = false;
     // Answers whose value may be the newest now.
     let mut answered: Vec<(u64, RequestId)> = Vec::new();
     for node in world.changed::<Replica>(&mut seen[0]) {
         let Some(replica) = world.get::<Replica>(node) else {
-            down.extend(members.contains(&node.id()).then_some(node.id()));
+            down.insert(node.id());
+            copies.remove(&node.id());
             continue;
         };
         has_restarted |= down.remove(&node.id());
+        let copy = copies.entry(node.id()).or_default();
+        if copy == replica.all_stored() {
+            continue;
+        }
+        copy.clone_from(replica.all_stored());
+
         // Both are sorted by key.
         let mut known = newest.iter().peekable();
         for (key, stored) in replica.all_stored() {
@@ -85,6 +91,8 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
         return Ok(());
     }
 
+    let Some(first) = world.each::<Replica>().next() else { return Ok(()) };
+    let replicas = || first.replicas().iter().map(|&node| (node, world.get::<Replica>(node)));
     answered.sort_unstable();
     let mut keys = if has_restarted { newest.keys().copied().collect() } else { Set::new() };
     for (key, value) in answered {

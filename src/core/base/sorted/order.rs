@@ -5,6 +5,8 @@ use std::cmp::Ordering;
 /// The max number of indices in a block. An index that comes or goes moves only those behind it in its block.
 /// Unit tests have small blocks, so that they have many.
 const BLOCK: usize = if cfg!(test) { 4 } else { 256 };
+/// The number of keys that a search tries one by one, from the highest.
+const HIGHEST: usize = 3;
 
 /// Indices in blocks. Only a single block can be empty.
 #[derive(Debug, Default)]
@@ -42,10 +44,16 @@ impl Order {
     /// Returns the place of a key, or where to insert it. `compare` compares the key of an entry to it.
     pub(super) fn find(&self, compare: &dyn Fn(usize) -> Ordering) -> Result<Place, Place> {
         let is_before = |block: &Vec<u32>| block.last().is_none_or(|last| compare(*last as usize).is_lt());
-        // Most new keys are the highest.
-        let Some((_, others)) = self.blocks.split_last().filter(|(last, _)| !is_before(last)) else {
-            return Err(self.end());
-        };
+        let Some((last, others)) = self.blocks.split_last() else { return Err(self.end()) };
+
+        // Most keys that are sought are new, or among the highest.
+        for offset in (last.len().saturating_sub(HIGHEST)..last.len()).rev() {
+            match compare(last[offset] as usize) {
+                Ordering::Less => return Err(Place(others.len(), offset + 1)),
+                Ordering::Equal => return Ok(Place(others.len(), offset)),
+                Ordering::Greater => {}
+            }
+        }
 
         let block = others.partition_point(is_before);
         let offset = self.blocks[block].binary_search_by(|index| compare(*index as usize));

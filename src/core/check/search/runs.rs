@@ -36,6 +36,7 @@ impl<'g> Watchdog<'g> {
     }
 
     /// Counts an event. Returns whether the run must end.
+    #[inline]
     pub(crate) fn tick(&self) -> bool {
         // A run has one thread, so it needs no atomic increment.
         let events = self.events() + 1;

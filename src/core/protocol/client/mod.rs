@@ -296,19 +296,30 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         }
     }
 
-    fn finish<R: Value>(&mut self, number: u64, outcome: Outcome, response: R, ctx: &mut Context<Self>) {
-        if let Some(open) = self.open.remove(&number) {
-            self.ending = Ending::Outcome(outcome);
-            ctx.cancel_timer(&ClientTimer::Timeout(number));
-            ctx.cancel_timer(&ClientTimer::Retry(number));
-            ctx.respond(number, outcome, response);
-            if !open.is_manual && self.options.arrivals.is_closed(ctx) {
-                self.schedule(ctx);
+    /// Records a response. Returns the operation if it was open.
+    fn finish<R: Value>(
+        &mut self,
+        number: u64,
+        outcome: Outcome,
+        response: R,
+        ctx: &mut Context<Self>,
+    ) -> Option<P::Operation> {
+        let Some(open) = self.open.remove(&number) else {
+            if self.unknown.remove(&number) {
+                self.ending = Ending::Late;
+                ctx.respond(number, outcome, response);
             }
-        } else if self.unknown.remove(&number) {
-            self.ending = Ending::Late;
-            ctx.respond(number, outcome, response);
+            return None;
+        };
+
+        self.ending = Ending::Outcome(outcome);
+        ctx.cancel_timer(&ClientTimer::Timeout(number));
+        ctx.cancel_timer(&ClientTimer::Retry(number));
+        ctx.respond(number, outcome, response);
+        if !open.is_manual && self.options.arrivals.is_closed(ctx) {
+            self.schedule(ctx);
         }
+        Some(open.operation)
     }
 }
 
@@ -333,11 +344,11 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
                 }
             }
             Reply::Done(response) => {
+                let finished = self.finish(id.operation, Outcome::Ok, response.clone(), ctx);
                 let known = self.latest.as_ref().map_or(0, |(number, ..)| *number);
-                if let Some(open) = self.open.get(&id.operation).filter(|_| known < id.operation) {
-                    self.latest = Some((id.operation, open.operation.clone(), response.clone()));
+                if let Some(operation) = finished.filter(|_| known < id.operation) {
+                    self.latest = Some((id.operation, operation, response));
                 }
-                self.finish(id.operation, Outcome::Ok, response, ctx);
             }
             Reply::Rejected(response) => {
                 if P::is_refusal(&response) {

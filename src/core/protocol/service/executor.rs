@@ -309,7 +309,7 @@ fn perform(actions: &mut Vec<Action>, Outlets { core, timers, mail, calls }: Out
             Action::Sync => syncs = true,
             Action::Other(other) => {
                 core.stores.set(core.stores.get() || matches!(*other, Other::Write(_)));
-                core.effects.push(Effect::Other(other));
+                core.request(*other);
             }
             Action::Now => _ = core.environment.now(),
             Action::Monotonic => _ = core.environment.monotonic(),

@@ -230,7 +230,8 @@ impl Storage {
 /// Panics if serde refuses the value, which is a mistake in its `Serialize`.
 #[track_caller]
 pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Bytes {
-    match postcard::to_allocvec(value) {
+    // Most values fit, so that the buffer need not grow.
+    match postcard::to_extend(value, Vec::with_capacity(64)) {
         Ok(bytes) => bytes.into(),
         Err(error) => panic!("a value written to storage cannot be serialized: {error}"),
     }

@@ -22,13 +22,21 @@ pub(crate) struct Scheduler<E> {
     calendar: Calendar,
     /// The planned events by time and sequence number.
     planned: BTreeMap<(u64, u64), E>,
+    /// The time of the first of them.
+    first_planned: Option<u64>,
     /// The sequence number of the next planned event.
     next_plan: u64,
 }
 
 impl<E> Scheduler<E> {
     pub(crate) fn new() -> Self {
-        Scheduler { slots: Slots::new(), calendar: Calendar::new(), planned: BTreeMap::new(), next_plan: 0 }
+        Scheduler {
+            slots: Slots::new(),
+            calendar: Calendar::new(),
+            planned: BTreeMap::new(),
+            first_planned: None,
+            next_plan: 0,
+        }
     }
 
     /// Reserves memory for `additional` events.
@@ -48,6 +56,7 @@ impl<E> Scheduler<E> {
     pub(crate) fn plan(&mut self, time: Time, event: E) {
         self.planned.insert((time.as_nanoseconds(), self.next_plan), event);
         self.next_plan += 1;
+        self.note_first_planned();
     }
 
     /// Removes a scheduled event and returns it.
@@ -60,30 +69,35 @@ impl<E> Scheduler<E> {
     #[inline(always)]
     pub(crate) fn next_until(&mut self, end: Time) -> Option<(Time, E)> {
         let end = end.as_nanoseconds();
-        let slot = match self.planned.is_empty() {
-            true => self.calendar.pop_until(&mut self.slots, end),
-            false => self.next_with_planned(end),
-        }?;
+        let slot = match self.first_planned {
+            Some(time) if time <= end => self.next_with_planned(time),
+            _ => self.calendar.pop_until(&mut self.slots, end)?,
+        };
         Some((Time::from_nanoseconds(self.slots.time(slot)), self.slots.remove(slot)))
     }
 
-    #[cold]
-    fn next_with_planned(&mut self, end: u64) -> Option<u32> {
-        let (&(time, _), _) = self.planned.first_key_value()?;
-        if self.calendar.next_time(&mut self.slots).is_some_and(|next| next < time) {
-            return self.calendar.pop_until(&mut self.slots, end);
+    /// Removes the next event, where the first planned one is due at `time`.
+    #[inline(never)]
+    fn next_with_planned(&mut self, time: u64) -> u32 {
+        if time > 0
+            && let Some(slot) = self.calendar.pop_until(&mut self.slots, time - 1)
+        {
+            return slot;
         }
-        if time > end {
-            return None;
-        }
-        let (_, event) = self.planned.pop_first()?;
-        Some(self.slots.insert(time, event))
+
+        let (_, event) = self.planned.pop_first().expect("an event is planned");
+        self.note_first_planned();
+        self.slots.insert(time, event)
+    }
+
+    fn note_first_planned(&mut self) {
+        self.first_planned = self.planned.keys().next().map(|(time, _)| *time);
     }
 
     /// Returns the time of the next event.
     pub(crate) fn next_time(&mut self) -> Option<Time> {
-        let planned = self.planned.keys().next().map(|(time, _)| *time);
-        self.calendar.next_time(&mut self.slots).into_iter().chain(planned).min().map(Time::from_nanoseconds)
+        let scheduled = self.calendar.next_time(&mut self.slots);
+        scheduled.into_iter().chain(self.first_planned).min().map(Time::from_nanoseconds)
     }
 
     /// Returns the time of the last planned event.
