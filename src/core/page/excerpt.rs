@@ -1,6 +1,7 @@
 //! An observer that records only some intervals of a run. Between them, it formats no message.
 
 use super::recording::Recording;
+use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
@@ -9,13 +10,16 @@ use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, What};
 use crate::protocol::process::{AnyValue, Status};
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The text of a message that is in flight during a whole excerpt.
-const UNKNOWN: &str = "Earlier";
+/// An interruption is noticed within so many records.
+const RECORDS_PER_POLL: u64 = 64;
+
+/// Stands in for a message that was sent before an excerpt, until it arrives. It prints its own name.
+#[derive(Clone, Debug, Hash)]
+struct Earlier;
 
 /// Records an excerpt for each of some intervals. An excerpt begins with the earlier events that still matter: faults, statuses,
 /// gauges, open operations, and messages in flight.
@@ -30,13 +34,14 @@ pub struct Excerpts {
     /// A recording that has only the nodes.
     blank: Recording,
     /// The earlier events, each with its number and its time.
-    past: Map<Topic, (u64, Time, Detail)>,
+    past: Index<Topic, (u64, Time, Detail)>,
     records: u64,
     is_complete: Arc<AtomicBool>,
+    is_interrupted: fn() -> bool,
 }
 
 /// A later event replaces an earlier one with the same topic.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Topic {
     Start(NodeId),
     Fault(u64),
@@ -51,19 +56,9 @@ enum Topic {
 enum Detail {
     None,
     Fault { fault: Fault, lost_writes: usize, lost_state: bool },
-    Operation(Printed),
+    Operation(Arc<dyn AnyValue>),
     Gauge(u64),
     Status(Option<Status>),
-}
-
-/// Stands in for a value that no longer exists.
-#[derive(Clone, Hash)]
-struct Printed(String);
-
-impl fmt::Debug for Printed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
 }
 
 impl Excerpts {
@@ -78,10 +73,18 @@ impl Excerpts {
             closed,
             max_rows,
             blank,
-            past: Map::new(),
+            past: Index::default(),
             records: 0,
             is_complete: Arc::default(),
+            is_interrupted: || false,
         }
+    }
+
+    /// Also sets the flag of [`completion`](Self::completion) soon after this function returns true.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_interruption(self, is_interrupted: fn() -> bool) -> Excerpts {
+        Excerpts { is_interrupted, ..self }
     }
 
     /// Returns a flag that is set once all excerpts have ended, so that the run can stop.
@@ -105,7 +108,7 @@ impl Excerpts {
         let mut past = Vec::from_iter(&self.past);
         past.cold_sort_by_key(|(_, (number, ..))| *number);
 
-        let (mut recording, unknown) = (self.blank.clone(), Printed(UNKNOWN.to_string()));
+        let mut recording = self.blank.clone();
         let is_in_flight = |address| self.past.contains_key(&Topic::Message { address, copy: false });
         for (topic, (_, time, detail)) in past {
             let what = match (*topic, detail) {
@@ -114,9 +117,9 @@ impl Excerpts {
                 (Topic::Message { address, copy: true }, _) if is_in_flight(address) => {
                     What::Duplicated { address }
                 }
-                (Topic::Message { address, .. }, _) => What::Sent { address, message: &unknown },
+                (Topic::Message { address, .. }, _) => What::Sent { address, message: &Earlier },
                 (Topic::Operation(client, operation), Detail::Operation(value)) => {
-                    What::Invoked { client, operation, value }
+                    What::Invoked { client, operation, value: &**value }
                 }
                 (Topic::Gauge(node, name), &Detail::Gauge(value)) => What::Gauge { node, name, value },
                 (Topic::Status(node), Detail::Status(status)) => {
@@ -130,6 +133,21 @@ impl Excerpts {
             recording.observe(Record { time: *time, what });
         }
         Some(recording)
+    }
+
+    /// Begins and ends the excerpts that are due.
+    fn advance(&mut self, now: Time) {
+        while let Some((index, interval)) = self.waiting.pop_if(|(_, next)| next.start <= now) {
+            self.open.extend(self.begin().map(|recording| (index, interval.end, recording)));
+        }
+
+        let is_over = |(_, to, recording): &mut (usize, Time, Recording)| {
+            *to < now || recording.rows.len() >= self.max_rows
+        };
+        for (index, to, mut recording) in self.open.extract_if(.., is_over) {
+            recording.end = to.min(now);
+            self.closed.insert(index, recording);
+        }
     }
 
     fn remember(&mut self, record: Record<'_>) {
@@ -147,13 +165,16 @@ impl Excerpts {
                 (Topic::Fault(self.records), Detail::Fault { fault: fault.clone(), lost_writes, lost_state })
             }
             What::Invoked { client, operation, value } => {
-                let text = self.blank.naming().scope(|| format!("{value:?}"));
-                (Topic::Operation(client, operation), Detail::Operation(Printed(text)))
+                (Topic::Operation(client, operation), Detail::Operation(value.to_shared()))
             }
-            What::State { node, status, .. } => match self.past.get(&Topic::Status(node)) {
-                Some((.., Detail::Status(known))) if known.as_ref() == status => return,
-                _ => (Topic::Status(node), Detail::Status(status.cloned())),
-            },
+            What::State { node, status, .. } => {
+                // An excerpt shows no routine status.
+                let status = status.filter(|status| status.key != Status::ROUTINE);
+                match self.past.get(&Topic::Status(node)) {
+                    Some((.., Detail::Status(known))) if known.as_ref() == status => return,
+                    _ => (Topic::Status(node), Detail::Status(status.cloned())),
+                }
+            }
             _ => return,
         };
         self.past.insert(topic, (self.records, record.time, detail));
@@ -177,18 +198,12 @@ impl Excerpts {
 
 impl Observer for Excerpts {
     fn observe(&mut self, record: Record<'_>) {
-        while let Some((index, interval)) = self.waiting.pop_if(|(_, next)| next.start <= record.time) {
-            self.open.extend(self.begin().map(|recording| (index, interval.end, recording)));
+        let is_due = self.waiting.last().is_none_or(|(_, next)| next.start <= record.time);
+        if is_due || !self.open.is_empty() {
+            self.advance(record.time);
         }
-
-        let is_over = |(_, to, recording): &mut (usize, Time, Recording)| {
-            *to < record.time || recording.rows.len() >= self.max_rows
-        };
-        for (index, to, mut recording) in self.open.extract_if(.., is_over) {
-            recording.end = to.min(record.time);
-            self.closed.insert(index, recording);
-        }
-        if self.open.is_empty() && self.waiting.is_empty() {
+        let is_interrupted = self.records.is_multiple_of(RECORDS_PER_POLL) && (self.is_interrupted)();
+        if self.open.is_empty() && self.waiting.is_empty() || is_interrupted {
             return self.is_complete.store(true, Ordering::Relaxed);
         }
 
@@ -197,7 +212,7 @@ impl Observer for Excerpts {
             if let What::Delivered { address, message, .. } | What::Dropped { address, message, .. } =
                 record.what
                 && let Some(&row) = recording.sent.get(&address)
-                && *recording.texts.all[recording.rows[row].text as usize] == *UNKNOWN
+                && *recording.texts.all[recording.rows[row].text as usize] == *"Earlier"
             {
                 Arc::make_mut(&mut recording.rows)[row].text = recording.text_of_event(message);
             }

@@ -4,7 +4,8 @@ use super::account::Entry;
 use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::{Caption, TaskControls};
-use crate::base::fingerprint::{Fingerprinter, fingerprint};
+use crate::base::fingerprint::fingerprint;
+use crate::base::index::Index;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::abridged::Abridged;
 use crate::base::sorted::{Map, Set};
@@ -21,12 +22,7 @@ use crate::protocol::effect::QueueCapacity;
 use crate::protocol::process::{AnyValue, Mark, Outcome, Status};
 use std::borrow::Cow;
 use std::fmt::{self, Debug, Write};
-use std::hash::BuildHasherDefault;
 use std::sync::{Arc, OnceLock};
-
-/// A map that is only searched.
-#[expect(clippy::disallowed_types, reason = "it is never iterated, and its hasher is fixed")]
-type Index<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fingerprinter>>;
 
 /// A recorded run.
 ///

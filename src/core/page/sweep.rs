@@ -1,8 +1,8 @@
 //! The page of a sweep, which opens its runs in an embedded trace viewer. `web/sweep/data.js` describes its JSON.
 
-use super::json::Json;
 use super::{Page, Run, script};
 use miniz_oxide::deflate::compress_to_vec_zlib;
+use std::sync::LazyLock;
 
 const MODULES: [&str; 6] = [
     include_str!("web/view/dom.js"),
@@ -15,12 +15,12 @@ const MODULES: [&str; 6] = [
 
 /// Returns the page with this JSON, as an HTML document that needs no other file.
 pub fn sweep_page(data: &str) -> String {
-    let mut viewer = Json::default();
-    viewer.text(&packed(&Page::default().to_html()));
+    // A sweep asks for the size of its page before it fills it.
+    static VIEWER: LazyLock<String> = LazyLock::new(|| format!("\"{}\"", packed(&Page::default().to_html())));
     include_str!("web/sweep/index.html")
         .replace("/* style */", concat!(include_str!("web/base.css"), include_str!("web/sweep/style.css")))
         .replace("/* script */", &script(&MODULES))
-        .replace("/* viewer */", &viewer.0)
+        .replace("/* viewer */", &VIEWER)
         .replace("/* data */", &data.replace('<', "\\u003c"))
 }
 

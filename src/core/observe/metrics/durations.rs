@@ -1,14 +1,14 @@
 //! Records the named durations that processes report.
 
 use super::operations::{Answer, Probe};
-use super::{Details, Measures, Metrics, Operation, Timeline};
+use super::{Details, Measures, Metrics, Timeline};
+use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::protocol::process::Outcome;
 use crate::protocol::timing::{Edge, Timing};
-use std::collections::BTreeMap;
 
 /// The duration of a queue's messages from [`Mark::Queued`](crate::process::Mark::Queued) until they are processed.
 pub(crate) const PROCESSING: &str = "processing";
@@ -27,7 +27,7 @@ struct Series {
     /// In the order of their start.
     lapses: Vec<Lapse>,
     /// The indices of those that run, by their node unless they are shared, and by their subject.
-    running: BTreeMap<(Option<NodeId>, u64), usize>,
+    running: Index<(Option<NodeId>, u64), usize>,
     /// The nodes that hold off each subject.
     holders: Map<u64, Set<NodeId>>,
 }
@@ -55,8 +55,9 @@ impl Series {
     }
 
     fn crash(&mut self, node: NodeId, time: Time) {
-        let own = self.running.range((Some(node), 0)..=(Some(node), u64::MAX));
-        Vec::from_iter(own.map(|(key, _)| *key)).into_iter().for_each(|key| self.end(key, time));
+        for (_, index) in self.running.extract_if(|(owner, _), _| *owner == Some(node)) {
+            self.lapses[index].end = Some(time);
+        }
         self.holders.values_mut().for_each(|holders| _ = holders.remove(&node));
     }
 }
@@ -84,6 +85,7 @@ impl Durations {
         }
     }
 
+    #[cold]
     pub fn fault(&mut self, time: Time, fault: &Fault) {
         let Some(node) = fault.node() else { return };
         match fault {
@@ -131,11 +133,9 @@ impl Metrics {
     pub(crate) fn of_duration(&self, name: &str) -> Option<Metrics> {
         let (_, timeline) =
             self.timelines_of_durations(self.end()).into_iter().find(|(own, _)| *own == name)?;
-        let operation = |Probe { operation, details, .. }: Probe| {
-            (
-                Operation { responded: operation.responded.filter(|_| !details.is_unfinished), ..operation },
-                details,
-            )
+        let operation = |Probe { client, invoked, ended, outcome, details, .. }: Probe| {
+            let responded = outcome.filter(|_| !details.is_unfinished).map(|outcome| (ended, outcome));
+            (super::Operation { client, invoked, responded }, details)
         };
         let (operations, details) = timeline.probes.into_iter().map(operation).unzip();
         Some(Metrics {
@@ -148,14 +148,17 @@ impl Metrics {
     }
 
     /// A duration that still runs counts with its time so far, even if it started in the warm-up.
+    #[inline]
     fn probe_of(&self, &Lapse { node, start, end }: &Lapse) -> Probe {
         let start = if end.is_none() { start.max(self.start()) } else { start };
         let ended = end.unwrap_or(self.observed_until().max(start));
         Probe {
-            operation: Operation { client: node, invoked: start, responded: Some((ended, Outcome::Ok)) },
+            client: node,
+            invoked: start,
+            ended: ended.max(start),
+            outcome: Some(Outcome::Ok),
             details: Details { is_unfinished: end.is_none(), ..Details::default() },
             answer: Answer::Ok,
-            waited: ended - start,
             until: start,
             is_stalled: false,
         }

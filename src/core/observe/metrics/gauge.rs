@@ -44,28 +44,30 @@ impl Gauge {
 
     /// Returns statistics over `span`, which are all zero if the span is empty.
     pub fn over(&self, span: Range<Time>) -> Level {
-        let (mut level, mut sum) = (Level::default(), 0);
+        let (mut maximum, mut above_zero, mut sum) = (0, 0, 0);
         // Earlier steps end before the span begins.
         let first = self.steps.partition_point(|&(time, _)| time <= span.start).saturating_sub(1);
         let last = self.steps.partition_point(|&(time, _)| time < span.end).max(first);
         let steps = &self.steps[first..last];
         for (place, &(begin, value)) in steps.iter().enumerate() {
             let end = steps.get(place + 1).map_or(span.end, |&(time, _)| time);
-            let (begin, end) = (begin.max(span.start), end.min(span.end));
-            if begin < end && value > 0 {
-                sum += u128::from(value) * (end - begin).as_nanos();
-                level.maximum = level.maximum.max(value);
-                level.above_zero += end - begin;
-            }
+            let length = end.min(span.end).nanoseconds_since(begin.max(span.start));
+            sum += u128::from(value) * u128::from(length);
+            maximum = maximum.max(if length > 0 { value } else { 0 });
+            above_zero += if value > 0 { length } else { 0 };
         }
-        if sum > 0 {
-            level.mean = sum as f64 / (span.end - span.start).as_nanos() as f64;
-        }
-        level
+
+        let mean = if sum > 0 { sum as f64 / span.end.nanoseconds_since(span.start) as f64 } else { 0.0 };
+        Level { mean, maximum, above_zero: Duration::from_nanos(above_zero) }
     }
 
     /// Returns the sum of several gauges at each instant.
     pub fn sum<'a>(gauges: impl IntoIterator<Item = &'a Gauge>) -> Gauge {
+        let gauges = Vec::from_iter(gauges);
+        if let [only] = gauges[..] {
+            return only.clone();
+        }
+
         let mut changes: Vec<(Time, u64)> = Vec::new();
         for gauge in gauges {
             let mut before = 0;
@@ -74,7 +76,8 @@ impl Gauge {
                 before = value;
             }
         }
-        changes.sort_unstable();
+        // A stable sort merges the sorted runs.
+        changes.sort_by_key(|(time, _)| *time);
         let mut sum = Gauge::default();
         for (time, change) in changes {
             sum.set(time, sum.last().wrapping_add(change));
@@ -83,8 +86,11 @@ impl Gauge {
     }
 
     /// Sets the value from `time` on, which must not be before the last step.
+    #[inline]
     pub(super) fn set(&mut self, time: Time, value: u64) {
-        self.steps.pop_if(|(at, _)| *at == time);
+        if self.steps.last().is_some_and(|(at, _)| *at == time) {
+            self.steps.pop();
+        }
         if self.steps.last().is_none_or(|&(_, last)| last != value) {
             self.steps.push((time, value));
         }

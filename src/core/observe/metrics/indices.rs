@@ -9,6 +9,7 @@ use crate::protocol::client::RequestId;
 pub(super) struct Indices(Map<NodeId, Vec<(u64, usize)>>);
 
 /// Returns the place of a number, or where it belongs. Most clients count without gaps, which needs no search.
+#[inline]
 fn place(own: &[(u64, usize)], number: u64) -> Result<usize, usize> {
     let Some(back) = own.last().and_then(|(last, _)| last.checked_sub(number)) else { return Err(own.len()) };
     let guess = (own.len() as u64 - 1).saturating_sub(back) as usize;
@@ -16,11 +17,13 @@ fn place(own: &[(u64, usize)], number: u64) -> Result<usize, usize> {
 }
 
 impl Indices {
+    #[inline]
     pub fn get(&self, id: RequestId) -> Option<usize> {
         let own = self.0.get(&id.client)?;
         Some(own[place(own, id.operation).ok()?].1)
     }
 
+    #[inline]
     pub fn insert(&mut self, id: RequestId, index: usize) {
         let own = self.0.entry(id.client).or_default();
         match place(own, id.operation) {

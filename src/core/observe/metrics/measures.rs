@@ -20,6 +20,7 @@ impl Fraction {
         (self.whole > 0).then(|| self.part as f64 / self.whole as f64)
     }
 
+    #[inline]
     pub(super) fn add(&mut self, amount: u64, is_part: bool) {
         self.whole = self.whole.saturating_add(amount);
         self.part = self.part.saturating_add(if is_part { amount } else { 0 });

@@ -1,69 +1,96 @@
 //! Messages of a run by their kind, and by the node that received them.
 
-use super::Metrics;
+use super::kinds::Kinds;
+use super::{Metrics, slot};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
+use crate::base::time::Time;
 use crate::network::Address;
-use crate::observe::record::write_kind;
 use crate::protocol::process::AnyValue;
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
-/// A number for each kind of message.
+/// A count for each number of a kind.
+type Counts = Map<u32, u64>;
+/// The same for each name of a kind.
 type ByKind = BTreeMap<String, u64>;
 
 /// The number of messages between nodes of the system, which are all nodes but clients.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
-    sent: ByKind,
+    /// The end of the warm-up. Earlier messages count only for `undelivered`.
+    pub start: Time,
+    /// The number of all messages that are under way, or wait for a busy node.
+    pub undelivered: u32,
+    kinds: Kinds,
+    sent: Counts,
     delivered: u64,
     dropped: u64,
     duplicated: u64,
-    /// What was delivered to each node of the system, also by clients.
-    received: Map<NodeId, ByKind>,
-    /// A buffer for the kind of a message.
-    kind: String,
+    /// What was delivered to each node, also by clients, at the index of the node. Clients have `None`.
+    received: Vec<Option<Counts>>,
+    named: OnceLock<Named>,
+}
+
+/// The counts as readers get them. It is computed on demand.
+#[derive(Clone, Debug)]
+struct Named {
+    sent: ByKind,
+    received: Vec<(NodeId, ByKind)>,
 }
 
 impl Messages {
     /// Adds a node of the system.
     pub(super) fn add(&mut self, node: NodeId) {
-        self.received.insert(node, ByKind::new());
+        *slot(&mut self.received, node.index()) = Some(Counts::new());
+        self.named.take();
     }
 
-    pub(super) fn sent(&mut self, address: Address, message: &dyn AnyValue) {
-        if self.is_inside(address) {
-            count(&mut self.sent, message, &mut self.kind);
+    pub(super) fn sent(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
+        self.undelivered += 1;
+        if self.is_counted(time, address) {
+            *self.sent.entry(self.kinds.number(message)).or_default() += 1;
+            self.named.take();
         }
     }
 
-    pub(super) fn delivered(&mut self, address: Address, message: &dyn AnyValue) {
-        self.delivered += u64::from(self.is_inside(address));
-        if let Some(kinds) = self.received.get_mut(&address.to) {
-            count(kinds, message, &mut self.kind);
+    pub(super) fn delivered(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
+        self.undelivered = self.undelivered.saturating_sub(1);
+        self.delivered += u64::from(self.is_counted(time, address));
+        if time >= self.start
+            && let Some(Some(counts)) = self.received.get_mut(address.to.index())
+        {
+            *counts.entry(self.kinds.number(message)).or_default() += 1;
+            self.named.take();
         }
     }
 
-    pub(super) fn dropped(&mut self, address: Address) {
-        self.dropped += u64::from(self.is_inside(address));
+    pub(super) fn dropped(&mut self, time: Time, address: Address) {
+        self.undelivered = self.undelivered.saturating_sub(1);
+        self.dropped += u64::from(self.is_counted(time, address));
     }
 
-    pub(super) fn duplicated(&mut self, address: Address) {
-        self.duplicated += u64::from(self.is_inside(address));
+    pub(super) fn duplicated(&mut self, time: Time, address: Address) {
+        self.undelivered += 1;
+        self.duplicated += u64::from(self.is_counted(time, address));
     }
 
-    /// Returns whether neither end is a client.
-    fn is_inside(&self, address: Address) -> bool {
-        self.received.contains_key(&address.from) && self.received.contains_key(&address.to)
+    /// Returns whether the warm-up is over, and neither end is a client.
+    fn is_counted(&self, time: Time, address: Address) -> bool {
+        let is_of_system = |node: NodeId| matches!(self.received.get(node.index()), Some(Some(_)));
+        time >= self.start && is_of_system(address.from) && is_of_system(address.to)
     }
-}
 
-/// Counts a message. Its kind is written to `kind`, which saves an allocation.
-fn count(counts: &mut ByKind, message: &dyn AnyValue, kind: &mut String) {
-    kind.clear();
-    write_kind(message, kind);
-    match counts.get_mut(kind) {
-        Some(count) => *count += 1,
-        None => drop(counts.insert(kind.clone(), 1)),
+    fn named(&self) -> &Named {
+        let by_kind = |counts: &Counts| {
+            counts.iter().map(|(kind, count)| (self.kinds.names()[*kind as usize].clone(), *count)).collect()
+        };
+        let of_node =
+            |(index, counts): (usize, &Option<Counts>)| Some((NodeId::new(index), by_kind(counts.as_ref()?)));
+        self.named.get_or_init(|| Named {
+            sent: by_kind(&self.sent),
+            received: self.received.iter().enumerate().filter_map(of_node).collect(),
+        })
     }
 }
 
@@ -71,7 +98,7 @@ impl Metrics {
     /// Returns the number of messages sent between nodes of the system, by kind. Messages from and to clients
     /// are not counted.
     pub fn sent_by_kind(&self) -> &BTreeMap<String, u64> {
-        &self.messages.sent
+        &self.messages.named().sent
     }
 
     /// Returns the number of messages sent between nodes of the system.
@@ -97,6 +124,6 @@ impl Metrics {
     /// Returns the name of each node of the system, with the number of messages delivered to it by kind. Messages from clients
     /// are counted, too, and so are duplicates.
     pub fn received(&self) -> impl Iterator<Item = (&str, &BTreeMap<String, u64>)> {
-        self.messages.received.iter().map(|(node, kinds)| (self.names[node].as_str(), kinds))
+        self.messages.named().received.iter().map(|(node, kinds)| (self.names[node].as_str(), kinds))
     }
 }

@@ -1,11 +1,12 @@
 //! Metrics of a run: outcomes and latencies of operations, messages and syncs, gauges and faults.
 //!
 //! Metrics keep every operation instead of a histogram. So percentiles are exact, and plots can use any window.
-//! An operation takes about 150 bytes.
+//! An operation takes about 90 bytes.
 
 mod durations;
 mod gauge;
 mod indices;
+mod kinds;
 mod measures;
 mod messages;
 mod operations;
@@ -26,7 +27,8 @@ pub use sides::Side;
 pub(crate) use timeline::Timeline;
 #[cfg(feature = "plot")]
 pub(crate) use {
-    durations::PROCESSING, operations::Answer, operations::Probe, visibility::TIME_UNTIL_VISIBLE,
+    durations::PROCESSING, operations::Answer, operations::Probe, timeline::Counted,
+    visibility::TIME_UNTIL_VISIBLE,
 };
 
 use crate::base::node::NodeId;
@@ -57,6 +59,7 @@ pub struct Operation {
 
 impl Operation {
     /// Returns the latency of the operation, or `None` if it did not succeed.
+    #[inline]
     pub fn latency(&self) -> Option<Duration> {
         match self.responded {
             Some((at, Outcome::Ok)) => Some(at - self.invoked),
@@ -116,7 +119,8 @@ impl Outcomes {
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
     deadline: Option<Duration>,
-    warm_up: Duration,
+    /// The end of the warm-up.
+    start: Time,
     /// The part of a run of programs between its start-up and the wait for its checks.
     planned: Option<Range<Time>>,
     has_server_calls: bool,
@@ -138,7 +142,9 @@ pub struct Metrics {
     staleness: Staleness,
     durations: durations::Durations,
     visibility: visibility::Visibility,
-    types: selection::Types,
+    types: kinds::Kinds,
+    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
+    selected_types: Option<Vec<String>>,
     limits: Vec<Limit>,
     bands: Vec<Band>,
     /// The indices of the faults that can stop a service, and do not just slow it.
@@ -149,7 +155,6 @@ pub struct Metrics {
     /// The partitions, with their indices in `bands`.
     partitions: Vec<(usize, Links)>,
     messages: messages::Messages,
-    undelivered: u64,
     syncs: u64,
     synced_writes: u64,
     gauges: BTreeMap<(&'static str, NodeId), Gauge>,
@@ -172,8 +177,10 @@ impl Metrics {
 
     /// Leaves the first part of the run out of all totals, but not out of values over time. Set it before the run.
     #[must_use]
-    pub fn with_warm_up(self, warm_up: Duration) -> Self {
-        Metrics { warm_up, ..self }
+    pub fn with_warm_up(mut self, warm_up: Duration) -> Self {
+        self.start = Time::ZERO + warm_up;
+        self.messages.start = self.start;
+        self
     }
 
     /// Also records the operations of nodes that are not clients. By default, these count only if there are no clients. Set it
@@ -210,7 +217,7 @@ impl Metrics {
 
     /// Returns the end of the warm-up.
     pub fn start(&self) -> Time {
-        Time::ZERO + self.warm_up
+        self.start
     }
 
     /// Returns the operations that were invoked after the warm-up.
@@ -292,17 +299,27 @@ impl Metrics {
 
     /// Returns the latencies of the operations that succeeded, sorted.
     pub fn latencies(&self) -> Vec<Duration> {
-        let mut latencies: Vec<Duration> =
-            self.measured_operations().iter().filter_map(Operation::latency).collect();
-        sort(&mut latencies);
-        latencies
+        self.latencies_in_nanoseconds().into_iter().map(Duration::from_nanos).collect()
+    }
+
+    pub(crate) fn latencies_in_nanoseconds(&self) -> Vec<u64> {
+        let latencies = self.measured_operations().iter().filter_map(Operation::latency);
+        let mut nanoseconds = Vec::from_iter(latencies.map(nanoseconds_of));
+        nanoseconds.sort_unstable();
+        nanoseconds
     }
 
     /// Returns how long the client of an operation waited: until the outcome, or for as long as it was observed.
     pub fn waited(&self, operation: &Operation) -> Duration {
-        operation.responded.map_or(self.observed_until(), |(time, _)| time) - operation.invoked
+        self.end_of(operation) - operation.invoked
     }
 
+    #[inline]
+    fn end_of(&self, operation: &Operation) -> Time {
+        operation.responded.map_or(self.observed_until(), |(time, _)| time).max(operation.invoked)
+    }
+
+    #[inline]
     fn observed_until(&self) -> Time {
         self.drain.as_ref().map_or(self.last, |drain| drain.until)
     }
@@ -456,7 +473,34 @@ impl Metrics {
         (0..).zip(windows).map(rate).collect()
     }
 
+    #[cold]
+    fn add_node(&mut self, node: NodeId, name: &str, is_client: bool) {
+        self.names.insert(node, name.to_string());
+        if is_client && self.clients.is_empty() && !self.has_server_calls {
+            self.forget_server_calls();
+        }
+        if is_client {
+            self.clients.push(node);
+        } else {
+            self.messages.add(node);
+        }
+    }
+
+    #[inline(never)]
+    fn set_gauge(&mut self, time: Time, node: NodeId, name: &'static str, value: u64) {
+        match self.gauges.get_mut(&(name, node)) {
+            Some(gauge) => gauge.set(time, value),
+            None => self.gauges.entry((name, node)).or_default().set(time, value),
+        }
+    }
+
+    #[cold]
     fn fault(&mut self, time: Time, fault: &Fault) {
+        self.durations.fault(time, fault);
+        if self.drain.is_some() {
+            return;
+        }
+
         if let Fault::Crash(node) | Fault::Kill(node) | Fault::Pause(node) = fault {
             self.halts.entry(*node).or_default().push(time);
         }
@@ -484,14 +528,13 @@ impl Metrics {
     }
 }
 
-/// Sorts durations. Their nanoseconds compare several times faster than they do.
-fn sort(durations: &mut [Duration]) {
-    let mut nanoseconds = Vec::from_iter(durations.iter().copied().map(nanoseconds_of));
-    nanoseconds.sort_unstable();
-    durations
-        .iter_mut()
-        .zip(nanoseconds)
-        .for_each(|(duration, sorted)| *duration = Duration::from_nanos(sorted));
+/// Returns an item of a list that grows as needed.
+#[inline]
+fn slot<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
+    if index >= list.len() {
+        list.resize_with(index + 1, T::default);
+    }
+    &mut list[index]
 }
 
 /// Returns the value at `rank` (0 to 1) of sorted values by the nearest-rank method, or `None` if there are none.
@@ -502,44 +545,29 @@ pub fn percentile<T: Copy>(sorted: &[T], rank: f64) -> Option<T> {
 
 impl Observer for Metrics {
     fn observe(&mut self, record: Record<'_>) {
-        self.observe_operation(record);
-        if let What::Fault { fault, .. } = record.what {
-            self.durations.fault(record.time, fault);
-        }
-        if self.drain.is_some() {
-            return;
+        let Record { time, what } = record;
+        let is_running = self.drain.is_none();
+        if is_running {
+            self.last = self.last.max(time);
         }
 
-        self.last = self.last.max(record.time);
-        match record.what {
-            What::Sent { .. } | What::Duplicated { .. } => self.undelivered += 1,
-            What::Delivered { .. } | What::Dropped { .. } => {
-                self.undelivered = self.undelivered.saturating_sub(1)
+        match what {
+            What::Invoked { client, operation, value } => {
+                self.invoke(RequestId { client, operation }, value, record)
             }
-            _ => {}
-        }
-        match record.what {
-            What::Added { node, name, client } => {
-                self.names.insert(node, name.to_string());
-                if client && self.clients.is_empty() && !self.has_server_calls {
-                    self.forget_server_calls();
-                }
-                if client {
-                    self.clients.push(node);
-                } else {
-                    self.messages.add(node);
-                }
+            What::Responded { client, operation, outcome, .. } => {
+                self.respond(RequestId { client, operation }, outcome, record)
             }
-            What::Fault { fault, .. } => self.fault(record.time, fault),
-            What::Gauge { node, name, value } => {
-                self.gauges.entry((name, node)).or_default().set(record.time, value);
+            What::Fault { fault, .. } => self.fault(time, fault),
+            What::Added { node, name, client } if is_running => self.add_node(node, name, client),
+            What::Gauge { node, name, value } if is_running => self.set_gauge(time, node, name, value),
+            What::Sent { address, message } if is_running => self.messages.sent(time, address, message),
+            What::Delivered { address, message, .. } if is_running => {
+                self.messages.delivered(time, address, message)
             }
-            _ if record.time < self.start() => {}
-            What::Sent { address, message } => self.messages.sent(address, message),
-            What::Dropped { address, .. } => self.messages.dropped(address),
-            What::Duplicated { address } => self.messages.duplicated(address),
-            What::Delivered { address, message, .. } => self.messages.delivered(address, message),
-            What::Syncing { writes, .. } => {
+            What::Dropped { address, .. } if is_running => self.messages.dropped(time, address),
+            What::Duplicated { address } if is_running => self.messages.duplicated(time, address),
+            What::Syncing { writes, .. } if is_running && time >= self.start => {
                 self.syncs += 1;
                 self.synced_writes += writes as u64;
             }
@@ -602,6 +630,23 @@ mod tests {
         assert_eq!(metrics.availability(milliseconds(10)), [(at(0), 0.5), (at(20), 1.0)]);
         assert_eq!(metrics.overall().unknown_share(), Some(1.0 / 3.0));
         assert_eq!(Metrics::default().overall().availability(), None);
+    }
+
+    #[test]
+    fn messages_can_be_read_while_the_run_goes_on() {
+        let mut metrics = Metrics::default();
+        let node = NodeId::new(0);
+        metrics.observe(Record { time: at(0), what: What::Added { node, name: "server", client: false } });
+
+        for number in 1..=2 {
+            let address = crate::network::Address { from: node, to: node, number };
+            metrics.observe(Record { time: at(number), what: What::Sent { address, message: &Some(1) } });
+            assert_eq!(metrics.sent_by_kind()["Some"], number);
+
+            let what = What::Delivered { address, copy: false, message: &Some(1) };
+            metrics.observe(Record { time: at(number), what });
+            assert_eq!(metrics.received().map(|(_, kinds)| kinds["Some"]).sum::<u64>(), number);
+        }
     }
 
     const OPERATIONS: [(u64, Option<(u64, Outcome)>); 6] = [

@@ -1,10 +1,11 @@
 //! Records the operations of clients, during a run and while it drains.
 
 use super::{Metrics, Operation};
+use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, seconds};
-use crate::observe::record::{Observer, Record, What};
+use crate::observe::record::{Observer, Record};
 use crate::protocol::client::RequestId;
-use crate::protocol::process::{Mark, Outcome};
+use crate::protocol::process::{AnyValue, Mark, Outcome};
 
 /// Operations are followed for at least this long, so that a short deadline does not cut off the tail of their latencies.
 const MIN_PATIENCE: Duration = seconds(10);
@@ -17,7 +18,7 @@ pub(crate) struct Details {
     /// Its number at its client.
     pub(super) number: u64,
     /// The number of its type.
-    pub kind: usize,
+    pub kind: u32,
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
@@ -25,13 +26,14 @@ pub(crate) struct Details {
     pub is_conflicting: bool,
     /// Whether it is a named duration that still runs.
     pub is_unfinished: bool,
-    pub processed: Option<Time>,
+    /// When it was first processed, if `times_processed` is above zero.
+    pub processed: Time,
     pub times_processed: u32,
     /// `None` unless it is a read that has succeeded.
     pub is_stale: Option<bool>,
     /// The number of messages that were under way or waited for a busy node when it was invoked.
     #[cfg_attr(not(feature = "plot"), expect(dead_code))]
-    pub undelivered: u64,
+    pub undelivered: u32,
 }
 
 /// How an operation was answered.
@@ -49,20 +51,32 @@ pub(crate) enum Answer {
 /// An operation as a probe of the service.
 #[derive(Clone)]
 pub(crate) struct Probe {
-    pub operation: Operation,
+    pub client: NodeId,
+    pub invoked: Time,
+    /// The time of its outcome, or else up to which it was observed.
+    pub ended: Time,
+    pub outcome: Option<Outcome>,
     pub details: Details,
     pub answer: Answer,
-    pub waited: Duration,
     /// The end of the time for which it stands.
     pub until: Time,
     pub is_stalled: bool,
 }
 
 impl Probe {
-    pub fn ended(&self) -> Time {
-        self.operation.invoked + self.waited
+    /// Returns for how many nanoseconds its client has waited.
+    #[inline]
+    pub fn waited(&self) -> u64 {
+        self.ended.nanoseconds_since(self.invoked)
     }
 
+    /// Returns the same if it has succeeded.
+    #[inline]
+    pub fn latency(&self) -> Option<u64> {
+        (self.outcome == Some(Outcome::Ok)).then(|| self.waited())
+    }
+
+    #[inline]
     pub fn is_served(&self) -> bool {
         matches!(self.answer, Answer::Ok | Answer::Refused)
     }
@@ -84,9 +98,9 @@ impl Metrics {
 
     /// Returns the first write that a stale read has missed.
     #[cfg(feature = "plot")]
-    pub(crate) fn missed_by(&self, read: &Operation) -> Option<&Operation> {
-        let (reads, (responded, _)) = (self.staleness.reads(), read.responded?);
-        let later = &reads[reads.partition_point(|it| it.responded < responded)..];
+    pub(crate) fn missed_by(&self, read: &Probe) -> Option<&Operation> {
+        let reads = self.staleness.reads();
+        let later = &reads[reads.partition_point(|it| it.responded < read.ended)..];
         let stale = later.iter().find(|it| (it.client, it.invoked) == (read.client, read.invoked))?.stale?;
 
         // A client that has restarted may have used the number again.
@@ -94,40 +108,39 @@ impl Metrics {
         (write.responded?.0 + stale.age == read.invoked).then_some(write)
     }
 
-    pub(super) fn observe_operation(&mut self, record: Record<'_>) {
-        match record.what {
-            What::Invoked { client, operation, value } => {
-                // A measured read can return any write.
-                self.staleness.observe(record);
-                let id = RequestId { client, operation };
-                let is_counted = self.has_server_calls
-                    || self.clients.is_empty()
-                    || self.clients.binary_search(&client).is_ok();
-                self.ignored_calls += u64::from(!is_counted);
-                if !is_counted || self.drain.is_some() {
-                    // A node that has restarted can use a number again.
-                    self.indices.remove(id);
-                    return;
-                }
-
-                self.indices.insert(id, self.operations.len());
-                self.operations.push(Operation { client, invoked: record.time, responded: None });
-                let (kind, undelivered) = (self.types.number(value), self.undelivered);
-                self.details.push(Details { number: operation, kind, undelivered, ..Details::default() });
-            }
-            What::Responded { client, operation, outcome, .. } => {
-                let Some(index) = self.indices.get(RequestId { client, operation }) else { return };
-                // Only the first response counts.
-                if self.operations[index].responded.is_none() {
-                    self.operations[index].responded = Some((record.time, outcome));
-                    let earlier = self.staleness.reads().len();
-                    self.staleness.observe(record);
-                    self.details[index].is_stale =
-                        self.staleness.reads().get(earlier).map(|read| read.stale.is_some());
-                }
-            }
-            _ => {}
+    #[inline(never)]
+    pub(super) fn invoke(&mut self, id: RequestId, value: &dyn AnyValue, record: Record<'_>) {
+        // A measured read can return any write.
+        self.staleness.observe(record);
+        let is_counted = self.has_server_calls
+            || self.clients.is_empty()
+            || self.clients.binary_search(&id.client).is_ok();
+        self.ignored_calls += u64::from(!is_counted);
+        if !is_counted || self.drain.is_some() {
+            // A node that has restarted can use a number again.
+            return self.indices.remove(id);
         }
+
+        self.indices.insert(id, self.operations.len());
+        self.operations.push(Operation { client: id.client, invoked: record.time, responded: None });
+        self.details.push(Details {
+            number: id.operation,
+            kind: self.types.number(value),
+            undelivered: self.messages.undelivered,
+            ..Details::default()
+        });
+    }
+
+    #[inline(never)]
+    pub(super) fn respond(&mut self, id: RequestId, outcome: Outcome, record: Record<'_>) {
+        // Only the first response counts.
+        let is_open = |index: &usize| self.operations[*index].responded.is_none();
+        let Some(index) = self.indices.get(id).filter(is_open) else { return };
+        self.operations[index].responded = Some((record.time, outcome));
+
+        let earlier = self.staleness.reads().len();
+        self.staleness.observe(record);
+        self.details[index].is_stale = self.staleness.reads().get(earlier).map(|read| read.stale.is_some());
     }
 
     pub(super) fn mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
@@ -138,7 +151,9 @@ impl Metrics {
             Mark::Refused => details.is_refused = true,
             Mark::Queued => details.is_queued = true,
             Mark::Processed => {
-                details.processed = details.processed.or(Some(time));
+                if details.times_processed == 0 {
+                    details.processed = time;
+                }
                 details.times_processed += 1;
             }
             Mark::Estimated => details.is_estimated = true,
@@ -182,6 +197,7 @@ impl Metrics {
     }
 
     /// Returns whether an operation has missed its deadline, or a drain has given up on it.
+    #[inline]
     pub(super) fn is_late(&self, operation: &Operation) -> bool {
         let waited = self.waited(operation);
         self.deadline.is_some_and(|deadline| waited > deadline)
@@ -192,8 +208,8 @@ impl Metrics {
     pub(crate) fn last_unfinished(&self, count: usize) -> Option<(usize, Time)> {
         // Some may have been withdrawn since they were counted.
         let index = (0..count.min(self.operations.len())).rfind(|index| {
-            let Details { is_queued, processed, .. } = self.details[*index];
-            let is_waiting = |(_, outcome)| is_queued && processed.is_none() && outcome != Outcome::Failed;
+            let Details { is_queued, times_processed, .. } = self.details[*index];
+            let is_waiting = |(_, outcome)| is_queued && times_processed == 0 && outcome != Outcome::Failed;
             self.operations[*index].responded.is_none_or(is_waiting)
         })?;
         Some((index, (self.operations[index].invoked + self.patience()).after(1)))

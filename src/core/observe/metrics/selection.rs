@@ -1,9 +1,6 @@
 //! Selects the operations that a figure shows, and the limits that it draws.
 
 use super::{Metrics, Operation};
-use crate::base::sorted::Map;
-use crate::observe::record::write_kind;
-use crate::protocol::process::AnyValue;
 use std::time::Duration;
 
 /// A limit that figures of a run draw as a dashed line. It judges nothing.
@@ -20,44 +17,21 @@ pub enum Limit {
     Gauge(u64),
 }
 
-/// The types of operations, each with a number.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Types {
-    numbers: Map<String, usize>,
-    /// The types that were selected.
-    selected: Option<Vec<String>>,
-    /// A buffer for the name of a type.
-    name: String,
-}
-
-impl Types {
-    /// Returns the number of an operation's type.
-    pub(super) fn number(&mut self, operation: &dyn AnyValue) -> usize {
-        self.name.clear();
-        write_kind(operation, &mut self.name);
-        let number = self.numbers.get(&self.name).copied().unwrap_or(self.numbers.len());
-        if number == self.numbers.len() {
-            self.numbers.insert(self.name.clone(), number);
-        }
-        number
-    }
-}
-
 impl Metrics {
     /// Returns the types of operations that the run has invoked, sorted. The type of an operation is the first word of its `Debug`
     /// output, such as `Read`.
     pub fn types(&self) -> impl Iterator<Item = &str> {
-        self.types.numbers.keys().map(String::as_str)
+        self.types.numbers().keys().map(String::as_str)
     }
 
     /// Returns a copy with only the operations of these [types](Self::types). Figures name them below their title.
     #[must_use]
     pub fn of_types(&self, types: &[impl AsRef<str>]) -> Metrics {
         let types: Vec<String> = types.iter().map(|name| name.as_ref().to_string()).collect();
-        let numbers: Vec<usize> =
-            types.iter().filter_map(|name| self.types.numbers.get(name)).copied().collect();
+        let numbers: Vec<u32> =
+            types.iter().filter_map(|name| self.types.numbers().get(name)).copied().collect();
         let mut metrics = self.selection(|_, number| numbers.contains(&number));
-        metrics.types.selected = Some(types);
+        metrics.selected_types = Some(types);
         metrics
     }
 
@@ -87,21 +61,17 @@ impl Metrics {
     /// Returns the types that [`of_types`](Self::of_types) has selected.
     #[cfg(feature = "plot")]
     pub(crate) fn selected_types(&self) -> Option<&[String]> {
-        self.types.selected.as_deref()
+        self.selected_types.as_deref()
     }
 
     /// Returns the name of each type, by its number.
     #[cfg(feature = "plot")]
     pub(crate) fn type_names(&self) -> Vec<&str> {
-        let mut names = vec!["unnamed"; self.types.numbers.len()];
-        for (name, number) in self.types.numbers.iter().filter(|(name, _)| !name.is_empty()) {
-            names[*number] = name;
-        }
-        names
+        self.types.names().iter().map(|name| if name.is_empty() { "unnamed" } else { name }).collect()
     }
 
     /// Returns a copy with the operations that `keeps` accepts, given the number of their type.
-    pub(super) fn selection(&self, keeps: impl Fn(&Operation, usize) -> bool) -> Metrics {
+    pub(super) fn selection(&self, keeps: impl Fn(&Operation, u32) -> bool) -> Metrics {
         let mut metrics = self.clone();
         (metrics.operations, metrics.details) =
             self.detailed().filter(|(it, details)| keeps(it, details.kind)).unzip();

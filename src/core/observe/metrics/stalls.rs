@@ -6,7 +6,7 @@ use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, seconds};
 
 /// An operation that meets a fault stalls if it takes this many times the usual p90.
-const FACTOR: u32 = 3;
+const FACTOR: u64 = 3;
 /// While a fault lasts, a shorter wait can be ordinary service, such as that of a quorum that is now further away.
 const LONG: Duration = seconds(1);
 /// With fewer operations before the first fault, later ones help to define what is usual.
@@ -34,26 +34,27 @@ pub(super) fn mark(own: &mut [&mut Probe], stoppages: &Stoppages) {
     if stoppages.0[0].is_empty() {
         return;
     }
-    own.sort_by_number(|probe| probe.details.kind as u64);
+    own.sort_by_number(|probe| probe.details.kind.into());
     for alike in own.chunk_by_mut(|a, b| a.details.kind == b.details.kind) {
         let Some(usual) = usual_p90(alike, stoppages) else { continue };
-        let mut previous = alike[0].operation.invoked;
+        let mut previous = alike[0].invoked;
         for probe in alike {
-            let since = std::mem::replace(&mut previous, probe.operation.invoked);
-            let ([begun, ended], now) = (stoppages.by(since), stoppages.by(probe.ended()));
-            let meets_fault = now != [begun, ended] || begun > ended && probe.waited > LONG;
-            probe.is_stalled = meets_fault && probe.waited > usual * FACTOR;
+            let since = std::mem::replace(&mut previous, probe.invoked);
+            let ([begun, ended], now) = (stoppages.by(since), stoppages.by(probe.ended));
+            let meets_fault = now != [begun, ended] || begun > ended && probe.ended - probe.invoked > LONG;
+            probe.is_stalled = meets_fault && probe.waited() > usual.saturating_mul(FACTOR);
         }
     }
 }
 
-fn usual_p90(probes: &[&mut Probe], stoppages: &Stoppages) -> Option<Duration> {
+/// Returns nanoseconds.
+fn usual_p90(probes: &[&mut Probe], stoppages: &Stoppages) -> Option<u64> {
     // An outage leaves a backlog, so latencies before the first one are the best guide.
-    let before = probes.iter().take_while(|probe| stoppages.by(probe.ended()) == [0, 0]);
-    let mut usual = Vec::from_iter(before.filter_map(|probe| probe.operation.latency()));
+    let before = probes.iter().take_while(|probe| stoppages.by(probe.ended) == [0, 0]);
+    let mut usual = Vec::from_iter(before.filter_map(|probe| probe.latency()));
     if usual.len() < MIN_SAMPLE {
-        let calm = probes.iter().filter(|it| stoppages.by(it.operation.invoked) == stoppages.by(it.ended()));
-        usual = calm.filter_map(|probe| probe.operation.latency()).collect();
+        let calm = probes.iter().filter(|it| stoppages.by(it.invoked) == stoppages.by(it.ended));
+        usual = calm.filter_map(|probe| probe.latency()).collect();
     }
     usual.sort_unstable();
     percentile(&usual, 0.9)

@@ -5,11 +5,9 @@
 
 use super::operations::{Answer, Probe};
 use super::stalls::{self, Stoppages};
-use super::{Details, Measures, Metrics, Operation};
-use crate::base::node::NodeId;
+use super::{Details, Measures, Metrics, Operation, slot};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::protocol::process::Outcome;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Some operations of a run, in the order of invocation.
@@ -35,7 +33,8 @@ impl Metrics {
         }
         let queued = self.detailed().filter(|(_, details)| details.is_queued).map(|(operation, details)| {
             let rejected = operation.responded.filter(|(_, outcome)| *outcome == Outcome::Failed);
-            let responded = details.processed.map(|time| (time, Outcome::Ok)).or(rejected);
+            let responded =
+                (details.times_processed > 0).then_some((details.processed, Outcome::Ok)).or(rejected);
             (Operation { responded, ..operation }, details)
         });
         Some(self.timeline_of(queued, end))
@@ -46,35 +45,44 @@ impl Metrics {
         operations: impl IntoIterator<Item = (Operation, Details)>,
         end: Time,
     ) -> Timeline {
-        let probe = |(operation, details): (Operation, Details)| {
-            let (answer, waited) = (self.answer(&operation, &details), self.waited(&operation));
-            Probe { operation, details, answer, waited, until: end, is_stalled: false }
+        let probe = |(operation, details): (Operation, Details)| Probe {
+            client: operation.client,
+            invoked: operation.invoked,
+            ended: self.end_of(&operation),
+            outcome: operation.responded.map(|(_, outcome)| outcome),
+            details,
+            answer: self.answer(&operation, &details),
+            until: end,
+            is_stalled: false,
         };
         self.timeline_of_probes(operations.into_iter().map(probe).collect(), end)
     }
 
     fn timeline_of_probes(&self, mut probes: Vec<Probe>, end: Time) -> Timeline {
-        let mut clients: BTreeMap<NodeId, Vec<&mut Probe>> = BTreeMap::new();
+        // The operations of each node, at its index.
+        let mut clients: Vec<Vec<&mut Probe>> = Vec::new();
         for probe in &mut probes {
-            clients.entry(probe.operation.client).or_default().push(probe);
+            slot(&mut clients, probe.client.index()).push(probe);
         }
-        let goes_on =
-            |own: &&Vec<&mut Probe>| own.iter().rev().skip(1).any(|it| it.operation.responded.is_some());
-        let repeating = clients.values().filter(goes_on);
+        clients.retain(|own| !own.is_empty());
+        let goes_on = |own: &&Vec<&mut Probe>| own.iter().rev().skip(1).any(|it| it.outcome.is_some());
+        let repeating = clients.iter().filter(goes_on);
         let closed_loops = repeating.filter(|own| !own[0].details.is_open_loop).count() as u64;
 
         // If no client has a second operation, as in Paxos, each stands for the rest of the run.
-        let has_repeats = clients.values().any(|own| own.len() > 1);
+        let has_repeats = clients.iter().any(|own| own.len() > 1);
         if has_repeats {
             let stoppages = Stoppages::of(self.stoppages.iter().map(|index| &self.bands[*index]));
-            for (client, own) in &mut clients {
-                divide_time(own, self.halts.get(client).map_or(&[], Vec::as_slice));
+            for own in &mut clients {
+                let halts = self.halts.get(&own[0].client).map_or(&[][..], Vec::as_slice);
+                divide_time(own, halts);
                 stalls::mark(own, &stoppages);
             }
         }
         Timeline { probes, end, has_repeats, closed_loops }
     }
 
+    #[inline]
     fn answer(&self, operation: &Operation, details: &Details) -> Answer {
         match operation.responded.map(|(_, outcome)| outcome) {
             Some(Outcome::Failed) if !details.is_refused => Answer::Error,
@@ -89,77 +97,136 @@ impl Metrics {
 
 /// Divides the time of a client among its operations. A client that has finished, crashed or paused asks for no service.
 fn divide_time(own: &mut [&mut Probe], halts: &[Time]) {
-    let mut longest_pause = Duration::ZERO;
+    let mut longest_pause = 0;
     for index in 0..own.len() {
-        let invoked = own[index].operation.invoked;
-        let ended = own[index].ended();
-        let next = own.get(index + 1).map_or(ended + longest_pause, |next| next.operation.invoked);
-        longest_pause = longest_pause.max(next.since(ended));
+        let Probe { invoked, ended, .. } = *own[index];
+        let next = own.get(index + 1).map_or_else(|| ended.after(longest_pause), |next| next.invoked);
+        longest_pause = longest_pause.max(next.nanoseconds_since(ended));
 
         let halt = halts.get(halts.partition_point(|halt| *halt <= invoked));
         own[index].until = halt.map_or(next, |halt| next.min(*halt));
     }
 }
 
+/// The measures of an interval. Latencies and outages are in nanoseconds, since converting each to a `Duration` takes long.
+#[derive(Clone, Default)]
+pub(crate) struct Counted {
+    /// They lack `latencies` and `longest_outage`.
+    pub measures: Measures,
+    /// Sorted.
+    pub latencies: Vec<u64>,
+    pub longest_outage: u64,
+}
+
+impl Counted {
+    fn into_measures(self) -> Measures {
+        Measures {
+            latencies: self.latencies.into_iter().map(Duration::from_nanos).collect(),
+            longest_outage: Duration::from_nanos(self.longest_outage),
+            ..self.measures
+        }
+    }
+
+    #[inline]
+    fn add_operation(&mut self, probe: &Probe) {
+        let measures = &mut self.measures;
+        measures.invoked += 1;
+        if let Some(latency) = probe.latency() {
+            self.latencies.push(latency);
+        }
+        measures.conflicts += u64::from(probe.details.is_conflicting);
+        if probe.details.is_unfinished {
+            measures.unfinished += 1;
+            measures.unfinished_time += Duration::from_nanos(probe.waited());
+        }
+        if let Some(is_stale) = probe.details.is_stale {
+            measures.stale_reads.add(1, is_stale);
+        }
+        if probe.answer != Answer::Pending {
+            measures.operations_served.add(1, probe.is_served());
+            measures.refused.add(1, probe.answer == Answer::Refused);
+            measures.errors.add(1, probe.answer == Answer::Error);
+            measures.unanswered.add(1, probe.answer == Answer::Missing);
+        }
+    }
+}
+
 impl Timeline {
     pub fn measures(&self, interval: Range<Time>) -> Measures {
-        self.split(interval, Duration::MAX).pop().unwrap_or_default()
+        self.count(interval).into_measures()
     }
 
     /// Returns the measures of each window of the run. The last one may be shorter.
     pub fn windows(&self, width: Duration) -> Vec<Measures> {
+        self.count_windows(width).into_iter().map(Counted::into_measures).collect()
+    }
+
+    pub fn count(&self, interval: Range<Time>) -> Counted {
+        self.split(interval, Duration::MAX).pop().unwrap_or_default()
+    }
+
+    pub fn count_windows(&self, width: Duration) -> Vec<Counted> {
         self.split(Time::ZERO..self.end, width)
     }
 
-    fn split(&self, Range { start, end }: Range<Time>, width: Duration) -> Vec<Measures> {
-        let length = nanoseconds_of(end.since(start));
+    fn split(&self, Range { start, end }: Range<Time>, width: Duration) -> Vec<Counted> {
+        let length = end.nanoseconds_since(start);
         let width = nanoseconds_of(width.min(end.since(start))).max(1);
         let count = length.div_ceil(width).max(1) as usize;
-        let edge =
-            |index: usize| start + Duration::from_nanos(width.saturating_mul(index as u64).min(length));
-        let index = |time: Time| ((nanoseconds_of(time - start) / width) as usize).min(count - 1);
+        let edge = |index: usize| start.after(width.saturating_mul(index as u64).min(length));
         // A run includes the events at its last instant.
         let is_inside =
             |time: Time| time >= start && (time < end || count == 1 && time == end && end == self.end);
 
-        let empty = Measures { closed_loops: self.closed_loops, ..Measures::default() };
-        let mut windows = Vec::from_iter(
-            (0..count).map(|at| Measures { duration: edge(at + 1) - edge(at), ..empty.clone() }),
-        );
-        let mut outages: BTreeMap<NodeId, Duration> = BTreeMap::new();
+        // Most times are in the same window as the one before, which saves a division.
+        let mut latest = (0, start..edge(1));
+        let mut locate = |time: Time| {
+            if !latest.1.contains(&time) {
+                let index = ((time.nanoseconds_since(start) / width) as usize).min(count - 1);
+                latest = (index, edge(index)..edge(index + 1));
+            }
+            (latest.0, latest.1.end)
+        };
+
+        let mut windows = vec![Counted::default(); count];
+        for (index, window) in windows.iter_mut().enumerate() {
+            window.measures.duration = edge(index + 1) - edge(index);
+            window.measures.closed_loops = self.closed_loops;
+        }
+        // For how long each node has not been served, at its index.
+        let mut outages: Vec<u64> = Vec::new();
         for probe in &self.probes {
-            let Operation { client, invoked, responded } = probe.operation;
-            if is_inside(invoked) {
-                count_operation(&mut windows[index(invoked)], probe);
+            if is_inside(probe.invoked) {
+                windows[locate(probe.invoked).0].add_operation(probe);
             }
-            if let Some((time, Outcome::Ok)) = responded
-                && is_inside(time)
-            {
-                windows[index(time)].completed += 1;
+            if probe.outcome == Some(Outcome::Ok) && is_inside(probe.ended) {
+                windows[locate(probe.ended).0].measures.completed += 1;
             }
-            if probe.answer == Answer::Pending && !probe.is_stalled || probe.until <= invoked {
+            if probe.answer == Answer::Pending && !probe.is_stalled || probe.until <= probe.invoked {
                 continue;
             }
 
             let served_from = match probe.is_served() {
-                true if probe.is_stalled => probe.ended(),
-                true => invoked,
+                true if probe.is_stalled => probe.ended,
+                true => probe.invoked,
                 false => Time::MAX,
             };
-            let outage = outages.entry(client).or_default();
-            let (mut from, until) = (invoked.max(start), probe.until.min(end));
+            let outage = slot(&mut outages, probe.client.index());
+            let (mut from, until) = (probe.invoked.max(start), probe.until.min(end));
             while from < until {
-                let (window, to) = (&mut windows[index(from)], until.min(edge(index(from) + 1)));
+                let (index, end_of_window) = locate(from);
                 let is_served = from >= served_from;
-                let to = if is_served { to } else { to.min(served_from) };
-                *outage = if is_served { Duration::ZERO } else { *outage + (to - from) };
+                let to = until.min(end_of_window).min(if is_served { Time::MAX } else { served_from });
+                *outage = if is_served { 0 } else { *outage + to.nanoseconds_since(from) };
+
+                let window = &mut windows[index];
                 window.longest_outage = window.longest_outage.max(*outage);
-                window.time_served.add(nanoseconds_of(to - from), is_served);
-                window.probes += 1;
+                window.measures.time_served.add(to.nanoseconds_since(from), is_served);
+                window.measures.probes += 1;
                 from = to;
             }
         }
-        windows.iter_mut().for_each(|window| super::sort(&mut window.latencies));
+        windows.iter_mut().for_each(|window| window.latencies.sort_unstable());
         windows
     }
 
@@ -167,45 +234,28 @@ impl Timeline {
     /// Returns `None` if no client asked for anything.
     #[cfg(feature = "plot")]
     pub fn recovery(&self, fault: Time) -> Option<Result<Duration, Duration>> {
-        let ended = Probe::ended;
-        let (before, after) =
-            self.probes.split_at(self.probes.partition_point(|it| it.operation.invoked < fault));
+        let (before, after) = self.probes.split_at(self.probes.partition_point(|it| it.invoked < fault));
         if after.is_empty() {
             // Clients may have been waiting ever since.
             let last =
-                before.iter().filter(|probe| ended(probe) > self.end).max_by_key(|probe| ended(probe))?;
-            let waited = ended(last) - fault;
-            return Some(last.operation.latency().map(|_| waited).ok_or(waited));
+                before.iter().filter(|probe| probe.ended > self.end).max_by_key(|probe| probe.ended)?;
+            let waited = last.ended - fault;
+            return Some(last.latency().map(|_| waited).ok_or(waited));
         }
 
         let mut first = Time::MAX;
         for probe in after {
-            if probe.operation.invoked >= first {
+            if probe.invoked >= first {
                 break;
             }
-            if probe.operation.latency().is_some() {
-                first = first.min(ended(probe));
+            if probe.latency().is_some() {
+                first = first.min(probe.ended);
             }
         }
-        Some(if first < Time::MAX { Ok(first - fault) } else { Err(after.iter().map(ended).max()? - fault) })
-    }
-}
-
-fn count_operation(measures: &mut Measures, probe: &Probe) {
-    measures.invoked += 1;
-    measures.latencies.extend(probe.operation.latency());
-    measures.conflicts += u64::from(probe.details.is_conflicting);
-    if probe.details.is_unfinished {
-        measures.unfinished += 1;
-        measures.unfinished_time += probe.waited;
-    }
-    if let Some(is_stale) = probe.details.is_stale {
-        measures.stale_reads.add(1, is_stale);
-    }
-    if probe.answer != Answer::Pending {
-        measures.operations_served.add(1, probe.is_served());
-        measures.refused.add(1, probe.answer == Answer::Refused);
-        measures.errors.add(1, probe.answer == Answer::Error);
-        measures.unanswered.add(1, probe.answer == Answer::Missing);
+        Some(if first < Time::MAX {
+            Ok(first - fault)
+        } else {
+            Err(after.iter().map(|probe| probe.ended).max()? - fault)
+        })
     }
 }

@@ -19,7 +19,7 @@ struct Missing {
     lapse: usize,
 }
 
-/// What a replica has of one key.
+/// The newest version of a key at a replica, and the writes that the replica lacks.
 #[derive(Clone, Debug, Default)]
 struct Replicated {
     version: Option<u64>,

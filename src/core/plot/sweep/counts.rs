@@ -1,7 +1,6 @@
 //! Value counts, which summarize any number of runs in little memory, and medians over seeds.
 
 use crate::plot::chart::Value;
-use std::collections::BTreeMap;
 
 /// A multiset of values, in billionths of a unit: of a second, of one, or of one per second. The order of additions
 /// does not matter.
@@ -10,9 +9,28 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Counts {
-    counts: BTreeMap<u64, u64>,
+    /// Sorted by value. Files have them as a map.
+    #[cfg_attr(feature = "data", serde(with = "as_map"))]
+    counts: Vec<(u64, u64)>,
     is_rounded: bool,
 }
+
+#[cfg(feature = "data")]
+mod as_map {
+    use serde::{Deserialize, Deserializer, Serializer};
+    use std::collections::BTreeMap;
+
+    pub fn serialize<S: Serializer>(counts: &[(u64, u64)], serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(counts.iter().copied())
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(u64, u64)>, D::Error> {
+        BTreeMap::deserialize(deserializer).map(Vec::from_iter)
+    }
+}
+
+/// A merge looks at so many entries before it searches.
+const NEAR: usize = 16;
 
 /// The number of different values up to which they are exact.
 const MOST_EXACT: usize = 10_000;
@@ -46,7 +64,7 @@ impl OverSeeds {
 impl Counts {
     /// Adds a value.
     pub fn add(&mut self, value: u64) {
-        self.add_times(value, 1);
+        self.add_sorted([(value, 1)].into_iter());
     }
 
     /// Adds the values of `others`.
@@ -54,12 +72,14 @@ impl Counts {
         if others.is_rounded {
             self.round();
         }
-        others.iter().for_each(|(value, count)| self.add_times(value, count));
+        self.add_sorted(others.iter());
     }
 
-    pub(super) fn add_times(&mut self, value: u64, count: u64) {
-        let value = if self.is_rounded { rounded(value) } else { value };
-        *self.counts.entry(value).or_default() += count;
+    /// Adds values in ascending order, each with its number of occurrences.
+    pub(super) fn add_sorted(&mut self, counts: impl Iterator<Item = (u64, u64)>) {
+        let is_rounded = self.is_rounded;
+        let counts = counts.map(|(value, count)| (if is_rounded { rounded(value) } else { value }, count));
+        merge_sorted(&mut self.counts, counts, |sum, count| *sum += count);
         if self.counts.len() > MOST_EXACT {
             self.round();
         }
@@ -67,20 +87,19 @@ impl Counts {
 
     fn round(&mut self) {
         if !std::mem::replace(&mut self.is_rounded, true) {
-            for (value, count) in std::mem::take(&mut self.counts) {
-                *self.counts.entry(rounded(value)).or_default() += count;
-            }
+            let exact = std::mem::take(&mut self.counts);
+            self.merge(&Counts { counts: exact, is_rounded: false });
         }
     }
 
     /// Returns the number of values.
     pub fn total(&self) -> u64 {
-        self.counts.values().sum()
+        self.iter().map(|(_, count)| count).sum()
     }
 
     /// Returns each distinct value with its number of occurrences, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
-        self.counts.iter().map(|(value, count)| (*value, *count))
+        self.counts.iter().copied()
     }
 
     /// Returns the percentile at `rank` (0 to 1), by the nearest-rank method, or `None` if there are no values.
@@ -102,6 +121,41 @@ impl Counts {
             below > index
         });
         found.map(|(value, _)| value)
+    }
+}
+
+/// Adds entries to a list. Both are sorted by their keys, and `add` combines the values of equal keys.
+pub(super) fn merge_sorted<T: Copy>(
+    list: &mut Vec<(u64, T)>,
+    others: impl Iterator<Item = (u64, T)>,
+    add: impl Fn(&mut T, T),
+) {
+    // Each new entry, after the index of the entry that will follow it.
+    let mut new: Vec<(usize, (u64, T))> = Vec::new();
+    let mut at = 0;
+    for (key, value) in others {
+        // After a long run, the next key is usually near.
+        let near = list.len().min(at + NEAR);
+        while at < near && list[at].0 < key {
+            at += 1;
+        }
+        if at == near {
+            at += list[at..].partition_point(|entry| entry.0 < key);
+        }
+
+        match (list.get_mut(at), new.last_mut()) {
+            (Some((own, sum)), _) | (_, Some((_, (own, sum)))) if *own == key => add(sum, value),
+            _ => new.push((at, (key, value))),
+        }
+    }
+
+    // From the end, so that each entry moves once.
+    let mut end = list.len();
+    list.extend(new.iter().map(|(_, entry)| *entry));
+    for (earlier, (at, entry)) in new.into_iter().enumerate().rev() {
+        list.copy_within(at..end, at + earlier + 1);
+        list[at + earlier] = entry;
+        end = at;
     }
 }
 
@@ -136,20 +190,36 @@ impl From<OverSeeds> for Value {
     }
 }
 
+const POWERS_OF_TEN: [u64; 20] = {
+    let mut powers = [1; 20];
+    let mut exponent = 1;
+    while exponent < powers.len() {
+        powers[exponent] = 10 * powers[exponent - 1];
+        exponent += 1;
+    }
+    powers
+};
+
+/// Returns the worth of the last one of so many significant digits.
+#[inline]
+fn last_digit(value: u64, digits: u32) -> u64 {
+    POWERS_OF_TEN[value.max(1).ilog10().saturating_sub(digits - 1) as usize]
+}
+
 /// Rounds to [`DIGITS`] significant digits.
+#[inline]
 pub(super) fn rounded(value: u64) -> u64 {
-    let unit = 10u64.pow(value.max(1).ilog10().saturating_sub(DIGITS - 1));
+    let unit = last_digit(value, DIGITS);
     value.saturating_add(unit / 2) / unit * unit
 }
 
 /// Rounds by at most 0.5 %, for the many windows of time.
+#[inline]
 pub(super) fn coarse(value: u64) -> u64 {
-    let digit = 10u64.pow(value.max(1).ilog10().saturating_sub(2));
-    let unit = match value / digit {
-        ..200 => digit,
-        200..500 => 2 * digit,
-        _ => 5 * digit,
-    };
+    let digit = last_digit(value, 3);
+    // The steps are of 1, 2 or 5 digits. Latencies come in any order, so a branch would often be mispredicted.
+    let [from_200, from_500] = [value / 200 >= digit, value / 500 >= digit].map(u64::from);
+    let unit = digit * (1 + from_200 + 3 * from_500);
     value.saturating_add(unit / 2) / unit * unit
 }
 

@@ -3,16 +3,12 @@
 //! The fraction of values up to a given one is a [`Ratio`]. The band of a percentile has the values for which the band of that
 //! fraction includes the percentile's rank.
 
-use super::counts::{Counts, OverSeeds};
+use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
-use crate::base::time::{Duration, nanoseconds_of};
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
 const BOUNDED_FROM: f64 = 30.0;
-/// A merge looks at so many steps before it searches.
-const NEAR: usize = 16;
 
 /// Sums over runs, where a run has `n` values in nanoseconds, of which `c` are at most a given one.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -32,11 +28,29 @@ pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
 
 impl From<Steps> for String {
     fn from(Steps(steps): Steps) -> String {
-        let mut text = String::new();
+        let mut text = Vec::with_capacity(24 * steps.len());
         for (value, [count, squares, products]) in steps {
-            let _ = write!(text, "{value} {count} {squares} {products} ");
+            for number in [value, count, squares, products] {
+                push_digits(&mut text, number);
+                text.push(b' ');
+            }
         }
-        text
+        String::from_utf8(text).expect("digits and spaces are ASCII")
+    }
+}
+
+/// Appends the decimal digits of a number, without the overhead of a formatter.
+#[inline]
+fn push_digits(text: &mut Vec<u8>, mut number: u64) {
+    let first = text.len();
+    let count = number.checked_ilog10().unwrap_or(0) as usize + 1;
+
+    // A fixed length needs no call of `memset`.
+    text.extend_from_slice(&[0; 20]);
+    text.truncate(first + count);
+    for digit in text[first..].iter_mut().rev() {
+        *digit = b'0' + (number % 10) as u8;
+        number /= 10;
     }
 }
 
@@ -53,40 +67,31 @@ impl TryFrom<String> for Steps {
 }
 
 impl Durations {
-    /// Returns the sums of a run with these sorted values.
-    pub fn of_run(values: &[Duration], round: fn(u64) -> u64) -> Durations {
-        let (all, mut below, mut steps) = (values.len() as u64, 0, Vec::new());
-        let rounded = Vec::from_iter(values.iter().map(|value| round(nanoseconds_of(*value))));
-        for equal in rounded.chunk_by(|a, b| a == b) {
-            let count = equal.len() as u64;
-            steps.push((equal[0], [count, count * (2 * below + count), count * all]));
-            below += count;
+    /// Returns the sums of a run with these sorted nanoseconds.
+    pub fn of_run(values: &[u64], round: impl Fn(u64) -> u64) -> Durations {
+        let all = values.len() as u64;
+        let mut steps: Vec<(u64, [u64; 3])> = Vec::with_capacity(values.len());
+        for (below, value) in (0..).zip(values) {
+            let value = round(*value);
+            if steps.last().is_none_or(|(last, _)| *last != value) {
+                steps.push((value, [0; 3]));
+            }
+            let Some((_, [count, squares, products])) = steps.last_mut() else { continue };
+            *count += 1;
+            *squares += 2 * below + 1;
+            *products += all;
         }
-        Durations {
-            steps: Steps(steps),
-            mean: Ratio::of_run(values.iter().sum::<Duration>().as_nanos(), all),
-        }
+        let sum: u128 = values.iter().copied().map(u128::from).sum();
+        Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
     }
 
     pub fn merge(&mut self, others: &Durations) {
         self.mean.merge(&others.mean);
-        let steps = &mut self.steps.0;
-        let mut new = Vec::new();
-        let mut at = 0;
-        for &(value, rise) in &others.steps.0 {
-            // After a long run, the next value is usually near.
-            let near = steps[at..].iter().take(NEAR).position(|step| step.0 >= value);
-            at += near.unwrap_or_else(|| steps[at..].partition_point(|step| step.0 < value));
-            match steps.get_mut(at).filter(|step| step.0 == value) {
-                Some((_, sums)) => *sums = [0, 1, 2].map(|sum| sums[sum].saturating_add(rise[sum])),
-                None => new.push((value, rise)),
+        merge_sorted(&mut self.steps.0, others.steps.0.iter().copied(), |sums, rise| {
+            for place in 0..sums.len() {
+                sums[place] = sums[place].saturating_add(rise[place]);
             }
-        }
-        if !new.is_empty() {
-            // A stable sort merges two sorted runs in linear time.
-            steps.append(&mut new);
-            steps.sort_by_key(|step| step.0);
-        }
+        });
     }
 
     /// Returns each value with the number of its occurrences.
@@ -94,32 +99,31 @@ impl Durations {
         self.steps.0.iter().map(|(value, [count, ..])| (*value, *count))
     }
 
-    /// Returns each value with the fraction up to it.
-    fn cumulative(&self) -> impl Iterator<Item = (u64, Ratio)> {
-        let total = |place: usize| self.steps.0.iter().map(|(_, rise)| u128::from(rise[place])).sum::<u128>();
-        let mut below = [self.mean.runs().into(), 0, total(0), 0, 0, total(1)];
-        self.steps.0.iter().map(move |(value, [count, squares, products])| {
-            below[1] += u128::from(*count);
-            below[3] += u128::from(*squares);
-            below[4] += u128::from(*products);
-            (*value, Ratio(below))
-        })
-    }
+    /// Returns the index of the percentile at `rank`, and the fraction of the values up to it.
+    fn fraction_at(&self, rank: f64) -> Option<(usize, Fraction)> {
+        let mut all = Fraction { below: [0; 3], runs: self.mean.runs(), count: 0, squares: 0 };
+        self.steps.0.iter().for_each(|(_, rise)| all.add(rise));
+        let [count, squares, _] = all.below;
 
-    /// Returns the index of the percentile at `rank`.
-    fn index(&self, rank: f64) -> Option<usize> {
-        let wanted = rank * self.counts().map(|(_, count)| count).sum::<u64>() as f64;
-        let mut below = 0;
-        self.counts().position(|(_, count)| {
-            below += count;
-            below as f64 >= wanted
-        })
+        // The search begins at the top, where most ranks of interest are.
+        let wanted = ((rank * count as f64).ceil() as u128).max(1);
+        let mut fraction = Fraction { count, squares, ..all };
+        for (index, (_, rise)) in self.steps.0.iter().enumerate().rev().filter(|_| wanted <= count) {
+            if fraction.below[0] - u128::from(rise[0]) < wanted {
+                return Some((index, fraction));
+            }
+            fraction.remove(rise);
+        }
+        None
     }
 
     /// Returns how many values are worth one independent sample, judging by how the slowest tenth cluster in runs.
     pub fn cluster_size(&self) -> f64 {
-        let size = self.index(0.9).and_then(|index| {
-            let (_, below) = self.cumulative().nth(index)?;
+        if self.mean.runs() < 2 {
+            return 1.0;
+        }
+        let size = self.fraction_at(0.9).and_then(|(_, below)| {
+            let below = below.ratio();
             let fraction = below.value().filter(|fraction| *fraction < 1.0)?;
             Some(below.variance()? * below.whole() / (fraction * (1.0 - fraction)))
         });
@@ -128,16 +132,28 @@ impl Durations {
 
     /// Returns the percentile at `rank`, from 0 to 1. For `unseen`, see [`Ratio::fraction_band`].
     pub fn percentile(&self, rank: f64, unseen: f64) -> Option<OverSeeds> {
-        let index = self.index(rank)?;
-        let fractions = Vec::from_iter(self.cumulative());
-        let band = |index: usize| fractions[index].1.fraction_band(unseen);
-        let too_low = (0..index).rfind(|index| band(*index).is_some_and(|[_, high]| high < rank));
-        let high = (index..fractions.len()).find(|index| band(*index).is_some_and(|[low, _]| low >= rank));
+        let (index, fraction) = self.fraction_at(rank)?;
+        let steps = &self.steps.0;
+        let band = |fraction: &Fraction| fraction.ratio().fraction_band(unseen);
+        if band(&fraction).is_none() {
+            return Some(OverSeeds { median: steps[index].0, band: None });
+        }
 
-        let smallest = if unseen < rank { fractions[0].0 } else { 0 };
-        let low = too_low.map_or(smallest, |index| fractions[index + 1].0);
-        let high = high.map_or(OverSeeds::OPEN, |index| fractions[index].0);
-        Some(OverSeeds { median: fractions[index].0, band: band(index).map(|_| (low, high)) })
+        let mut lower = fraction;
+        let low = steps[1..=index].iter().rfind(|(_, rise)| {
+            lower.remove(rise);
+            band(&lower).is_some_and(|[_, high]| high < rank)
+        });
+        let mut higher = fraction;
+        higher.remove(&steps[index].1);
+        let high = steps[index..].iter().find(|(_, rise)| {
+            higher.add(rise);
+            band(&higher).is_some_and(|[low, _]| low >= rank)
+        });
+
+        let smallest = if unseen < rank { steps[0].0 } else { 0 };
+        let band = (low.map_or(smallest, |step| step.0), high.map_or(OverSeeds::OPEN, |step| step.0));
+        Some(OverSeeds { median: steps[index].0, band: Some(band) })
     }
 
     pub fn mean(&self) -> Option<OverSeeds> {
@@ -147,6 +163,36 @@ impl Durations {
             band.map(|[low, high]| [low, if count < BOUNDED_FROM { f64::INFINITY } else { high }]),
             1.0,
         )
+    }
+}
+
+/// The fraction of all values that are at most a given one.
+#[derive(Clone, Copy)]
+struct Fraction {
+    /// The sums of `c`, `c²` and `c n`.
+    below: [u128; 3],
+    runs: u64,
+    /// The sums of `n` and `n²`.
+    count: u128,
+    squares: u128,
+}
+
+impl Fraction {
+    fn add(&mut self, &[count, squares, products]: &[u64; 3]) {
+        self.below[0] += u128::from(count);
+        self.below[1] += u128::from(squares);
+        self.below[2] += u128::from(products);
+    }
+
+    fn remove(&mut self, &[count, squares, products]: &[u64; 3]) {
+        self.below[0] -= u128::from(count);
+        self.below[1] -= u128::from(squares);
+        self.below[2] -= u128::from(products);
+    }
+
+    fn ratio(&self) -> Ratio {
+        let [part, squares, products] = self.below;
+        Ratio([self.runs.into(), part, self.count, squares, products, self.squares])
     }
 }
 

@@ -85,7 +85,9 @@ impl Examples {
 
     /// Returns the best example for a value, if any fits.
     pub fn find(&self, datum: &Datum) -> Option<Example> {
-        let is_finer = |period: &Range<Time>| !period.start.as_nanoseconds().is_multiple_of(self.period);
+        let is_finer = |Range { start, end }: &Range<Time>| {
+            !start.as_nanoseconds().is_multiple_of(self.period) || end.as_nanoseconds() < self.period
+        };
         if datum.period.as_ref().is_some_and(is_finer) {
             return None;
         }
@@ -232,5 +234,30 @@ fn words(facts: Facts, is_of_processing: bool) -> &'static str {
         Ending::Refused => "was correctly refused",
         Ending::Error => "failed with an error",
         Ending::Unanswered => "had no answer",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::seconds;
+    use crate::observe::metrics::Metrics;
+    use crate::observe::record::{Observer, Record, What};
+
+    #[test]
+    fn an_example_of_a_whole_run_does_not_stand_for_its_first_window() {
+        let mut metrics = Metrics::default();
+        let what = What::Gauge { node: NodeId::new(0), name: "line", value: 4 };
+        metrics.observe(Record { time: Time::ZERO + seconds(5), what });
+        metrics.ended(Time::ZERO + seconds(10));
+        let mut examples = Examples::new(seconds(10), seconds(10));
+        examples.add(0, &metrics, &[]);
+
+        let until = |end| Datum {
+            period: Some(Time::ZERO..Time::ZERO + seconds(end)),
+            ..Datum::new(0, Measure::Gauge("line".to_string()), 2 * ONE)
+        };
+        assert!(examples.find(&until(10)).is_some());
+        assert!(examples.find(&until(1)).is_none());
     }
 }

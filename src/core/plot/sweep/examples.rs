@@ -5,11 +5,13 @@
 
 use super::counts::coarse;
 use super::groups::{MAX_GROUPS, SIDES, STAGES};
+use crate::base::index::Index;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 
 /// Longer runs have several windows in each period.
 const MAX_PERIODS: u64 = 200;
@@ -152,29 +154,39 @@ impl Examples {
         let partition =
             partition.map(|Band { from, to, .. }| *from..to.unwrap_or(Time::MAX)).unwrap_or_default();
 
-        let mut kinds: BTreeMap<_, Vec<(Slot, Sample)>> = BTreeMap::new();
+        // A long run has many operations of each kind, and only the earliest can be an example.
+        let mut earliest: Index<_, &Probe> = Index::default();
         for probe in &timeline.probes {
             let Some(ending) = ending(probe) else { continue };
-            let (client, invoked, waited) =
-                (probe.operation.client, probe.operation.invoked, nanoseconds_of(probe.waited));
-            let sample = (seed, (invoked, client.index(), waited), missed(metrics, probe));
-
-            let first = invoked.as_nanoseconds() / self.period;
-            let end = probe.until.min(timeline.end).as_nanoseconds().div_ceil(self.period);
-            for period in first..end.max(first + 1) {
-                let at = invoked.max(Time::from_nanoseconds(period * self.period));
+            let until = probe.until.min(timeline.end);
+            let first = probe.invoked.as_nanoseconds() / self.period;
+            for period in first.. {
+                let at = probe.invoked.max(Time::from_nanoseconds(period * self.period));
+                if period > first && at >= until {
+                    break;
+                }
                 let facts = Facts {
                     ending,
                     is_stale: probe.details.is_stale,
                     is_stalled: probe.is_stalled,
                     is_carried: period > first,
-                    is_drained: probe.ended() > timeline.end,
+                    is_drained: probe.ended > timeline.end,
                     is_measured: at >= metrics.start(),
                     is_in_partition: partition.contains(&at),
                 };
-                let slot = (period, if facts.has_latency() { coarse(waited) } else { 0 });
-                kinds.entry((client, probe.details.kind, facts)).or_default().push((slot, sample));
+                let slot = (period, if facts.has_latency() { coarse(probe.waited()) } else { 0 });
+                let best = earliest.entry(((probe.client, probe.details.kind, facts), slot)).or_insert(probe);
+                if (probe.invoked, probe.ended) < (best.invoked, best.ended) {
+                    *best = probe;
+                }
             }
+        }
+
+        let mut kinds: BTreeMap<_, Vec<(Slot, Sample)>> = BTreeMap::new();
+        for ((kind, slot), probe) in earliest {
+            let sample =
+                (seed, (probe.invoked, probe.client.index(), probe.waited()), missed(metrics, probe));
+            kinds.entry(kind).or_default().push((slot, sample));
         }
 
         let types = metrics.type_names();
@@ -184,7 +196,7 @@ impl Examples {
                 Grouping::Region => metrics.regions.get(&client).map_or("no region", String::as_str),
                 Grouping::Side => side.map_or("", |side| SIDES[side]),
                 Grouping::Operation if types.len() > MAX_GROUPS || !STAGES.contains(&stage) => "",
-                Grouping::Operation => types[kind],
+                Grouping::Operation => types[kind as usize],
                 Grouping::Stage => stage,
             });
             self.keep(Subject::Operation(facts, groups.map(str::to_string)), samples);
@@ -213,6 +225,15 @@ impl Examples {
     }
 }
 
+/// One word is hashed faster than seven. Facts that differ only in other fields are few, and may collide.
+impl Hash for Facts {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let flags = u8::from(self.is_carried) << 1 | u8::from(self.is_measured);
+        state.write_u8((self.ending as u8) << 2 | flags);
+    }
+}
+
 impl Facts {
     /// Returns whether the latencies of its period include it.
     pub fn has_latency(self) -> bool {
@@ -234,7 +255,7 @@ fn missed(metrics: &Metrics, probe: &Probe) -> Option<Event> {
     if probe.details.is_stale != Some(true) {
         return None;
     }
-    let write = metrics.missed_by(&probe.operation)?;
+    let write = metrics.missed_by(probe)?;
     Some((write.invoked, write.client.index(), nanoseconds_of(write.latency()?)))
 }
 
@@ -245,7 +266,7 @@ fn ending(probe: &Probe) -> Option<Ending> {
         Answer::Ok => Ending::Ok,
         Answer::Refused => Ending::Refused,
         Answer::Error => Ending::Error,
-        Answer::Missing if probe.operation.latency().is_some() => Ending::Late,
+        Answer::Missing if probe.latency().is_some() => Ending::Late,
         Answer::Pending if !probe.is_stalled => return None,
         Answer::Missing | Answer::Pending => Ending::Unanswered,
     })

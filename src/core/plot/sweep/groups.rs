@@ -59,9 +59,9 @@ impl Groups {
                 if let ([only], [_, ..]) = (&names[..], metrics.operations()) {
                     return Groups::One(only.to_string());
                 }
-                metrics
-                    .detailed()
-                    .for_each(|member| members.entry(names[member.1.kind]).or_default().push(member));
+                metrics.detailed().for_each(|member| {
+                    members.entry(names[member.1.kind as usize]).or_default().push(member)
+                });
             }
             Grouping::Side => {
                 let Some((band, sides)) = metrics.sides().into_iter().next() else {

@@ -4,7 +4,7 @@ use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::{Measures, Timeline};
+use crate::observe::metrics::{Counted, Timeline};
 use crate::plot::measure::Measure;
 use std::ops::Range;
 
@@ -37,11 +37,11 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    fn of_run(run: &Measures, round: fn(u64) -> u64) -> Sums {
+    fn of_run(Counted { measures: run, latencies, .. }: &Counted, round: impl Fn(u64) -> u64) -> Sums {
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
         Sums {
             ratios: terms.map(|(part, whole)| Ratio::of_run(part, whole)),
-            latencies: Durations::of_run(&run.latencies, round),
+            latencies: Durations::of_run(latencies, round),
             invoked: run.invoked,
             probes: run.probes,
             closed_loops: run.closed_loops,
@@ -118,16 +118,17 @@ impl Pool {
     ) -> Pool {
         let faults = faults.iter().filter(|fault| interval.contains(fault));
         let results = Vec::from_iter(faults.filter_map(|fault| timeline.recovery(*fault)));
-        let mut recovered: Vec<Duration> = results.iter().flatten().copied().collect();
+        let mut recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
         recovered.sort_unstable();
         let downtime: Duration = results.iter().map(|(Ok(time) | Err(time))| *time).sum();
 
-        let measures = timeline.measures(interval);
-        let windows = window.into_iter().flat_map(|window| timeline.windows(window));
+        let whole = timeline.count(interval);
+        let measures = &whole.measures;
+        let windows = window.into_iter().flat_map(|window| timeline.count_windows(window));
         Pool {
-            whole: Sums::of_run(&measures, rounded),
+            whole: Sums::of_run(&whole, rounded),
             windows: windows.map(|window| Sums::of_run(&window, coarse)).collect(),
-            outages: Ratio::of_run(measures.longest_outage.as_nanos(), u64::from(measures.probes > 0)),
+            outages: Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0)),
             recoveries: Durations::of_run(&recovered, rounded),
             unrecovered: (results.len() - recovered.len()) as u64,
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),

@@ -160,13 +160,10 @@ impl Runs {
 
     fn add_to_medians(&mut self, metrics: &Metrics, run: &Pooled) {
         self.operations += run.all.whole.invoked;
-        let latencies = metrics.latencies();
-        let rounded = Vec::from_iter(latencies.iter().map(|latency| rounded(nanoseconds_of(*latency))));
-        rounded
-            .chunk_by(|a, b| a == b)
-            .for_each(|equal| self.latencies.add_times(equal[0], equal.len() as u64));
+        let latencies = metrics.latencies_in_nanoseconds();
+        self.latencies.add_sorted(latencies.iter().map(|latency| (rounded(*latency), 1)));
         for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
-            percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(nanoseconds_of(latency)));
+            percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(latency));
         }
 
         for (counts, measure) in [

@@ -169,12 +169,10 @@ impl Trend {
         trend.growth = Contrast::of_run(backlog[0], backlog[2]);
 
         if !has_faults {
-            let measured = timeline
-                .probes
-                .iter()
-                .filter(|it| it.operation.invoked >= start && it.answer != Answer::Pending);
-            let latencies = measured.clone().filter_map(|probe| probe.operation.latency());
-            trend.latency = Start::of_run(&Vec::from_iter(latencies.map(|latency| latency.as_secs_f64())));
+            let measured =
+                timeline.probes.iter().filter(|it| it.invoked >= start && it.answer != Answer::Pending);
+            let latencies = measured.clone().filter_map(|probe| probe.latency());
+            trend.latency = Start::of_run(&Vec::from_iter(latencies.map(|latency| latency as f64)));
             trend.service =
                 Start::of_run(&Vec::from_iter(measured.map(|probe| f64::from(probe.is_served()))));
         }
@@ -217,9 +215,9 @@ fn backlog(timeline: &Timeline, queues: &[&Gauge]) -> [f64; 4] {
     let mut answered: Set<NodeId> = Set::new();
     let mut waiting: Vec<&Probe> = Vec::new();
     for probe in timeline.probes.iter().rev() {
-        if probe.operation.responded.is_some() {
-            answered.insert(probe.operation.client);
-        } else if answered.contains(&probe.operation.client) {
+        if probe.outcome.is_some() {
+            answered.insert(probe.client);
+        } else if answered.contains(&probe.client) {
             continue;
         }
         waiting.push(probe);
@@ -227,16 +225,16 @@ fn backlog(timeline: &Timeline, queues: &[&Gauge]) -> [f64; 4] {
 
     [[5, 10], [10, 15], [15, 20], [19, 20]].map(|twentieths| {
         let [from, to] = twentieths.map(|count| Time::ZERO + (timeline.end - Time::ZERO) / 20 * count);
-        let (mut open, mut undelivered, mut samples) = (Duration::ZERO, 0, 0);
+        let (mut open, mut undelivered, mut samples) = (0, 0, 0);
         for probe in &waiting {
-            let invoked = probe.operation.invoked;
-            open += probe.ended().min(to).since(invoked.max(from));
-            if (from..to).contains(&invoked) {
-                undelivered += probe.details.undelivered;
+            open += u128::from(probe.ended.min(to).nanoseconds_since(probe.invoked.max(from)));
+            if (from..to).contains(&probe.invoked) {
+                undelivered += u64::from(probe.details.undelivered);
                 samples += 1;
             }
         }
-        let others = [open.div_duration_f64(to - from), undelivered as f64 / f64::from(samples.max(1))];
+        let others =
+            [open as f64 / to.nanoseconds_since(from) as f64, undelivered as f64 / f64::from(samples.max(1))];
         queues.iter().map(|queue| queue.over(from..to).mean).chain(others).fold(0.0, f64::max)
     })
 }
