@@ -24,9 +24,26 @@ pub(super) fn cumulative(
     (points, csv)
 }
 
+/// Joins the steps of a distribution that are too low to see: below half a pixel, or in the upper tail, below 0.5 % of that tail. So the
+/// few shortest of many latencies do not stretch a logarithmic axis.
+fn thinned(points: &[Point]) -> Vec<Point> {
+    let Some(last) = points.last() else { return Vec::new() };
+    let mut kept: Vec<Point> = Vec::new();
+    let mut height = 0.0;
+    for top in points.iter().skip(1).step_by(2) {
+        let tail = last.y.middle - top.y.middle;
+        if top.y.middle - height >= (0.005 * tail).min(0.0005) {
+            kept.extend([Point::new(top.x, height), *top]);
+            height = top.y.middle;
+        }
+    }
+    kept
+}
+
 /// Returns the chart of cumulative distributions. A single one gets marks at the median and the 99th percentile, which `at_rank`
 /// returns for the operations that succeeded.
 pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) -> Option<Duration>) -> Chart {
+    series.iter_mut().for_each(|series| series.points = thinned(&series.points));
     if let [Series { points, .. }] = &series[..] {
         let succeeded = points.last().map_or(0.0, |point| point.y.middle);
         series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
@@ -64,4 +81,22 @@ pub(super) fn each_named(y: &[Measure], names: &[&str]) -> Result<Vec<Measure>, 
         _ => Ok(vec![measure.clone()]),
     };
     Ok(y.iter().map(each).collect::<Result<Vec<_>, _>>()?.concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thinned_distribution_keeps_its_shape_and_its_tail() {
+        let steps = |count: u64| cumulative((1..=count).map(|latency| (latency, 1)), count, "").0;
+        let corners = |points: &[Point]| Vec::from_iter(points.iter().map(|it| (it.x.middle, it.y.middle)));
+        assert_eq!(corners(&thinned(&steps(1_000))), corners(&steps(1_000)));
+
+        let all = corners(&steps(100_000));
+        let kept = corners(&thinned(&steps(100_000)));
+        assert!(kept.len() < all.len() / 20);
+        assert!(kept.windows(2).all(|pair| pair[1].1 - pair[0].1 < 0.0006));
+        assert_eq!(kept[kept.len() - 200..], all[all.len() - 200..]);
+    }
 }

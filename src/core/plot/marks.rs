@@ -168,9 +168,14 @@ impl Area<'_> {
         if !is_solid(series) {
             return;
         }
-        let depth =
-            |point: &Point| above.iter().filter(|upper| is_solid(upper) && self.has(upper, point)).count();
-        let depths = Vec::from_iter(series.points.iter().map(depth));
+        let mut depths = vec![0; series.points.len()];
+        for upper in above.iter().filter(|upper| is_solid(upper)) {
+            let mut rest = &upper.points[..];
+            for (point, depth) in series.points.iter().zip(&mut depths) {
+                rest = &rest[rest.iter().take_while(|other| other.x.middle < point.x.middle).count()..];
+                *depth += usize::from(self.begins_with(rest, point));
+            }
+        }
 
         for (lines, width) in (1..=depths.iter().copied().max().unwrap_or(0)).zip(COVERED) {
             let covered = |(point, depth): (&Point, &usize)| {
@@ -185,10 +190,9 @@ impl Area<'_> {
         }
     }
 
-    /// Returns whether a series has a point at the same x, and within the width of a line.
-    fn has(&self, series: &Series, point: &Point) -> bool {
-        let later = &series.points[series.points.partition_point(|other| other.x.middle < point.x.middle)..];
-        let mut others = later.iter().take_while(|other| other.x.middle == point.x.middle);
+    /// Returns whether one of the first `points` is at the same x, and within the width of a line.
+    fn begins_with(&self, points: &[Point], point: &Point) -> bool {
+        let mut others = points.iter().take_while(|other| other.x.middle == point.x.middle);
         let height = |point: &Point| {
             Some((0.0, self.y.share(point.y.middle))).filter(is_inside).map(|at| self.pixel(at).1)
         };

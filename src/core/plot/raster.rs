@@ -7,11 +7,14 @@ use super::colour::{Colour, WHITE};
 use crate::base::sorted::Set;
 use ab_glyph::{OutlineCurve, Point, point};
 use ab_glyph_rasterizer::Rasterizer;
+use std::ops::Range;
 
 /// The length of the longer side in pixels: sharp on a projector, and 600 dpi in the column of a paper.
 const LENGTH: f32 = 2000.0;
 /// Levels of anti-aliasing: few enough for the colours of most figures to fit into a palette.
 const SHADES: f32 = 8.0;
+/// The number of rows that are painted together. In each strip, a long line covers few columns.
+const STRIP: usize = 64;
 /// Higher levels take much longer, and save little on flat colours.
 const COMPRESSION: u8 = 3;
 
@@ -20,10 +23,14 @@ pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
     let scale = LENGTH / canvas.size.0.max(canvas.size.1) as f32;
     let [width, height] = [canvas.size.0, canvas.size.1].map(|size| (size as f32 * scale).round() as usize);
     let mut rgb = vec![WHITE; width * height];
-    // A long line covers most of the image, so its memory is reused.
     let mut coverage = Rasterizer::new(0, 0);
     for (shape, colour, opacity) in &canvas.shapes {
-        paint(&mut rgb, width, &mut coverage, &shape.outline(scale, &canvas.borrowed), *colour, *opacity);
+        let outline = shape.outline(scale, &canvas.borrowed);
+        let strips = by_strip(&outline, height);
+        for (index, curves) in strips.iter().enumerate().filter(|(_, curves)| !curves.is_empty()) {
+            let rows = index * STRIP..height.min((index + 1) * STRIP);
+            paint(&mut rgb, width, rows, &mut coverage, curves, *colour, *opacity);
+        }
     }
     // Equal neighbours are grouped first: most pixels equal the one before.
     let areas: Vec<&[Colour]> = rgb.chunk_by(|one, next| one == next).collect();
@@ -49,29 +56,55 @@ pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
     bytes
 }
 
-/// Fills closed curves, each pixel in proportion to the part of it that they cover.
-fn paint(
-    rgb: &mut [Colour],
-    width: usize,
-    coverage: &mut Rasterizer,
-    outline: &[OutlineCurve],
-    colour: Colour,
-    opacity: f32,
-) {
-    let points = outline.iter().flat_map(|curve| match *curve {
+fn points(curve: &OutlineCurve) -> [Point; 4] {
+    match *curve {
         OutlineCurve::Line(a, b) => [a, b, b, b],
         OutlineCurve::Quad(a, b, c) => [a, b, c, c],
         OutlineCurve::Cubic(a, b, c, d) => [a, b, c, d],
-    });
-    let bounds = |of: fn(Point) -> f32| {
-        let Some(low) = points.clone().map(of).reduce(f32::min).map(f32::floor) else { return (0.0, 0) };
-        (low, (points.clone().map(of).fold(low, f32::max) - low) as usize + 2)
-    };
-    let ((left, columns), (top, rows)) = (bounds(|p| p.x), bounds(|p| p.y));
-    let local = |p: Point| p - point(left, top);
+    }
+}
+
+/// Returns the lowest and the highest coordinate of some points, rounded outwards.
+fn extent(points: impl Iterator<Item = Point>, coordinate: impl Fn(Point) -> f32) -> (f32, f32) {
+    let widened = |(low, high): (f32, f32), value: f32| (low.min(value), high.max(value));
+    let (low, high) = points.map(coordinate).fold((f32::MAX, f32::MIN), widened);
+    (low.floor(), high.ceil())
+}
+
+/// Returns the curves that touch each strip of an image.
+fn by_strip(outline: &[OutlineCurve], height: usize) -> Vec<Vec<&OutlineCurve>> {
+    let mut strips = vec![Vec::new(); height.div_ceil(STRIP)];
+    for curve in outline {
+        let (top, bottom) = extent(points(curve).into_iter(), |point| point.y);
+        let touched = strips.iter_mut().take(bottom as usize / STRIP + 1).skip(top as usize / STRIP);
+        touched.for_each(|strip| strip.push(curve));
+    }
+    strips
+}
+
+/// Fills closed curves in the rows of a strip, each pixel in proportion to the part of it that they cover.
+fn paint(
+    rgb: &mut [Colour],
+    width: usize,
+    strip: Range<usize>,
+    coverage: &mut Rasterizer,
+    outline: &[&OutlineCurve],
+    colour: Colour,
+    opacity: f32,
+) {
+    let all = || outline.iter().flat_map(|curve| points(curve));
+    let (left, right) = extent(all(), |point| point.x);
+    let (top, bottom) = extent(all(), |point| point.y);
+    let top = (top as usize).max(strip.start);
+    let rows = (bottom as usize).min(strip.end).saturating_sub(top);
+
+    // A rounding error must not move a curve into the neighbouring row.
+    let left = left - 1.0;
+    let columns = (right - left) as usize + 2;
+    let local = |p: Point| p - point(left, top as f32);
     coverage.reset(columns, rows);
     for curve in outline {
-        match *curve {
+        match **curve {
             OutlineCurve::Line(a, b) => coverage.draw_line(local(a), local(b)),
             OutlineCurve::Quad(a, b, c) => coverage.draw_quad(local(a), local(b), local(c)),
             OutlineCurve::Cubic(a, b, c, d) => coverage.draw_cubic(local(a), local(b), local(c), local(d)),
@@ -81,9 +114,11 @@ fn paint(
         if share < 0.5 / SHADES {
             return;
         }
-        let (x, y) = (left + (index % columns) as f32, top + (index / columns) as f32);
-        let is_inside = (0.0..width as f32).contains(&x) && y >= 0.0;
-        let Some(pixel) = rgb.get_mut(y as usize * width + x as usize).filter(|_| is_inside) else { return };
+        let x = left + (index % columns) as f32;
+        if !(0.0..width as f32).contains(&x) {
+            return;
+        }
+        let pixel = &mut rgb[(top + index / columns) * width + x as usize];
         let opacity = opacity * (share.min(1.0) * SHADES + 0.5).floor() / SHADES;
         for (under, over) in pixel.iter_mut().zip(colour) {
             *under = (f32::from(*under) + (f32::from(over) - f32::from(*under)) * opacity + 0.5) as u8;
