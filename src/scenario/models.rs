@@ -262,7 +262,7 @@ impl Models {
 /// The values of `[parameters]`.
 struct Values<M: Model> {
     parameters: M::Parameters,
-    /// Used only with an [`ClientTable`].
+    /// Used only with a [`ClientTable`].
     client: ClientOptions,
     more: Option<Box<dyn MoreParameters<M>>>,
 }

@@ -9,7 +9,7 @@
 //!
 //! Why only one value is ever chosen: any two majorities share an acceptor. Once a value is chosen, a proposer
 //! that gathers promises for a higher ballot hears of it from the shared acceptor, and proposes the same value.
-//! That only needs a quorum of phase 1 to intersect a quorum of phase 2, so the scenario's parameters `phase_1_quorum` and
+//! The argument needs only that each quorum of phase 1 intersects each quorum of phase 2. So the parameters `phase_1_quorum` and
 //! `phase_2_quorum` can replace the majorities (Howard, Malkhi and Spiegelman, "Flexible Paxos", OPODIS 2016).
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart

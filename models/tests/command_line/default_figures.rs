@@ -140,6 +140,9 @@ fn a_timeout_that_the_delay_exceeds_is_named() {
     let (output, _) = sweep("deadline", "calls --delay 100ms --set parameters.deadline=50ms --duration 3s");
     assert!(output.stderr.contains("deadline = 50ms"), "{output:?}");
 
+    let (output, _) = sweep("kind", "paxos --set network.delay_of.Accept=5s");
+    assert!(output.stderr.contains("a message `Accept` takes 5s"), "{output:?}");
+
     let (output, _) = sweep("interval", "streams --delay 10ms --duration 3s");
     assert!(!output.assert_code(0).stderr.contains("buffer_timeout"), "{output:?}");
 

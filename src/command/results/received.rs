@@ -14,17 +14,20 @@ pub(crate) struct Received(BTreeMap<String, BTreeMap<String, u64>>);
 
 impl Received {
     pub(crate) fn of(metrics: &Metrics) -> Received {
-        let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
-        for (node, _) in metrics.received() {
-            *sizes.entry(role(node)).or_default() += 1;
-        }
         let mut received = Received::default();
-        for (node, kinds) in metrics.received() {
-            let role = role(node);
-            let is_large = sizes[role] > MOST_LISTED;
-            received.add(if is_large { format!("{role}-*") } else { node.to_string() }, kinds);
-        }
+        received.add_run(metrics);
         received
+    }
+
+    pub(crate) fn add_run(&mut self, metrics: &Metrics) {
+        let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
+        if metrics.received().count() > MOST_LISTED {
+            metrics.received().for_each(|(node, _)| *sizes.entry(role(node)).or_default() += 1);
+        }
+        for (node, kinds) in metrics.received() {
+            let is_large = !sizes.is_empty() && sizes[role(node)] > MOST_LISTED;
+            self.add(if is_large { format!("{}-*", role(node)) } else { node.to_string() }, kinds);
+        }
     }
 
     fn add(&mut self, node: String, kinds: &BTreeMap<String, u64>) {

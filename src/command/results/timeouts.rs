@@ -7,13 +7,15 @@ use netsplit_scenario::runner::Runner;
 
 /// Returns a warning that names the timeouts that end before an answer can arrive.
 ///
-/// If runs have gone wrong, it allows for two round trips, which a step of many protocols takes. Only then does it count regions, since
-/// a quorum can do without the farthest one.
+/// If runs have gone wrong, it allows for two round trips, which a step of many protocols takes. Only then does it count regions and
+/// kinds of message, since a protocol may not wait for the slowest.
 pub(crate) fn too_short(runner: &Runner, has_trouble: bool) -> Option<String> {
     let setup = &runner.model.setup(Some(&runner.scenario));
-    let (needed, trips) = match has_trouble {
-        true => (4 * slowest_link(setup).max(farthest_regions(setup)), "two round trips take"),
-        false => (2 * slowest_link(setup), "a round trip takes"),
+    let two_trips = 4 * slowest_link(setup).max(farthest_regions(setup));
+    let (needed, trips) = match runner.scenario.slowest_kind() {
+        _ if !has_trouble => (2 * slowest_link(setup), "a round trip takes".to_string()),
+        Some((kind, delay)) if delay > two_trips => (delay, format!("a message `{kind}` takes")),
+        _ => (two_trips, "two round trips take".to_string()),
     };
     let parameters = runner.model.parameters(Some(&runner.scenario)).ok()?;
     let has_own_name = parameters.iter().any(|parameter| parameter.name == "client_timeout");

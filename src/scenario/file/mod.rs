@@ -374,6 +374,13 @@ impl Scenario {
         self.content.network.ordered
     }
 
+    /// Returns the kind of message that has the highest mean delay in `delay_of`, with that delay.
+    #[doc(hidden)]
+    pub fn slowest_kind(&self) -> Option<(&str, Duration)> {
+        let delays = self.content.network.delay_of.iter().map(|(kind, delay)| (kind.as_str(), delay.mean()));
+        delays.max_by_key(|(_, delay)| *delay)
+    }
+
     /// Applies the keys `ordered` and `delay_of` to a simulation that has its nodes.
     pub(crate) fn configure_links(&self, sim: &mut Engine) {
         for (kind, delay) in &self.content.network.delay_of {

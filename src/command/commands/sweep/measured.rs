@@ -48,7 +48,7 @@ impl Measured {
         self.sent += finished.metrics.sent();
         self.dropped += finished.metrics.dropped();
         if let Some(received) = &mut self.received {
-            received.merge(&Received::of(&finished.metrics));
+            received.add_run(&finished.metrics);
         }
 
         let start_up = finished.ready - Time::ZERO;

@@ -44,13 +44,14 @@ fn over_seeds(value: Option<OverSeeds>, unit: fn(u64) -> f64) -> Json {
 /// Returns the summary as one JSON object.
 pub(crate) fn json(sweep: &SweepResults) -> Json {
     let first = &sweep.rows[0].runner.scenario;
+    let stated = Stated::all(&sweep.rows);
     let mut json = json!({
         "models": models(&sweep.rows),
         "scenario": first.name,
         "engine": netsplit::ENGINE,
         "seeds": { "from": sweep.plan.seeds.start, "to": sweep.plan.seeds.end },
         "interrupted": sweep.extent() != Extent::Whole,
-        "rows": sweep.rows.iter().map(|row| row_json(sweep, row)).collect::<Vec<_>>(),
+        "rows": sweep.rows.iter().map(|row| row_json(sweep, row, &stated)).collect::<Vec<_>>(),
     });
     if !sweep.missing.is_empty() {
         json["missing_parts"] = json!(sweep.missing);
@@ -58,7 +59,7 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
     json
 }
 
-fn row_json(sweep: &SweepResults, row: &Row) -> Json {
+fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     let Row { tally, measured, .. } = row;
     let runs = &measured.runs;
     let gaps = sweep.verdicts(row).gaps;
@@ -76,7 +77,7 @@ fn row_json(sweep: &SweepResults, row: &Row) -> Json {
         let above_zero = over_seeds(above_zero, nanoseconds_as_milliseconds);
         (name.to_string(), json!({"mean": mean, "above_zero_ms": above_zero}))
     });
-    let measures = Stated::all(&sweep.rows).into_iter().map(|stated| {
+    let measures = stated.iter().map(|stated| {
         let (name, unit) = stated.column();
         let number = |value: u64| (value != OverSeeds::OPEN).then(|| value as f64 / unit);
         let estimate = |OverSeeds { median, band }| json!({"value": number(median), "band_95": band.map(|(low, high)| [low, high].map(number))});

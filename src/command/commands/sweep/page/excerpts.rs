@@ -97,9 +97,9 @@ pub(super) fn by_run(excerpts: &[Excerpt], budget: usize) -> Vec<Vec<usize>> {
 pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt]) -> Vec<Option<String>> {
     let (seed, intervals) = (excerpts[0].seed, excerpts.iter().map(|excerpt| excerpt.interval.clone()));
     let limit = intervals.clone().map(|interval| interval.end).max().unwrap_or_default();
-    let observer = Excerpts::new(intervals, MAX_ROWS);
+    let observer = Excerpts::new(intervals, MAX_ROWS).with_interruption(interrupt::is_nearly_cancelled);
     let is_complete = observer.completion();
-    let is_over = || is_complete.load(Relaxed) || interrupt::is_nearly_cancelled();
+    let is_over = || is_complete.load(Relaxed);
     let trial = Trial { limit, interrupted: Some(&is_over), ..Trial::of(seed) };
 
     // Checks take time. They matter only to a nemesis, whose faults depend on them, and to the start-up of programs.
