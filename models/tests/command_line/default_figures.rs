@@ -161,3 +161,27 @@ fn keys_that_vary_together_can_repeat_a_value_and_the_heading_names_each_scenari
     let (output, _) = sweep("heading", "2pc 3pc --duration 1s --vary clients=1,2 --plot y=mean");
     assert!(output.stdout.starts_with("two-phase-commit, three-phase-commit  ("), "{output:?}");
 }
+
+#[test]
+fn a_figure_of_several_models_is_not_named_after_one() {
+    let (_, out) = sweep(
+        "titled",
+        "2pc --duration 1s --vary model=two-phase-commit,paxos-commit --plot y=messages,name=m",
+    );
+    let figure = std::fs::read_to_string(out.join("m.svg")).unwrap();
+    assert_eq!(
+        figure.matches("two-phase-commit").count(),
+        figure.matches("paxos-commit").count(),
+        "{figure}"
+    );
+}
+
+#[test]
+fn a_magnified_cdf_has_all_its_steps() {
+    let plots = "--plot kind=cdf,name=part,x_range=[0,0.1],y_range=[0,1],x_scale=linear";
+    let (_, out) = sweep("magnified", &format!("mm1 --duration 600s {plots}"));
+    let figure = std::fs::read_to_string(out.join("part.svg")).unwrap();
+    let corners =
+        figure.lines().filter(|line| line.contains("polyline")).map(|line| line.matches(',').count()).max();
+    assert!(corners > Some(150), "{corners:?}");
+}

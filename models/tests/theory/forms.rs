@@ -340,17 +340,17 @@ fn leader_quorum(sampler: &mut Sampler) -> Case {
     Case::new("mean", &keys).relative("mean_ms", delay * (0..3000).map(waits).sum::<f64>() / 100.0, 0.03)
 }
 
-/// The leader takes 1 ms for each request of a batch, and for the answer of each follower.
+/// The leader takes 1 ms for each request of a batch, and for the answer of each follower. With few clients, some batches are not full.
 fn batches(sampler: &mut Sampler) -> Case {
     let (replicas, size) = (sampler.integer(3, 5), sampler.integer(2, 6));
     let keys = format!(
         "model = 'multi-paxos'
         processing.replica = '1ms'
-        warm_up = '1s'
-        duration = '4s'
+        warm_up = '3s'
+        duration = '9s'
         [parameters]
-        clients = 30
-        client = {{ arrivals.closed = '0ms', timeout = '200ms' }}
+        clients = 120
+        client = {{ arrivals.closed = '0ms', timeout = '2s' }}
         heartbeat_interval = '1min'
         election_timeout = '2min'
         replicas = {replicas}

@@ -13,12 +13,18 @@ struct Full;
 
 impl Write for Bounded<'_> {
     fn write_str(&mut self, part: &str) -> fmt::Result {
-        let room = self.longest.saturating_sub(self.text.len());
-        if part.len() <= room {
-            self.text.push_str(part);
-            return Ok(());
+        if self.text.len() + part.len() > self.longest {
+            return self.cut_off(part);
         }
+        self.text.push_str(part);
+        Ok(())
+    }
+}
 
+impl Bounded<'_> {
+    #[cold]
+    fn cut_off(&mut self, part: &str) -> fmt::Result {
+        let room = self.longest.saturating_sub(self.text.len());
         self.text.push_str(&part[..part.floor_char_boundary(room)]);
         // After an error, lists and maps still visit all their entries. Unwinding ends that.
         if cfg!(panic = "unwind") { resume_unwind(Box::new(Full)) } else { Err(fmt::Error) }

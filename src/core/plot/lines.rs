@@ -7,6 +7,9 @@ use super::measure::Measure;
 use crate::base::time::Duration;
 use std::fmt::Write;
 
+/// [`thinned`] leaves a distribution with at most so many steps as it is.
+const MAX_STEPS: usize = 10_000;
+
 /// Returns the points of a cumulative distribution and its rows of CSV, each after `cells`. `counts` has each latency in
 /// nanoseconds with its number of operations. The other operations, up to `total`, count as slower than all.
 pub(super) fn cumulative(
@@ -26,8 +29,8 @@ pub(super) fn cumulative(
 
 /// Joins the steps of a distribution that are too low to see: below half a pixel, or in the upper tail, below 0.5 % of that tail. So the
 /// few shortest of many latencies do not stretch a logarithmic axis.
-fn thinned(points: &[Point]) -> Vec<Point> {
-    let Some(last) = points.last() else { return Vec::new() };
+pub(super) fn thinned(points: Vec<Point>) -> Vec<Point> {
+    let Some(last) = points.last().filter(|_| points.len() > 2 * MAX_STEPS) else { return points };
     let mut kept: Vec<Point> = Vec::new();
     let mut height = 0.0;
     for top in points.iter().skip(1).step_by(2) {
@@ -43,7 +46,6 @@ fn thinned(points: &[Point]) -> Vec<Point> {
 /// Returns the chart of cumulative distributions. A single one gets marks at the median and the 99th percentile, which `at_rank`
 /// returns for the operations that succeeded.
 pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) -> Option<Duration>) -> Chart {
-    series.iter_mut().for_each(|series| series.points = thinned(&series.points));
     if let [Series { points, .. }] = &series[..] {
         let succeeded = points.last().map_or(0.0, |point| point.y.middle);
         series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
@@ -91,10 +93,9 @@ mod tests {
     fn a_thinned_distribution_keeps_its_shape_and_its_tail() {
         let steps = |count: u64| cumulative((1..=count).map(|latency| (latency, 1)), count, "").0;
         let corners = |points: &[Point]| Vec::from_iter(points.iter().map(|it| (it.x.middle, it.y.middle)));
-        assert_eq!(corners(&thinned(&steps(1_000))), corners(&steps(1_000)));
 
         let all = corners(&steps(100_000));
-        let kept = corners(&thinned(&steps(100_000)));
+        let kept = corners(&thinned(steps(100_000)));
         assert!(kept.len() < all.len() / 20);
         assert!(kept.windows(2).all(|pair| pair[1].1 - pair[0].1 < 0.0006));
         assert_eq!(kept[kept.len() - 200..], all[all.len() - 200..]);

@@ -40,7 +40,10 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let has_title =
         plan.others.is_empty() || rows.iter().all(|row| row.runner.scenario.title() == scenario.title());
     let settings: Vec<Runs> = rows.iter().map(described).collect();
-    let title = if has_title { scenario.title() } else { "" };
+    // A model that stands for a scenario gives it its name.
+    let is_named_after = |row: &Row| row.runner.model.name() == scenario.title();
+    let is_partial = rows.iter().any(is_named_after) && !rows.iter().all(is_named_after);
+    let title = if has_title && !is_partial { scenario.title() } else { "" };
     let sweep = SweepData { title, keys: &keys, settings: settings.iter().collect() };
 
     let mut chosen = against_key(&scenario.plots, &keys);

@@ -14,7 +14,7 @@ use crate::plot::chart::{
 };
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::{PlotError, csv_cell};
-use crate::plot::lines::{cdf, cumulative};
+use crate::plot::lines::{cdf, cumulative, thinned};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Kind, Unit};
@@ -387,6 +387,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         value.map(|value| Duration::from_nanos(value.median))
     };
 
+    let is_magnified = it.plot.x_range.is_some() || it.plot.y_range.is_some() || it.plot.y_scale.is_some();
     let (mut series, count) = (Vec::new(), sweep.settings.len());
     let mut csv = sweep.csv_header(&format!("{measure}_ms,share"));
     for (index, runs) in sweep.settings.iter().enumerate() {
@@ -410,6 +411,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             None => format!("{}: {}", sweep.label(runs, None), runs.why_no_latency()),
         };
         let links = sweep.links_by_rank(runs, measure, &points);
+        let points = if is_magnified { points } else { thinned(points) };
         series.push(Series {
             links,
             ..Series::new(
