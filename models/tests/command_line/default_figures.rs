@@ -168,7 +168,8 @@ fn a_figure_of_several_models_is_not_named_after_one() {
         "titled",
         "2pc --duration 1s --vary model=two-phase-commit,paxos-commit --plot y=messages,name=m",
     );
-    let figure = std::fs::read_to_string(out.join("m.svg")).unwrap();
+    let figure = read(&out, "m.svg");
+    assert!(figure.contains("paxos-commit"), "{figure}");
     assert_eq!(
         figure.matches("two-phase-commit").count(),
         figure.matches("paxos-commit").count(),
@@ -180,7 +181,7 @@ fn a_figure_of_several_models_is_not_named_after_one() {
 fn a_magnified_cdf_has_all_its_steps() {
     let plots = "--plot kind=cdf,name=part,x_range=[0,0.1],y_range=[0,1],x_scale=linear";
     let (_, out) = sweep("magnified", &format!("mm1 --duration 600s {plots}"));
-    let figure = std::fs::read_to_string(out.join("part.svg")).unwrap();
+    let figure = read(&out, "part.svg");
     let corners =
         figure.lines().filter(|line| line.contains("polyline")).map(|line| line.matches(',').count()).max();
     assert!(corners > Some(150), "{corners:?}");

@@ -11,11 +11,14 @@ use netsplit_scenario::runner::Runner;
 /// kinds of message, since a protocol may not wait for the slowest.
 pub(crate) fn too_short(runner: &Runner, has_trouble: bool) -> Option<String> {
     let setup = &runner.model.setup(Some(&runner.scenario));
-    let two_trips = 4 * slowest_link(setup).max(farthest_regions(setup));
-    let (needed, trips) = match runner.scenario.slowest_kind() {
-        _ if !has_trouble => (2 * slowest_link(setup), "a round trip takes".to_string()),
-        Some((kind, delay)) if delay > two_trips => (delay, format!("a message `{kind}` takes")),
-        _ => (two_trips, "two round trips take".to_string()),
+    let (needed, trips) = if has_trouble {
+        let two_trips = 4 * slowest_link(setup).max(farthest_regions(setup));
+        match runner.scenario.slowest_kind() {
+            Some((kind, delay)) if delay > two_trips => (delay, format!("a message `{kind}` takes")),
+            _ => (two_trips, "two round trips take".to_string()),
+        }
+    } else {
+        (2 * slowest_link(setup), "a round trip takes".to_string())
     };
     let parameters = runner.model.parameters(Some(&runner.scenario)).ok()?;
     let has_own_name = parameters.iter().any(|parameter| parameter.name == "client_timeout");

@@ -1,4 +1,4 @@
-//! Numbers that may be written as percentages.
+//! Numbers as text: reads percentages, and writes integers.
 
 use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
 use std::fmt;
@@ -7,6 +7,14 @@ use std::fmt;
 pub(crate) fn percentage(text: &str) -> Option<f64> {
     // A division would round twice, so that 0.7% and 0.007 would differ.
     format!("{}e-2", text.strip_suffix('%')?.trim()).parse().ok()
+}
+
+/// Appends the decimal digits of a number, without the overhead of a formatter.
+pub(crate) fn push_digits(text: &mut String, number: u64) {
+    if number >= 10 {
+        push_digits(text, number / 10);
+    }
+    text.push(char::from(b'0' + (number % 10) as u8));
 }
 
 /// Deserializes `0.1`, or in human-readable formats also `"10%"`.

@@ -1,5 +1,6 @@
 //! Writes JSON that can be embedded in a page.
 
+use crate::base::number::push_digits;
 use std::fmt::{Display, Write};
 
 /// The name of a field, and what writes its value.
@@ -48,10 +49,7 @@ impl Json {
 
     /// Writes a number faster than [`plain`](Self::plain). A recording has millions.
     pub(super) fn number(&mut self, number: u64) {
-        if number >= 10 {
-            self.number(number / 10);
-        }
-        self.0.push(char::from(b'0' + (number % 10) as u8));
+        push_digits(&mut self.0, number);
     }
 
     /// Writes a string. `<` is escaped, so that no text can end the element that the document stands in.

@@ -93,6 +93,7 @@ mod tests {
     fn a_thinned_distribution_keeps_its_shape_and_its_tail() {
         let steps = |count: u64| cumulative((1..=count).map(|latency| (latency, 1)), count, "").0;
         let corners = |points: &[Point]| Vec::from_iter(points.iter().map(|it| (it.x.middle, it.y.middle)));
+        assert_eq!(corners(&thinned(steps(10_000))), corners(&steps(10_000)));
 
         let all = corners(&steps(100_000));
         let kept = corners(&thinned(steps(100_000)));

@@ -17,7 +17,7 @@ pub(super) struct Told {
     /// What the latest answer to each client tells it, by client and by key and value.
     answers: Map<NodeId, (u64, RequestId)>,
     clients: LargeSet<(u64, RequestId, NodeId)>,
-    /// What each replica that is up stored when it was last looked at.
+    /// The stored values of each running replica at the last evaluation. A replica is scanned only if they differ.
     copies: Map<NodeId, Map<u64, Numbered>>,
     /// Up to where replicas and clients were followed.
     seen: [Checkpoint; 2],

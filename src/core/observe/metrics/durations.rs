@@ -151,11 +151,11 @@ impl Metrics {
     #[inline]
     fn probe_of(&self, &Lapse { node, start, end }: &Lapse) -> Probe {
         let start = if end.is_none() { start.max(self.start()) } else { start };
-        let ended = end.unwrap_or(self.observed_until().max(start));
+        let ended = end.unwrap_or(self.observed_until()).max(start);
         Probe {
             client: node,
             invoked: start,
-            ended: ended.max(start),
+            ended,
             outcome: Some(Outcome::Ok),
             details: Details { is_unfinished: end.is_none(), ..Details::default() },
             answer: Answer::Ok,

@@ -44,11 +44,14 @@ impl Gauge {
 
     /// Returns statistics over `span`, which are all zero if the span is empty.
     pub fn over(&self, span: Range<Time>) -> Level {
-        let (mut maximum, mut above_zero, mut sum) = (0, 0, 0);
         // Earlier steps end before the span begins.
         let first = self.steps.partition_point(|&(time, _)| time <= span.start).saturating_sub(1);
         let last = self.steps.partition_point(|&(time, _)| time < span.end).max(first);
         let steps = &self.steps[first..last];
+
+        let mut sum = 0;
+        let mut maximum = 0;
+        let mut above_zero = 0;
         for (place, &(begin, value)) in steps.iter().enumerate() {
             let end = steps.get(place + 1).map_or(span.end, |&(time, _)| time);
             let length = end.min(span.end).nanoseconds_since(begin.max(span.start));

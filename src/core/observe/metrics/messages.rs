@@ -27,7 +27,7 @@ pub(super) struct Messages {
     delivered: u64,
     dropped: u64,
     duplicated: u64,
-    /// What was delivered to each node, also by clients, at the index of the node. Clients have `None`.
+    /// The messages delivered to each node, including those from clients. Indexed by node; a client has `None`.
     received: Vec<Option<Counts>>,
     named: OnceLock<Named>,
 }

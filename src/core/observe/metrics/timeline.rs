@@ -212,7 +212,8 @@ impl Timeline {
                 false => Time::MAX,
             };
             let outage = slot(&mut outages, probe.client.index());
-            let (mut from, until) = (probe.invoked.max(start), probe.until.min(end));
+            let until = probe.until.min(end);
+            let mut from = probe.invoked.max(start);
             while from < until {
                 let (index, end_of_window) = locate(from);
                 let is_served = from >= served_from;

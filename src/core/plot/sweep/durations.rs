@@ -5,6 +5,7 @@
 
 use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
+use crate::base::number::push_digits;
 use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
@@ -28,29 +29,14 @@ pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
 
 impl From<Steps> for String {
     fn from(Steps(steps): Steps) -> String {
-        let mut text = Vec::with_capacity(24 * steps.len());
+        let mut text = String::with_capacity(24 * steps.len());
         for (value, [count, squares, products]) in steps {
             for number in [value, count, squares, products] {
                 push_digits(&mut text, number);
-                text.push(b' ');
+                text.push(' ');
             }
         }
-        String::from_utf8(text).expect("digits and spaces are ASCII")
-    }
-}
-
-/// Appends the decimal digits of a number, without the overhead of a formatter.
-#[inline]
-fn push_digits(text: &mut Vec<u8>, mut number: u64) {
-    let first = text.len();
-    let count = number.checked_ilog10().unwrap_or(0) as usize + 1;
-
-    // A fixed length needs no call of `memset`.
-    text.extend_from_slice(&[0; 20]);
-    text.truncate(first + count);
-    for digit in text[first..].iter_mut().rev() {
-        *digit = b'0' + (number % 10) as u8;
-        number /= 10;
+        text
     }
 }
 
@@ -119,6 +105,7 @@ impl Durations {
 
     /// Returns how many values are worth one independent sample, judging by how the slowest tenth cluster in runs.
     pub fn cluster_size(&self) -> f64 {
+        // One run has no variance, so the search is not needed.
         if self.mean.runs() < 2 {
             return 1.0;
         }

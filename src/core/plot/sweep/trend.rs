@@ -225,7 +225,9 @@ fn backlog(timeline: &Timeline, queues: &[&Gauge]) -> [f64; 4] {
 
     [[5, 10], [10, 15], [15, 20], [19, 20]].map(|twentieths| {
         let [from, to] = twentieths.map(|count| Time::ZERO + (timeline.end - Time::ZERO) / 20 * count);
-        let (mut open, mut undelivered, mut samples) = (0, 0, 0);
+        let mut open = 0;
+        let mut undelivered = 0;
+        let mut samples = 0;
         for probe in &waiting {
             open += u128::from(probe.ended.min(to).nanoseconds_since(probe.invoked.max(from)));
             if (from..to).contains(&probe.invoked) {
