@@ -247,7 +247,7 @@ fn all_is_counted_seed_0() {
     .run();
 }
 
-/// client-0 read nothing at 9.02s, but op4.3 had been written and acknowledged by 0.021s.
+/// client-0 read nothing at 9.02s, but x2 = 8 had been written and acknowledged by 0.021s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn reads_are_linearizable_seed_0() {

@@ -95,9 +95,9 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
     (
         "paxos_keeps_one_ballot",
         "4000087",
-        &["acceptor-1 gets Accept(v3 in ballot 1.5)", "Promise(2.4, Some(v3 in ballot 2.3)) from acceptor-1"],
+        &["acceptor-1 gets Accept(A in ballot 3)", "Promise(5, Some(A in ballot 4)) from acceptor-1"],
     ),
-    ("paxos_votes_without_promise", "929", &["=> vote: v3 in ballot 2.3 -> v5 in ballot 1.5"]),
+    ("paxos_votes_without_promise", "929", &["=> vote: A in ballot 4 -> C in ballot 3"]),
     (
         "diskless_ignores_crashes",
         "1001373",

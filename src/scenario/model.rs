@@ -66,6 +66,12 @@ pub trait Model: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Returns the text on the arrow of a message, such as `Put(x = 1)`. By default, a diagram shows as many of its fields as fit.
+    #[allow(unused_variables)]
+    fn label(message: &Self::Message) -> Option<String> {
+        None
+    }
+
     /// Returns what is counted in the state at the end of a run, such as lost messages.
     fn counts(&self) -> Vec<Count> {
         Vec::new()

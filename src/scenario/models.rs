@@ -11,7 +11,7 @@ use anyhow::{Result, anyhow};
 use netsplit::client::ClientOptions;
 use netsplit::explorer::Exploration;
 use netsplit::metrics::Prediction;
-use netsplit::page::Parameter;
+use netsplit::page::{Label, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::{Engine, Target};
@@ -92,6 +92,9 @@ pub trait AnyModel: Send + Sync {
     }
     fn outcome(&self, _: &Ended<'_>) -> Vec<String> {
         Vec::new()
+    }
+    fn label(&self) -> Label {
+        |_| None
     }
     fn counts(&self) -> Vec<Count> {
         Vec::new()
@@ -322,6 +325,9 @@ impl<M: Model> AnyModel for M {
     }
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         Model::outcome(self, run)
+    }
+    fn label(&self) -> Label {
+        |message| <M as Model>::label(message.downcast_ref()?)
     }
     fn counts(&self) -> Vec<Count> {
         Model::counts(self)

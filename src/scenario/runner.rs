@@ -308,7 +308,8 @@ impl Runner {
             let digest = observe.story.then(|| sim.observe_digest());
             unused = self.unused.clone().map(|unused| sim.observe(unused));
             more(sim);
-            let recording = observe.recording.map(|recording| sim.observe(recording()));
+            let recording = observe.recording.map(|recording| recording().with_label(self.model.label()));
+            let recording = recording.map(|recording| sim.observe(recording));
             observers = Some((listener, metrics, impact, digest, recording));
         };
         let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)

@@ -1,4 +1,4 @@
-// Sends requests, fires timers, cuts links and lets runs go on. `page.js` runs these tests on `paxos_ballot`.
+// Sends requests, fires timers and cuts links in the debugger. `page.js` runs these tests on `paxos_ballot`.
 
 import assert from "node:assert/strict";
 import { assertAccessible } from "./axe.js";
@@ -21,12 +21,19 @@ const openScenario = (page, name, hash = "") => page.goto(page.url().split("#")[
  */
 const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 
+/** @param {Page} page */
+async function showDebugger(page) {
+  await page.locator(".name:visible").first().waitFor();
+  if (await page.locator("#sketch").isVisible()) await page.getByRole("button", { name: "Details" }).click();
+}
+
 /**
  * Opens the menu of a node, and waits until it is complete.
  * @param {Page} page
  * @param {string} node
  */
 async function openMenu(page, node) {
+  await showDebugger(page);
   await page.locator("#stage .head .name", { hasText: node }).click();
   await page.locator("#menu [aria-busy]").waitFor({ state: "detached" });
 }
@@ -60,7 +67,7 @@ async function reopen(page, text) {
  * @returns {Tests}
  */
 export const ofActions = (exported) => ({
-  async "cuts, a heal and a longer run combine, stay in the address and can be undone"(page) {
+  async "cuts and a heal combine, stay in the address and can be undone"(page) {
     await act(page, "proposer-0", "Cut one link", "acceptor-0");
     await shows(page, "#changes", "the link between proposer-0 and acceptor-0 is cut");
     await shows(page, "#outcome", "chosen in ballot 1");
@@ -69,35 +76,32 @@ export const ofActions = (exported) => ({
 
     await page.keyboard.press("End");
     await act(page, "acceptor-1", "Heal: the link");
-    await page.locator("#changes").getByText("Run 500 ms longer").click();
-    await shows(page, "#outcome", "chosen in ballot 2");
+    await shows(page, "#outcome", "A was chosen");
 
-    await reopen(page, /duration/);
-    await shows(page, "#outcome", "chosen in ballot 2");
-    await page.getByRole("button", { name: "the run lasts 550 ms" }).click();
-    await shows(page, "#outcome", "no value was chosen");
+    await reopen(page, /until/);
+    await shows(page, "#outcome", "A was chosen");
+    await page.getByRole("button", { name: "the link between proposer-0 and acceptor-0" }).click();
+    await shows(page, "#outcome", "chosen in ballot 1");
     await page.getByRole("button", { name: "Undo" }).click();
-    await shows(page, "#outcome", "chosen in ballot 2");
+    await shows(page, "#outcome", /chosen in ballot [2-9]/);
   },
 
   async "the keyboard fires a timer, and the exported test has all changes"(page) {
+    await showDebugger(page);
     await page.locator("#stage .head .name", { hasText: "proposer-0" }).press("Enter");
     const fire = await page.getByRole("button", { name: "Fire timer TimeOut" }).textContent();
     await assertAccessible(page);
     await tabTo(page, fire ?? "");
     await page.keyboard.press("Enter");
-    await shows(page, "#outcome", "no value was chosen");
-    await shows(page, "#steps", "of proposer-0 runs out early");
-    assert.doesNotMatch(await page.locator("#steps").innerText(), /fires/);
+    await shows(page, "#changes", "of proposer-0 runs out early");
+    await shows(page, "#outcome", "chosen in ballot 2");
 
     assert.equal(await page.locator("#changes [role=note]").count(), 0, "a caveat without a violation");
     await act(page, "proposer-0", "Propose in a new ballot");
-    await shows(page, "#outcome", "chosen in ballot 2");
-    await act(page, "proposer-0", "Run 500 ms longer");
-    await reopen(page, /duration/);
+    await reopen(page, /request/);
     await page.getByRole("button", { name: "Copy as test" }).click();
     const test = await page.evaluate(() => navigator.clipboard.readText());
-    assert.match(test, /duration = "550ms".*Fault::FireEarly.*Fault::Request/s);
+    assert.match(test, /Fault::FireEarly.*Fault::Request/s);
     exported.push(test);
   },
 
@@ -105,9 +109,9 @@ export const ofActions = (exported) => ({
     const phone = await page.context().browser()?.newPage({ viewport: { width: 375, height: 667 }, hasTouch: true });
     assert.ok(phone);
     const tap = (/** @type {string} */ text) => phone.locator("#menu").getByText(text).tap();
-    await phone.goto(page.url());
+    await phone.goto(`${page.url().split("#")[0]}#event=0&details`);
     await phone.locator("#stage .head .name", { hasText: "proposer-0" }).tap();
-    await shows(phone, "#menu", "A kill ends only the process");
+    await shows(phone, "#menu", "Kill it");
     const [stage, menu] = await Promise.all(["#stage", "#menu"].map((part) => phone.locator(part).boundingBox()));
     assert.ok(stage && menu && stage.y > -1 && stage.y + stage.height < menu.y + 1, "the menu covers the diagram");
 
@@ -125,7 +129,7 @@ export const ofActions = (exported) => ({
     for (const [scenario, node, requests, outcome] of /** @type {const} */ ([
       ["queue_message", "producer-0", ["Publish a message", "Publish a message"], /3 of 3/],
       ["two_phase_commit_transaction", "client-0", ["Send a request"], /2 transactions/],
-      ["store_write", "client-1", ["Write key 0", "Read key 0"], /4 of 4/],
+      ["store_write", "client-1", ["Write x", "Read x"], /4 of 4/],
     ])) {
       await page.goto(paxos);
       await openScenario(page, scenario);
@@ -137,6 +141,8 @@ export const ofActions = (exported) => ({
   async "a node that is down offers nothing, and its request is marked"(page) {
     const lines = "seed 1\ncrash n3 at 0.0001s\nrequest n3 (propose in a new ballot) at 0.005s";
     await openScenario(page, "paxos_late", `#${new URLSearchParams({ case: lines })}`);
+    await page.getByRole("button", { name: "Undo" }).waitFor();
+    await showDebugger(page);
     await shows(page, "#changes", "proposer-0 is asked to propose in a new ballot at 5 ms (no effect");
     await openMenu(page, "proposer-0");
     await shows(page, "#menu", "No requests or timers while it is down");
@@ -157,7 +163,7 @@ export const ofActions = (exported) => ({
     const faults = await page.locator(".lines").textContent();
     await page.getByLabel("duration", { exact: true }).fill("99");
     await page.keyboard.press("Enter");
-    await shows(page, "#changes", "Changed:the run lasts 99");
+    await shows(page, "#changes", "Changed:duration=99");
     assert.equal(await page.locator(".lines").textContent(), faults);
     await reopen(page, /duration/);
   },

@@ -6,11 +6,17 @@ import { assertAccessible } from "./axe.js";
 /** @import { Page } from "playwright-core" */
 /** @import { Tests } from "./page.js" */
 
+/** The scenarios with the sliders of the four first lessons. */
+export const SLIDERS = ["mm1_load", "two_phase_commit_downtime", "paxos_majority", "store_quorum"];
+
 /**
  * @param {Page} page
  * @param {string} name
  */
 const press = (page, name) => page.locator("#task").getByRole("button", { name, exact: true }).click();
+
+/** @param {Page} page */
+const showAllControls = (page) => page.locator("#tools").getByText("Change").click();
 
 /**
  * Types a value into a control of the panel.
@@ -60,15 +66,18 @@ async function solveTasks(patience) {
   const until = async (/** @type {() => unknown} */ holds) => {
     for (const end = Date.now() + patience; !holds() && Date.now() < end; ) await new Promise((next) => setTimeout(next, 50));
   };
-  const wrong = tasks.length < 2 ? ["fewer than two tasks"] : [];
-  click("Change the run");
+  const wrong = tasks.length ? [] : ["no tasks"];
+  click("Start the task");
   await until(() => document.getElementById("seed"));
   for (const { id, value } of document.querySelectorAll("input")) if (/^[{[]./.test(value)) wrong.push(`${id} is text`);
   for (const [place, { hints, solution }] of tasks.entries()) {
-    // A fault has a control for its end.
-    for (const [, name] of solution.map((change) => /^(?!faults\.\d+\.for=)([\w.]+)=/.exec(change) ?? []))
-      if (name && !document.getElementById(`parameter-${name}`)) wrong.push(`no control for ${name}`);
     if (place) click(String(place + 1));
+    await new Promise(requestAnimationFrame);
+    // A fault has a control for its end.
+    for (const [, name] of solution.map((change) => /^(?!faults\.\d+\.for=)([\w.]+)=/.exec(change) ?? [])) {
+      const row = document.getElementById(`parameter-${name}`)?.closest(".parameter");
+      if (name && !row?.checkVisibility()) wrong.push(`no control for ${name}`);
+    }
     for (const [shown, hint] of hints.entries()) {
       click(`Hint ${shown + 1} of ${hints.length}`);
       if (!text("task").includes(hint)) wrong.push(`no hint ${hint}`);
@@ -92,21 +101,23 @@ export const OF_A_LESSON = {
 
 /** What each run with captions is tested for. @type {Tests} */
 export const OF_STEPS = {
-  async "each step has its caption and the states of all nodes, and a prediction comes first"(page) {
+  async "each step has its caption, and reveals more of the diagram"(page) {
     /** @type {{text: string, choices: string[]}[]} */
     const captions = JSON.parse((await page.locator("#data").textContent()) ?? "").runs[0].captions;
     assert.ok(captions.length > 1, "no captions");
     const steps = page.locator("#steps");
+    let hidden = Infinity;
     for (const [place, { text, choices }] of captions.entries()) {
       await steps.getByText(text).waitFor();
-      const states = await page.locator(".head .told").allTextContents();
-      assert.ok(states.length === (await page.locator(".head").count()) && states.every(Boolean), `states: ${states}`);
+      const later = await page.locator("#sketch .later").count();
+      assert.ok(later < hidden, `step ${place + 1} shows nothing new`);
+      hidden = later;
       const isLast = place === captions.length - 1;
       assert.equal(await page.locator("body.veiled").count(), isLast ? 0 : 1, "what follows is hidden");
       assert.equal(Boolean(await page.locator("#outcome").textContent()), isLast, "the outcome comes last");
       if (isLast || choices.length) await assertAccessible(page);
       await steps.getByRole("button", { name: isLast ? "Back" : (choices[0] ?? "Next"), exact: true }).click();
-      if (choices.length) await steps.getByText(`Your prediction: ${choices[0]}`).waitFor();
+      if (choices.length) await steps.getByText(`You chose ${choices[0]}`).waitFor();
     }
     await steps.getByText(captions[captions.length - 2].text).waitFor();
   },
@@ -119,7 +130,6 @@ export const OF_STEPS = {
  */
 export const ofAStudent = (fronts) => ({
   async "a task is solved with the mouse, and its link opens on every server"(page) {
-    await page.getByLabel("Your prediction").fill("three sides, three leaders");
     const box = await page.locator("#stage canvas").boundingBox();
     assert.ok(box);
     // On the time axis, while node-4 is cut off.
@@ -129,15 +139,14 @@ export const ofAStudent = (fronts) => ({
     );
     const before = await lanes();
     await page.locator(".head .name", { hasText: "node-3" }).click();
-    const forbidden = page.locator("#menu [aria-describedby=forbidden]");
-    await forbidden.getByText(/^Fire/).first().waitFor();
-    assert.deepEqual(await forbidden.filter({ hasNotText: /^(Fire|Heal)/ }).allTextContents(), []);
     await page.getByRole("button", { name: "Cut it off" }).click();
-    await page.locator("#changes").getByText(/^Run .* longer/).click();
+    await page.getByRole("button", { name: "Change", exact: true }).click();
+    await enter(page, "duration", "99");
     await page.getByText("The task counts the first").waitFor();
     await press(page, "Copy link to submit");
     assert.deepEqual(await lanes(), before, "the lanes have moved");
-    const link = await page.evaluate(() => navigator.clipboard.readText());
+    // Links that earlier versions have made can have a prediction.
+    const link = `${await page.evaluate(() => navigator.clipboard.readText())}&expected=three+sides,+three+leaders`;
     const isHandedIn = async () => {
       await page.getByText("Submission: task").waitFor();
       await page.getByText("✓ Solved with 1 change").waitFor();
@@ -157,7 +166,7 @@ export const ofAStudent = (fronts) => ({
   async "a lesson opens with its point, and its task is solved with the keyboard alone"(page) {
     await openLesson(page, "chandy_lamport_bank");
     await page.getByText("Markers cut a snapshot").waitFor();
-    await tabTo(page, "Change the run");
+    await tabTo(page, "Start the task");
     await page.keyboard.press("Enter");
     await page.locator("#parameter-mistake").waitFor();
     await tabTo(page, "parameter-mistake");
@@ -169,16 +178,17 @@ export const ofAStudent = (fronts) => ({
   async "the viewer narrates from where a changed run differs, and the captions come back with the run"(page) {
     await openLesson(page, "paxos_crash");
     const steps = page.locator("#steps");
-    await page.getByRole("button", { name: "Change", exact: true }).click();
+    const details = page.getByRole("button", { name: "Details" });
+    await details.click();
+    await page.locator(".tabs").getByText("Change").click();
     await page.locator("#parameter-mistake").selectOption('"ignores_accepted_values"');
     await page.locator("#outcome .bad").waitFor();
+    await details.click();
     for (const name of ["Next", "Next", "Next"]) await steps.getByRole("button", { name }).click();
-    await steps.getByText("the captions describe your run").waitFor();
-    await steps.getByRole("button", { name: "To the end" }).click();
-    await page.getByRole("button", { name: "Undo" }).click();
-    await steps.getByText("6 of 6").waitFor();
-    await enter(page, "acceptors", "5");
     await steps.locator(".caption").getByText(/^At \d/).waitFor();
+    await steps.getByRole("button", { name: "End" }).click();
+    await page.getByRole("button", { name: "Undo" }).click();
+    await steps.getByText("5 of 5").waitFor();
   },
 
   async "a question shows the nodes that the point leaves out"(page) {
@@ -205,7 +215,7 @@ export const ofAStudent = (fronts) => ({
 
   async "a setting that is refused waits for the one that allows it"(page) {
     await press(page, "2");
-    await press(page, "Change the run");
+    await showAllControls(page);
     await enter(page, "timeout", "600");
     assert.match((await page.getByRole("alert").textContent()) ?? "", /^timeout: check_interval is 500ms/);
     await enter(page, "check_interval", "30000");
@@ -214,7 +224,7 @@ export const ofAStudent = (fronts) => ({
   },
 
   async "changes that are made while a run is under way all count"(page) {
-    await press(page, "Change the run");
+    await showAllControls(page);
     await page.getByLabel("network.delay", { exact: true }).waitFor();
     await page.evaluate(() => {
       for (const [name, value] of Object.entries({ timeout: "50", "network.delay": "constant" })) {
@@ -229,15 +239,19 @@ export const ofAStudent = (fronts) => ({
 
   async "a fault can end earlier or be left out, but that solves no task that does not allow it"(page) {
     await press(page, "2");
-    await press(page, "Change the run");
+    await showAllControls(page);
     await page.locator(".until input").fill("20.1");
     await page.keyboard.press("Enter");
-    await page.getByText("You may change: check_interval").waitFor();
     await page.getByText("not allowed in this task: fault durations").waitFor();
     await page.getByRole("checkbox").click();
     await page.getByText("not allowed in this task: removing a fault").waitFor();
+
+    await press(page, "Start the task");
+    await page.getByText("You may change: check_interval").waitFor();
+    assert.deepEqual(await page.locator("#panel label:visible").allTextContents(), ["check_interval"]);
     await page.locator(".head .name").first().click();
-    await page.locator("#menu [aria-describedby=forbidden]", { hasText: "Crash it" }).waitFor();
+    await page.locator("#menu [aria-busy]").waitFor({ state: "detached" });
+    assert.deepEqual(await page.locator("#menu button:visible").allTextContents(), ["Hide it"]);
   },
 });
 
@@ -262,10 +276,11 @@ export const ofASite = (solved) => ({
         figures: [...document.images].map(({ naturalWidth }) => naturalWidth),
         runs: [...document.querySelectorAll("iframe")].map(({ src }) => /(\w+)(\.html|\/)(#|$)/.exec(src)?.[1] ?? src),
       }));
-      assert.ok(figures.length > 0 && !figures.includes(0), `${lesson}: a figure is missing`);
+      const [slider] = runs.filter((run) => SLIDERS.includes(run));
+      assert.ok((slider || figures.length > 0) && !figures.includes(0), `${lesson}: a figure is missing`);
       // Browsers cannot run the programs of this lesson.
       if (lesson.endsWith("/real_cap.html")) continue;
-      assert.ok(runs.length > 0 && runs.every((run) => solved.includes(run)), `${lesson}: runs ${runs}`);
+      assert.ok(runs.length > 0 && runs.every((run) => run === slider || solved.includes(run)), `${lesson}: runs ${runs}`);
     }
   },
 });

@@ -226,7 +226,7 @@ const OF_A_PAGE = {
     for (const text of [ofMessage, await page.locator("#menu").innerText()]) {
       assert.match(text, / lab \S+/);
       assert.doesNotMatch(text, /--out/, "an export cannot change runs of programs");
-      assert.doesNotMatch(text, /Hold it|Crash it/);
+      assert.doesNotMatch(text, /Drop it|Crash it/);
     }
   },
 

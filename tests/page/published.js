@@ -30,17 +30,22 @@ async function study(page, address) {
   assert.ok(await page.evaluate(() => document.images[0].naturalWidth), "the figure is missing");
 
   // Playwright cannot scroll to a menu in the frame, because its position is fixed.
-  await page.locator("iframe").evaluate((frame) => frame.scrollIntoView());
-  const run = page.frameLocator("iframe");
+  await page.locator("iframe").first().evaluate((frame) => frame.scrollIntoView());
+  const run = page.frameLocator("iframe").first();
   await run.locator("#steps", { hasText: "A proposer asks three acceptors" }).waitFor();
-  for (const [node, outcome] of Object.entries({ "acceptor-0": /proposer-0. \(v3\) was chosen/, "acceptor-1": /no value was chosen/i })) {
-    await run.locator(".head .name", { hasText: node }).click();
+  for (const [node, outcome] of Object.entries({ "acceptor-0": /A was chosen/, "acceptor-1": /no value was chosen/i })) {
+    await run.locator("#names .name", { hasText: node }).click();
     await run.getByRole("button", { name: /^Crash it/ }).click();
-    await run.locator("#changes", { hasText: node }).waitFor();
+    await run.locator("#sketch", { hasText: `${node} crashes` }).waitFor();
     await run.locator("#outcome", { hasText: outcome }).waitFor();
     console.log(`${address}, after the crash of ${node}: ${await run.locator("#outcome strong").textContent()}`);
   }
   await run.getByText("✓ Solved with 2 changes").waitFor();
+
+  await page.locator("iframe").last().scrollIntoViewIfNeeded();
+  const figure = page.frameLocator("iframe").last();
+  await figure.getByRole("slider").press("End");
+  await figure.getByText("mean latency: 80 ms").waitFor();
 }
 
 publish();

@@ -1,10 +1,10 @@
-// Changes the lessons on Paxos, two-phase commit, CAP and queues, which must stay in plain words. `page.js` runs these tests.
+// Uses the lessons on Paxos, two-phase commit, CAP and queues, which must stay plain. `page.js` runs these tests.
 
 import assert from "node:assert/strict";
 import { assertAccessible } from "./axe.js";
-import { tabTo } from "./lessons.js";
+import { SLIDERS, tabTo } from "./lessons.js";
 
-/** @import { Page } from "playwright-core" */
+/** @import { Frame, Page } from "playwright-core" */
 /** @import { Tests } from "./page.js" */
 
 const PHONE = { width: 390, height: 844 };
@@ -16,140 +16,200 @@ const PHONE = { width: 390, height: 844 };
 const visit = (page, path) => page.goto(new URL(path, page.url()).href);
 
 /**
- * @param {Page} page
+ * @param {Page | Frame} page
  * @param {string} name
  */
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 
 /**
- * @param {Page} page
+ * @param {Page | Frame} page
  * @param {string} selector
  * @param {string | RegExp} hasText
  */
 const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 
 /**
+ * Chooses an action of a node, and waits until the diagram has it.
+ * @param {Page | Frame} page
+ * @param {string} node
+ * @param {string} action
+ */
+async function act(page, node, action) {
+  const before = await page.locator("#sketch > svg").elementHandle();
+  await click(page, node);
+  await click(page, action);
+  await page.waitForFunction((drawing) => !drawing?.isConnected, before);
+}
+
+/**
+ * Returns the actions in the menu of a node.
  * @param {Page} page
  * @param {string} node
  */
-async function crash(page, node) {
+async function actionsOf(page, node) {
   await click(page, node);
-  await click(page, "Crash it");
-  await shows(page, ".head", new RegExp(`^${node}.*down$`));
+  await page.locator("#menu [aria-busy]").waitFor({ state: "detached" });
+  const actions = await page.locator("#menu button:visible").allTextContents();
+  await page.keyboard.press("Escape");
+  return actions;
 }
 
-/**
- * Asserts that the page has nothing of a debugger, and that no status is cut off.
- * @param {Page} page
- */
+/** @param {Page} page */
 async function assertPlain(page) {
-  assert.equal(await page.locator(":is(#panel, #legend, .value, .card, .good):visible").count(), 0);
-  const cut = await page
-    .locator(".head, .head div")
-    .evaluateAll((all) => all.filter((it) => it.scrollHeight > it.clientHeight + 1).map((it) => it.textContent));
-  assert.deepEqual(cut, []);
+  assert.equal(await page.locator(":is(#panel, #legend, #stage, #verdict, footer, #changes button):visible").count(), 0);
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), page.viewportSize()?.width);
+  await assertAccessible(page);
 }
 
 /**
- * Presses a key, and returns the texts that the diagram then draws, each with its height on the canvas.
+ * Returns a run of a lesson.
  * @param {Page} page
- * @param {string} key
+ * @param {string} scenario
  */
-function drawnAfter(page, key) {
-  return page.evaluate(async (key) => {
-    /** @type {{text: string, y: number}[]} */
-    const drawn = [];
-    CanvasRenderingContext2D.prototype.fillText = (text, _, y) => drawn.push({ text, y });
-    document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
-    await new Promise(requestAnimationFrame);
-    return drawn;
-  }, key);
+async function embedded(page, scenario) {
+  const frame = page.locator(`iframe[src*=${scenario}]`);
+  await frame.scrollIntoViewIfNeeded();
+  const run = await (await frame.elementHandle())?.contentFrame();
+  assert.ok(run);
+  await run.waitForSelector("#names .name");
+  return run;
+}
+
+/**
+ * Moves the slider of a page with the keyboard. Returns whether the next frame has the new point and the new outcome.
+ * @param {Page} page
+ */
+export async function slide(page) {
+  await page.locator("#stop").focus();
+  const texts = () => page.locator("#slider label, #slider [role=status]").allTextContents();
+  const before = await texts();
+  await page.keyboard.press("End");
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  const after = await texts();
+  return after.every((text, place) => text !== before[place]) && (await page.locator("#slider g:last-child.chosen").count()) === 1;
 }
 
 /** @type {Tests} */
 export const OF_THE_SUBJECTS = {
-  async "Paxos chooses a value without one acceptor, but not without two"(page) {
+  async "Paxos chooses a value without one acceptor, but not without two, and Back undoes a change"(page) {
     await visit(page, "/paxos_ballot/");
-    await crash(page, "acceptor-0");
-    await shows(page, "#outcome[role=status] strong", /^value .* was chosen/);
-    await click(page, "Next");
-    await shows(page, "#now", "acceptor-1 and acceptor-2 receive Prepare from proposer-0");
-    await crash(page, "acceptor-1");
+    await act(page, "acceptor-0", "Crash it");
+    await shows(page, "#outcome[role=status] strong", /^A was chosen in ballot 1$/);
+    await act(page, "acceptor-1", "Crash it");
     await shows(page, "#outcome strong", /^no value was chosen/);
-
-    await click(page, "To the end");
-    await shows(page, ".head", /acceptor-2.*accepted/);
+    await shows(page, "#task", "✓ Solved with 2 changes");
     await assertPlain(page);
-    await assertAccessible(page);
+
+    await page.goBack();
+    await shows(page, "#outcome strong", /^A was chosen/);
+    await page.goForward();
+    await click(page, "End");
+    await act(page, "acceptor-0", "Restart it");
+    await shows(page, "#outcome strong", /^A was chosen in ballot [2-9]/);
   },
 
-  async "the first write of a proposer follows from its own start"(page) {
+  async "both ballots of paxos_crash are in the window, with the contents of their messages"(page) {
+    await visit(page, "/paxos_crash/");
+    assert.equal(await page.locator("#sketch text:visible", { hasText: "Accept(" }).count(), 0, "the steps reveal the run");
+    await page.keyboard.press("End");
+    await shows(page, "#outcome", "A was chosen");
+    await page.evaluate(() => scrollTo(0, 0));
+    for (const label of ["Prepare(1)", "Accept(1, A)", "Promise(2, A in ballot 1)", "Accepted(2)", "chosen"]) {
+      const box = await page.locator("#sketch text", { hasText: label }).last().boundingBox();
+      assert.ok(box && box.height >= 12 && box.y + box.height <= 720, `${label}: ${JSON.stringify(box)}`);
+    }
+  },
+
+  async "after five changes, the diagram is no smaller, its frame has grown, and all requests have ended"(page) {
+    await visit(page, "/queue.html");
+    const run = await embedded(page, "queue_message");
+    const size = () => run.locator("#sketch > svg").evaluate(({ clientWidth, clientHeight }) => [clientWidth, clientHeight]);
+    const before = await size();
+    for (let count = 0; count < 3; count++) await click(run, "Next");
+    for (let count = 0; count < 5; count++) await act(run, "producer-0", "Publish a message");
+
+    await shows(run, "#outcome", "processed 6 of 6");
+    const after = await size();
+    assert.ok(after[0] === before[0] && after[1] > before[1], `${before} became ${after}`);
+    await run.waitForFunction(() => innerHeight >= document.body.offsetHeight);
+  },
+
+  async "a node has at most four actions, and a task only its own"(page) {
+    await visit(page, "/store_write/");
+    assert.deepEqual(await actionsOf(page, "client-0"), ["Read x", "Write x", "Crash it", "Cut it off"]);
+    await visit(page, "/paxos_ballot/");
+    await click(page, "Start the task");
+    assert.deepEqual(await actionsOf(page, "proposer-0"), []);
+    assert.deepEqual(await actionsOf(page, "acceptor-0"), ["Crash it", "Cut it off", "Pause it"]);
+    assert.equal(await page.locator("#setup input:visible").count(), 0);
+  },
+
+  async "Details has the debugger, and leads back"(page) {
     await visit(page, "/paxos_ballot/");
     await click(page, "Next");
     await click(page, "Details");
+    await page.locator("#stage canvas").waitFor();
     assert.match(await page.locator(".path > button").last().innerText(), /proposer-0: starts$/);
+    await click(page, "Details");
+    await shows(page, "#steps", "2 of 5");
+    await assertPlain(page);
   },
 
   async "a change does not give away the answer to a question that still fits"(page) {
     await visit(page, "/two_phase_commit_crash/#set=duration=3s");
     await shows(page, "#outcome", /^The outcome follows after the questions.$/);
-    await click(page, "To the end");
-    await shows(page, "#outcome strong", "transaction");
-    await assertPlain(page);
+    await page.keyboard.press("End");
+    await shows(page, "#outcome strong", "1 transaction aborted");
   },
 
-  async "with the keyboard alone, Put is lost and the read is stale"(page) {
+  async "a violation leads with what happened"(page) {
+    await visit(page, "/paxos_crash/#set=mistake=ignores_accepted_values");
+    await shows(page, "#outcome strong.bad", /^two values are chosen/);
+  },
+
+  async "Put is lost by the keyboard or by a click on its arrow, and the read is stale"(page) {
     await visit(page, "/store_write/");
-    const put = "Put from replica-0 to replica-1";
     for (const key of ["ArrowRight", "Enter"]) await page.keyboard.press(key);
-    for (const name of [put, "Drop it"]) {
+    for (const name of ["Put from replica-0 to replica-1", "Drop it"]) {
       await tabTo(page, name);
       await page.keyboard.press("Enter");
     }
-    await shows(page, "#steps", `${put} is lost`);
+    await shows(page, "#steps", "Put(x = 1) from replica-0 is lost");
+    await click(page, "Undo");
+    await page.keyboard.press("End");
+    await page.locator(".target", { hasText: "Put(x = 1)" }).click();
+    await click(page, "Drop it");
     await shows(page, "#outcome", "1 read missed");
     await assertPlain(page);
   },
 
-  async "a queue fills and drains, in objects and in words"(page) {
+  async "each slider moves its point in the next frame, also on a phone"(page) {
+    for (const size of [{ width: 1280, height: 720 }, PHONE]) {
+      await page.setViewportSize(size);
+      for (const name of SLIDERS) {
+        await visit(page, `/${name}/`);
+        assert.ok(await slide(page), name);
+        await page.locator(name === "mm1_load" ? "#queues .waiting" : "#sketch > svg").waitFor();
+        await assertPlain(page);
+      }
+    }
+  },
+
+  async "the run of a slider moves"(page) {
+    await page.emulateMedia({ reducedMotion: "no-preference" });
+    await visit(page, "/two_phase_commit_downtime/");
+    await slide(page);
+    await page.locator("#sketch .later").first().waitFor({ state: "attached" });
+    await page.locator("#sketch .later").first().waitFor({ state: "detached" });
+  },
+
+  async "the debugger draws a queue that fills, in objects and in words"(page) {
     await visit(page, "/queue_pause/#set=capacity=4");
-    await shows(page, "#queues", "capacity 4");
-    // The consumer is paused while three messages arrive, and then finishes one in each step.
-    for (const [waiting, served] of [[0, 0], [0, 1], [2, 1], [1, 1], [0, 1], [0, 0]]) {
-      await shows(page, "#queues", `${waiting} waiting, ${served} in service`);
-      const counts = [".waiting .item", ".served .item", ".free"].map((part) => page.locator(`.queue ${part}`).count());
-      assert.deepEqual(await Promise.all(counts), [waiting, served, 4 - waiting - served]);
-      await page.keyboard.press("ArrowRight");
-    }
-  },
-
-  async "a queue of capacity 1 is short, and rejects a request"(page) {
-    await visit(page, "/queue_pause/#set=capacity=1");
-    await shows(page, "#queues", "capacity 1");
-    assert.ok((await page.locator(".queue .waiting").evaluate((it) => it.clientWidth)) < 40);
-
-    let told = "";
-    for (let step = 0; step < 8; step++) {
-      await drawnAfter(page, "ArrowRight");
-      told += await page.locator(".caption").innerText();
-    }
-    assert.match(told, /Timer Next of producer-0 fires.*broker rejects request #2.*Request #2 of producer-0 ends: rejected/s);
-
-    for (const key of "c++++") await page.keyboard.press(key);
-    assert.match((await drawnAfter(page, "+")).map(({ text }) => text).join("\n"), /^#\d, rejected$/m);
-  },
-
-  async "a node decides before its message is lost, and close times do not overlap"(page) {
-    await visit(page, `/paxos_ballot/#${new URLSearchParams({ case: "seed 1\npartition {n0} > {n3} at 0.001s" })}`);
-    await shows(page, "#changes", "Changed:");
-    for (const name of ["Next", "Next"]) await click(page, name);
-    await shows(page, ".caption", /receive Prepare.*acceptor-0.* promised.*Promise from acceptor-0 to proposer-0 is lost/);
-
-    for (let step = 0; step < 3; step++) {
-      const times = (await drawnAfter(page, "ArrowRight")).filter(({ text }) => /^[\d.]+\sms$/.test(text));
-      const cursor = times.pop();
-      assert.ok(cursor && times.every(({ y }) => Math.abs(y - cursor.y) > 18), "the cursor covers a time");
-    }
+    await page.getByRole("button", { name: "Undo" }).waitFor();
+    for (const key of ["ArrowRight", "ArrowRight", "i"]) await page.keyboard.press(key);
+    await shows(page, "#queues", "2 waiting, 1 in service, capacity 4");
+    const counts = [".waiting .item", ".served .item", ".free"].map((part) => page.locator(`.queue ${part}`).count());
+    assert.deepEqual(await Promise.all(counts), [2, 1, 1]);
   },
 
   async "a phone shows both replicas that are cut off, and one that is not"(page) {
@@ -159,13 +219,14 @@ export const OF_THE_SUBJECTS = {
     for (const name of [/replica-0/, /replica-1/, /replica-[2-4]/]) await shows(page, ".head", name);
   },
 
-  async "a phone shows the outcome and the states after a change"(page) {
-    await page.setViewportSize(PHONE);
-    await visit(page, "/paxos_ballot/");
-    await crash(page, "acceptor-0");
-    await shows(page, "#steps dd", "down");
-    await shows(page, "#outcome", "was chosen");
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
-    await assertAccessible(page);
+  async "on a phone, the caption stays in view while the steps go down a lesson's diagram"(page) {
+    await page.setViewportSize({ width: 390, height: 600 });
+    await visit(page, "/paxos.html");
+    const run = await embedded(page, "paxos_late");
+    for (const name of ["Next", "Next", "Skip", "Next"]) await click(run, name);
+    await shows(run, "#outcome", "B was chosen");
+    await run.waitForFunction(() => (document.getElementById("top")?.offsetTop ?? 0) > 300);
+    const caption = await run.locator(".caption").boundingBox();
+    assert.ok(caption && caption.y >= 0 && caption.y < 100, JSON.stringify(caption));
   },
 };

@@ -107,7 +107,7 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
 
   const [write] = missedBy(operation, operations).sort((a, b) => a.to - b.to);
   expect(Boolean(write) === (value !== "0.00 %"), "another staleness");
-  const [, writer, acknowledged] = /a write by (\S+) that was acknowledged at (\S+)\.$/.exec(text) ?? [];
+  const [, writer, acknowledged] = /a write by (\S+) that was acknowledged at (\S+)\.( |$)/.exec(text) ?? [];
   if (write) expect(writer === write.client && nanoseconds(acknowledged) === write.to, "another write");
   return { ...operation, write };
 }
@@ -206,6 +206,16 @@ const tests = {
     const data = dataOf("closed");
     assert.match(data.points[data.figures[0].spots[2].point].text, /^client-0 invoked \w+ at [01]\..* stalled/);
     verifyFigures(data);
+  },
+
+  async "a point says why: the request was lost, its replica lacked a quorum, or it answered without one"() {
+    shell(`${netsplit} sweep ${SMALL} --vary model=abd,dynamo --out why`);
+    const texts = dataOf("why").points.map(({ text }) => text);
+    const reasons = (ending) => new Set(texts.filter((text) => ending.test(text)).map((text) => text.split("Why: ")[1]));
+    const failures = reasons(/^client-0 .* no answer/);
+    assert.ok(failures.has("replica-0 reached 1 of the 2 replicas that it needs."), [...failures].join());
+    for (const reason of failures) assert.match(reason, /^replica-0 reached 1 of|^replica-[12] never got the request/);
+    assert.ok(reasons(/missed a write/).has("replica-0 answered a read from 1 of 3 replicas."));
   },
 
   async "mouse, touch and keyboard lead to runs"() {

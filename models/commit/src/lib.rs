@@ -39,7 +39,9 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "two_phase.toml",
     "two_phase_commit_blocking.toml",
     "two_phase_commit_crash.toml",
+    "two_phase_commit_downtime.toml",
     "two_phase_commit_lossy.toml",
     "two_phase_commit_nemesis.toml",
     "two_phase_commit_transaction.toml",
+    "two_phase_commit_window.toml",
 ];

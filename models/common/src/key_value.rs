@@ -39,6 +39,7 @@ pub fn add_clients_with<P: Protocol<Operation = KeyValueOperation>>(
     options: &ClientOptions,
     workload: &KeyValueWorkload,
 ) -> Vec<netsplit::node::Handle<StoreClient<P>>> {
+    sim.number_operations("client", "");
     let mut place = 0;
     sim.add_clients("client", count, |_, _| {
         let mut nearest_first = servers.to_vec();

@@ -58,6 +58,7 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "paxos_crash.toml",
     "paxos_duel.toml",
     "paxos_late.toml",
+    "paxos_majority.toml",
     "paxos_nemesis.toml",
     "power_failure.toml",
     "raft_nemesis.toml",

@@ -19,7 +19,7 @@
 //! while other nodes are down or cut off.
 //!
 //! Here each proposer proposes itself, as in a leader election. It tries higher and higher ballots until one
-//! succeeds, and so learns the chosen value without a separate learner.
+//! succeeds, and so learns the chosen value without a separate learner. Reports call the values A, B and so on.
 
 mod consensus;
 mod mistake;

@@ -152,8 +152,7 @@ impl Process for Station {
         let waiting = self.jobs.waiting().len();
         Some(match (self.jobs.jobs() - waiting, waiting) {
             (0, _) => Status::routine("is idle"),
-            (served, 0) => Status::routine(format_args!("serves {served}")),
-            (served, _) => Status::routine(format_args!("serves {served}, with {waiting} waiting")),
+            (served, _) => Status::routine(format_args!("has {served} in service, {waiting} waiting")),
         })
     }
 }

@@ -47,6 +47,7 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "store_nemesis.toml",
     "store_no_answer.toml",
     "store_partition.toml",
+    "store_quorum.toml",
     "store_stale_read.toml",
     "store_write.toml",
 ];

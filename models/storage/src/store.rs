@@ -50,6 +50,7 @@
 pub mod abd;
 mod checks;
 pub mod dynamo;
+mod labels;
 mod mistake;
 mod options;
 mod outcome;

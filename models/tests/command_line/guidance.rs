@@ -25,8 +25,8 @@ fn commands_answer_the_next_question() {
     let directory = empty_directory("guidance");
     fs::write(directory.join("cap.toml"), "").expect("a file");
     for (command, answer) in [
-        ("run paxos_ballot", "after 50ms   value \"proposer-0\" (v3) was chosen"),
-        ("run paxos_ballot --diagram", "--->|  proposer-0 gets Accepted(1.3) from acceptor-0"),
+        ("run paxos_ballot", "after 50ms   A was chosen"),
+        ("run paxos_ballot --diagram", "--->|  proposer-0 gets Accepted(1) from acceptor-0"),
         ("run paxos_ballot --logs", "no node has printed anything"),
         ("run queue_message", "mean 60ms   (publish to processing)"),
         ("run store_write --set duration=1ms --diagram", "nothing to draw"),

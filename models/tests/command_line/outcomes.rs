@@ -21,9 +21,8 @@ fn outcome(model: &str, settings: &str, faults: &[(&str, &str)]) -> Vec<String> 
 #[test]
 fn paxos_chooses_a_value_only_with_a_majority() {
     let paxos = |faults: &[_]| outcome("paxos", "stagger=100ms", faults);
-    let chosen = "value \"proposer-0\" (v3) was chosen in ballot 1.3 of proposer-0";
-    let (learned, unknown) =
-        ("2 of 2 proposers learned \"proposer-0\" (v3)", "no proposer knows of a chosen value");
+    let chosen = "A was chosen in ballot 1";
+    let (learned, unknown) = ("2 of 2 proposers learned A", "no proposer knows of a chosen value");
     let none = "no value was chosen: no ballot was accepted by 2 of 3 acceptors";
     let stuck = "proposer-0 and proposer-1 are stuck: no majority of the acceptors is reachable";
     let trying = "proposer-0 and proposer-1 are not done yet, and can reach a majority";
@@ -42,10 +41,7 @@ fn paxos_chooses_a_value_only_with_a_majority() {
     assert_eq!(outcome("paxos", "duration=1ms", &[]), [none, unknown, trying]);
 
     let broken = outcome("paxos", "stagger=100ms mistake=ignores_accepted_values", &[]);
-    assert_eq!(
-        broken[..2],
-        [chosen, "value \"proposer-1\" (v4) was also chosen in ballot 1.4 of proposer-1"]
-    );
+    assert_eq!(broken[0], "two values were chosen: A in ballot 1, and B in ballot 2");
 }
 
 #[test]
@@ -60,14 +56,14 @@ fn a_commit_is_blocked_only_if_nobody_can_answer() {
     assert_eq!(commit("", &[]), [committed]);
     assert_eq!(commit("duration=1ms", &[]), ["no transaction was prepared or decided"]);
     assert_eq!(commit("duration=75ms", &[]), [undecided, waiting]);
-    assert_eq!(commit("", &[("75ms", "crash = 'coordinator'")]), [undecided, blocked, "coordinator is down"]);
+    assert_eq!(commit("", &[("75ms", "crash = 'coordinator'")]), [blocked, undecided, "coordinator is down"]);
     assert_eq!(
         commit("", &[("65ms", "crash = 'participant-0'")]),
         ["1 transaction aborted", "participant-0 is down"]
     );
 
     let cut = [("85ms", "isolate = 'coordinator'")];
-    assert_eq!(commit("", &cut), [committed, blocked]);
+    assert_eq!(commit("", &cut), [blocked, committed]);
     assert_eq!(
         commit("mistake=aborts_alone", &cut),
         ["1 transaction committed at one node and aborted at another"]
@@ -136,7 +132,7 @@ fn shrink_prints_the_outcome() {
     let line =
         "shrink paxos --seed 0 --duration 1s --set mistake=ignores_accepted_values --set stagger=100ms";
     let printed = netsplit_line(&empty_directory("outcome-shrink"), line).text();
-    assert!(printed.contains("was also chosen"), "{printed}");
+    assert!(printed.contains("two values were chosen"), "{printed}");
 }
 
 #[test]

@@ -99,9 +99,11 @@ fn assert_draws(svg: &str, mut messages: Vec<Message>, (from, to): (f64, f64)) {
     let labels = select(svg, "text", "matrix");
     let crosses = select(svg, "polyline", r##"stroke="#000000" stroke-width="4""##);
     assert!(!messages.is_empty());
-    assert_eq!([arrows.len(), labels.len()], [messages.len(); 2]);
+    assert_eq!(arrows.len(), messages.len());
+    assert!(labels.len() <= messages.len());
 
     let lane = |name: &str| select(svg, "text", &format!(">{name}<"))[0].numbers("x")[0];
+    let mut labelled = Vec::new();
     for (message, arrow) in messages.iter().zip(arrows) {
         let [start, .., tip] = arrow.points()[..] else { panic!("{arrow:?}") };
         let receiver = lane(&message.ends[1]);
@@ -121,7 +123,17 @@ fn assert_draws(svg: &str, mut messages: Vec<Message>, (from, to): (f64, f64)) {
         let across = (0..100).map(|percent| (receiver - start.0) * f64::from(percent) / 100.0);
         let line = Vec::from_iter(across.map(|across| (start.0 + across, start.1 + across * slope)));
         let mut own = labels.iter().filter(|label| label.text().starts_with(&message.label));
-        assert!(own.any(|it| receiver == start.0 || are_within(26.0, &it.spine(), &line)), "{message:?}");
+        if own.any(|it| receiver == start.0 || are_within(26.0, &it.spine(), &line)) {
+            labelled.push(message);
+        }
+    }
+
+    // Equal messages from one node, or to one, share a label.
+    for message in &messages {
+        let is_equal =
+            |other: &Message| other.label == message.label && other.sent.max(from) == message.sent.max(from);
+        let has_same_node = |other: &Message| (0..2).any(|end| other.ends[end] == message.ends[end]);
+        assert!(labelled.iter().any(|it| is_equal(it) && has_same_node(it)), "{message:?}");
     }
 
     let texts = Vec::from_iter(select(svg, "text", "middle").into_iter().map(|it| (it.text(), it.spine())));
@@ -147,7 +159,11 @@ fn checked(directory: &Path, command: &str, interval: &str) -> String {
 
     println!("{command} --between {interval}");
     let svg = text(&format!("{command} --between {interval}"), "t.svg");
-    assert_draws(&svg, messages(&text(command, "t.jsonl")), (time(from), time(to)));
+    assert_draws(
+        &svg,
+        messages(&text(command.trim_end_matches(" --no-states"), "t.jsonl")),
+        (time(from), time(to)),
+    );
     svg
 }
 
@@ -159,11 +175,13 @@ fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
         ("paxos_ballot", "20ms..20ms", "in flight", "Prepare"),
         ("paxos_ballot --set network.duplication_probability=0.3", "15ms..35ms", "copy of", "lost"),
         ("paxos_ballot --loss 0.3", "0s..50ms", "lost", "copy of"),
-        ("paxos_late", "25ms..65ms", "pause proposer-0", "n3"),
-        ("two_phase_commit_crash", "200ms..390ms", "crash coordinator", "restart"),
-        ("two_phase_commit_crash", "410ms..550ms", "timer: InquiryDue", "crash coordinator"),
-        ("store_stale_read", "100ms..250ms", "partition {replica-0", "invoke: Write"),
-        ("queue_pause", "0s..550ms", "resume consumer-0", "n2"),
+        ("paxos_late", "25ms..65ms", "proposer-0 pauses", "n3"),
+        ("two_phase_commit_crash", "200ms..390ms", "coordinator crashes", "restart"),
+        ("two_phase_commit_crash", "410ms..550ms", "timer: InquiryDue", "coordinator crashes"),
+        ("store_stale_read", "100ms..250ms", "separates replica-0", "x = 1)"),
+        ("two_phase_commit_transaction", "0s..100ms", "is in doubt", "invoke"),
+        ("two_phase_commit_transaction --no-states", "0s..100ms", "Decided(T1, Commit)", "in doubt"),
+        ("queue_pause", "0s..550ms", "consumer-0 resumes", "n2"),
     ] {
         let svg = checked(&directory, &format!("run {run}"), interval);
         assert!(svg.contains(shown) && !svg.contains(absent), "{run} {interval}");
@@ -199,6 +217,7 @@ fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
     for (flags, problem) in [
         ("--between 1s..2s", "--between needs --trace"),
         ("--between 1s..2s --trace t.mmd", "--between needs --trace"),
+        ("--no-states --trace t.mmd", "--no-states needs --trace"),
         ("--between 1s..2s --diagram", "cannot be used with"),
         ("--between 2s..1s --trace t.svg", "ends before it begins"),
         ("--between 1s --trace t.svg", "expected FROM..TO"),

@@ -113,7 +113,9 @@ const SHRINK_RUNS: u64 = 1_000;
 /// # Errors
 /// If there is no such bug.
 pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
-    let runner = Runner::new(models, exercise(models, number)?.scenario(&[])?)?;
+    let runner_with =
+        |settings: &[String]| Runner::new(models, exercise(models, number)?.scenario(settings)?);
+    let runner = runner_with(&[])?;
     let search = Search { runs: SHRINK_RUNS, ..Search::default() };
     let outcome = Driver::new(search.threads, &|| false).find_in(&runner.experiment, 0..MOST_SEEDS);
     let seed = outcome.tally.lowest_failing().with_context(|| format!("bug {number}: no run fails"))?;
@@ -121,7 +123,7 @@ pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     shrink(&runner, &mut found, search);
     let mut run =
         found.page_run(&runner)?.with_context(|| format!("bug {number}: its failure does not shrink"))?;
-    let mut page = page(&runner)?;
+    let mut page = page(&runner, &runner_with)?;
     run.tasks = page.runs.remove(0).tasks;
     for task in &mut run.tasks {
         (task.reached, task.now) = (false, "violated checks: 1".to_string());

@@ -1,6 +1,7 @@
 //! Changing a run from its page, in `netsplit lab` and in the browser.
 
 use super::offers::Question;
+use super::slider::Slider;
 use crate::programs::with_programs;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
@@ -8,24 +9,33 @@ use netsplit::check::experiment::Trial;
 use netsplit::judge::Checked;
 use netsplit::page::{Page, Parameter, Run};
 use netsplit::shrink::{Case, Failure};
-use netsplit::time::format_span;
+use netsplit::time::{Duration, Time, format_span};
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::page::{add_task_controls, changed_tasks, page as page_of, run, rust_test, whole};
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde::Deserialize;
+
+/// Returns the runner of a page's scenario with these settings.
+pub(crate) type RunnerWith<'a> = &'a dyn Fn(&[String]) -> Result<Runner>;
+
+/// A request that never ends is shown for this long, which outlasts the first retries in the runs of lessons.
+const RETRIES: Duration = Duration::from_millis(500);
 
 /// A change of a run: settings of the scenario, and either the seed or the case to run.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Change {
     #[serde(default)]
-    pub(crate) settings: Vec<String>,
+    settings: Vec<String>,
     seed: Option<String>,
     case: Option<String>,
     /// Asks for the actions that a node offers in the run of the case, in place of that run.
     offers: Option<Question>,
+    /// Whether the page draws the run as a space-time diagram. The run then goes on until its requests have ended.
+    #[serde(default)]
+    sketch: bool,
 }
 
 impl Change {
@@ -33,26 +43,48 @@ impl Change {
         serde_json::from_str(text).context("expected a change of the run as JSON")
     }
 
-    /// Returns the changed run of a scenario, to which the settings have been applied, as JSON.
-    pub(crate) fn run(&self, runner: &Runner) -> Result<String> {
+    /// Returns the changed run of a scenario as JSON.
+    pub(crate) fn run(&self, runner_with: RunnerWith<'_>) -> Result<String> {
+        let mut runner = runner_with(&self.settings)?;
+        let lasting = |end: Time| {
+            let duration = format!("duration={}", format_span(end - Time::ZERO));
+            runner_with(&[&self.settings[..], &[duration]].concat())
+        };
+
         if let Some(question) = &self.offers {
             let case = self.case.as_ref().context("offers: expected a case")?.parse()?;
-            return Ok(question.answer(runner, &case)?.to_string());
+            if question.at() > Time::ZERO + runner.scenario.content.duration {
+                runner = lasting(question.at())?;
+            }
+            return Ok(question.answer(&runner, &case)?.to_string());
         }
 
-        let (mut finished, case) = match (&self.case, &self.seed) {
+        let (mut finished, case) = self.first_run(&runner)?;
+        let has_duration = self.settings.iter().any(|setting| setting.starts_with("duration="));
+        if let Some(end) = later_end(&finished).filter(|_| self.sketch && !has_duration) {
+            runner = lasting(end)?;
+            finished = runner.run(&Trial::case(&case), &Observe::PAGE)?;
+        }
+        self.describe(&runner, finished, &case).map(|run| run.to_json())
+    }
+
+    fn first_run(&self, runner: &Runner) -> Result<(Finished, Case)> {
+        match (&self.case, &self.seed) {
             (Some(case), None) => {
                 let case: Case = case.parse()?;
-                (runner.run(&Trial::case(&case), &Observe::PAGE)?, case)
+                Ok((runner.run(&Trial::case(&case), &Observe::PAGE)?, case))
             }
             (None, Some(seed)) => {
                 let seed = seed.parse().with_context(|| format!("seed {seed:?}: expected a number"))?;
                 let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
                 let case = finished.case(seed);
-                (finished, case)
+                Ok((finished, case))
             }
             _ => bail!("expected either a case or a seed"),
-        };
+        }
+    }
+
+    fn describe(&self, runner: &Runner, mut finished: Finished, case: &Case) -> Result<Run> {
         // A run without a violation becomes a test that the first check with a verdict holds.
         let holds = |check: &Checked| Failure {
             property: check.name.clone(),
@@ -61,24 +93,42 @@ impl Change {
         };
         let judged = finished.checks.iter().find(|check| check.is_judged());
         let failure = finished.violated().map(Failure::of).or_else(|| judged.map(holds));
-        let test = failure.and_then(|failure| rust_test::test(runner, &case, &failure));
-        let trial = if self.case.is_some() { Trial::case(&case) } else { Trial::of(case.seed) };
+        let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
+        let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
         add_task_controls(&runner.scenario, &mut finished.recording);
         let mut recording = std::mem::take(&mut finished.recording);
         finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut recording));
-        let changed = Run { test: test.unwrap_or_default(), tasks, recording, ..run("", &case, &finished) };
-        Ok(changed.to_json())
+        if self.sketch {
+            recording.add_sketch();
+        }
+        Ok(Run { test: test.unwrap_or_default(), tasks, recording, ..run("", case, &finished) })
     }
 }
 
-/// Returns the page of a scenario, on which one can change its run.
-pub(crate) fn page(runner: &Runner) -> Result<Page> {
+/// Returns the end that a run needs to show the effects of its faults, and the ends of its requests. The last of these gets as much
+/// time as the whole scenario has.
+fn later_end(finished: &Finished) -> Option<Time> {
+    let last_fault = finished.plan.iter().map(|planned| planned.at).max();
+    let begun = finished.metrics.operations().iter().filter(|operation| operation.invoked <= finished.end);
+    let never = last_fault.unwrap_or_default() + RETRIES;
+    let ends = begun.map(|operation| operation.responded.map_or(never, |(at, _)| at));
+
+    let last = ends.filter(|end| *end > finished.end).chain(last_fault).max()?;
+    Some(last + (finished.end - Time::ZERO))
+}
+
+/// Returns the page of a scenario, on which one can change its run or move its slider.
+pub(crate) fn page(runner: &Runner, runner_with: RunnerWith<'_>) -> Result<Page> {
     let scenario = &*runner.scenario;
-    let seed = scenario.content.seed;
+    let (seed, about) = (scenario.content.seed, scenario.content.model.get_ref().clone());
+    if let Some(slider) = Slider::of(scenario, runner_with)? {
+        return Ok(page_of(scenario, about, slider.runs()?));
+    }
+
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
     let run = whole(runner, &finished, seed, String::new(), &warn)?;
-    let mut page = page_of(scenario, scenario.content.model.get_ref().clone(), vec![run]);
+    let mut page = page_of(scenario, about, vec![run]);
     page.parameters = controls(&*runner.model, scenario)?;
     Ok(page)
 }
@@ -149,7 +199,7 @@ impl Portable {
     /// # Errors
     /// If the scenario is invalid.
     pub fn page(&self, models: &Models) -> Result<Page> {
-        page(&self.runner(models, &[])?)
+        page(&self.runner(models, &[])?, &|settings| self.runner(models, settings))
     }
 
     /// Returns a changed run as JSON. `change` is what the page of a run sends.
@@ -157,8 +207,7 @@ impl Portable {
     /// # Errors
     /// If the change does not fit the scenario.
     pub fn run(&self, models: &Models, change: &str) -> Result<String> {
-        let change = Change::parse(change)?;
-        change.run(&self.runner(models, &change.settings)?)
+        Change::parse(change)?.run(&|settings| self.runner(models, settings))
     }
 
     /// Sets the scenario up, without running it.

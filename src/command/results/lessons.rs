@@ -25,7 +25,11 @@ impl Lesson {
 
     /// Returns the subject that this lesson introduces, if it has a line such as `<!-- subject: cap -->`.
     pub(crate) fn subject(&self) -> Option<&'static str> {
-        self.text.lines().find_map(|line| line.strip_prefix("<!-- subject: ")?.strip_suffix(" -->"))
+        self.marked("<!-- subject: ")
+    }
+
+    fn marked(&self, start: &str) -> Option<&'static str> {
+        self.text.lines().find_map(|line| line.strip_prefix(start)?.strip_suffix(" -->"))
     }
 
     pub(crate) fn name(&self) -> &'static str {
@@ -36,19 +40,20 @@ impl Lesson {
         self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
     }
 
-    /// Returns the last scenario that it asks to watch. Those before it are simpler, and lead up to it.
+    /// Returns the scenario of its line `<!-- scenario: NAME -->`, or else the last one that it asks to watch.
     pub(crate) fn main_scenario(&self) -> Option<&'static str> {
         let mut watched = self.text.lines().rev().filter(|line| line.starts_with("**Watch**"));
-        watched.find_map(|line| {
+        let scenario = |line: &'static str| {
             let (_, rest) = line.split_once("`netsplit lab ").or(line.split_once("`netsplit run "))?;
             rest.split([' ', '`']).next()
-        })
+        };
+        self.marked("<!-- scenario: ").or_else(|| watched.find_map(scenario))
     }
 
     /// Returns whether it shows a run of a scenario, or figures.
     pub(crate) fn uses(&self, scenario: &str) -> bool {
-        let commands =
-            self.text.lines().filter(|line| line.starts_with("    ") || line.starts_with("**Watch**"));
+        let starts = ["    ", "**Watch**", "`netsplit lab "];
+        let commands = self.text.lines().filter(|line| starts.iter().any(|start| line.starts_with(start)));
         commands.flat_map(|line| line.split([' ', '`'])).any(|word| word == scenario)
     }
 }

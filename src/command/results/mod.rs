@@ -15,6 +15,7 @@ mod offers;
 pub(crate) mod operations;
 pub(crate) mod outcome;
 pub(crate) mod received;
+pub(crate) mod slider;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod text;
 pub(crate) mod timeouts;

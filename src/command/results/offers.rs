@@ -23,6 +23,10 @@ pub(super) struct Question {
 }
 
 impl Question {
+    pub(super) fn at(&self) -> Time {
+        Time::from_nanoseconds(self.at)
+    }
+
     /// Returns the `Offers` of `web/controls/source.js`.
     pub(super) fn answer(&self, runner: &Runner, case: &Case) -> Result<Json> {
         let count = runner.names.iter().count();

@@ -3,7 +3,8 @@
 //! Ids are deep inside users' messages, states and errors, which only their `Debug` and `Display` can print. So a report formats
 //! them in a scope in which an id prints its name. Handlers never run in such a scope, and no verdict comes from one.
 
-use crate::base::sorted::Set;
+use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,11 +13,60 @@ use std::sync::Arc;
 /// Looks up names, which are not copied: a simulation can have millions of nodes.
 pub(crate) trait Directory: Send + Sync {
     fn name_at(&self, index: usize) -> Option<&str>;
+    fn place_at(&self, index: usize) -> Option<Place>;
 }
 
-impl Directory for Vec<String> {
+/// The place of a node among those of its role.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Place {
+    /// From zero.
+    pub index: u64,
+    /// The number of nodes of the role.
+    pub count: u64,
+    pub(crate) prefix: Option<&'static str>,
+}
+
+impl Place {
+    /// Returns the number of the node's turn, from one, if the nodes of its role count 1, 2, 3 by turns.
+    pub fn number(self, turn: u64) -> u64 {
+        turn.saturating_mul(self.count).saturating_add(self.index + 1).saturating_sub(self.count)
+    }
+}
+
+/// For some roles, the letters before the numbers of their operations: `T` gives T1, T2 and so on.
+#[derive(Clone, Debug, Default, Hash)]
+pub(crate) struct Prefixes(pub Map<String, &'static str>);
+
+/// A copy of the names, for an observer, which does not see the world.
+pub(crate) struct Listed(Vec<(String, Place)>);
+
+impl Listed {
+    pub(crate) fn new(names: &[&str], prefixes: &Prefixes) -> Listed {
+        let numbered = |name| str::rsplit_once(name, '-').filter(|(_, index)| index.parse::<u64>().is_ok());
+        let roles = Vec::from_iter(names.iter().map(|name| numbered(name).map_or(*name, |(role, _)| role)));
+
+        let (mut counts, mut indices) = (Map::<&str, u64>::new(), Vec::new());
+        for role in &roles {
+            let count = counts.entry(role).or_default();
+            indices.push(*count);
+            *count += 1;
+        }
+
+        let place =
+            |(role, index)| Place { index, count: counts[role], prefix: prefixes.0.get(*role).copied() };
+        let places = roles.iter().zip(indices).map(place);
+        Listed(names.iter().map(|name| name.to_string()).zip(places).collect())
+    }
+}
+
+impl Directory for Listed {
     fn name_at(&self, index: usize) -> Option<&str> {
-        self.get(index).map(String::as_str)
+        Some(&self.0.get(index)?.0)
+    }
+
+    fn place_at(&self, index: usize) -> Option<Place> {
+        Some(self.0.get(index)?.1)
     }
 }
 
@@ -104,6 +154,11 @@ impl fmt::Debug for Names {
 /// A type that uses an id only to be unique, such as a ballot, can then print something that does not look like a node.
 pub fn prints_names() -> bool {
     SCOPE.try_with(|scope| scope.borrow().names.0.is_some()).unwrap_or(false)
+}
+
+/// Returns the place of a node while [`prints_names`]. A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
+pub fn place_of(node: NodeId) -> Option<Place> {
+    SCOPE.try_with(|scope| scope.borrow().names.0.as_ref()?.place_at(node.index())).ok().flatten()
 }
 
 /// Passes the name of the node with this index to `print`, inside a [scope](Names::scope).

@@ -10,9 +10,9 @@ use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use names::Names;
 pub use names::prints_names;
+#[doc(hidden)]
+pub use names::{Names, Place, place_of};
 
 /// The id of a node: its index in the order in which nodes were added. Displayed as `n3`, and in failure reports
 /// as the name of the node.

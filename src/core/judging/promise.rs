@@ -5,6 +5,7 @@ use super::judge::Breach;
 use crate::base::time::{Duration, Time};
 use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
+use crate::protocol::client::KeyValueOperation;
 use crate::world::World;
 use std::any::Any;
 use std::fmt;
@@ -65,11 +66,12 @@ impl Promise<'_> {
         let breach = |seen: &dyn Any, ended: &Ended<'_>| {
             let reads = seen.downcast_ref::<Staleness>()?.reads();
             let (read, stale) = reads.iter().find_map(|read| Some((read, read.stale?)))?;
-            let (at, client, key) = (read.responded, ended.world.name(read.client), read.key);
+            let (at, client) = (read.responded, ended.world.name(read.client));
+            let key = KeyValueOperation::variable(read.key);
             let value = read.value.map_or("nothing".to_string(), |value| format!("{value:?}"));
             let (newer, overwritten) = (stale.first, Time::ZERO + (read.invoked - Time::ZERO - stale.age));
             let how = format!(
-                "{client} read key {key} as {value} at {}, but {newer:?} had overwritten that by {}",
+                "{client} read {key} as {value} at {}, but {key} = {newer:?} had overwritten that by {}",
                 at.brief(),
                 overwritten.brief()
             );

@@ -4,15 +4,15 @@ use crate::base::number::push_digits;
 use std::fmt::{Display, Write};
 
 /// The name of a field, and what writes its value.
-pub(super) type Field<'f> = (&'f str, &'f dyn Fn(&mut Json));
+pub(crate) type Field<'f> = (&'f str, &'f dyn Fn(&mut Json));
 
 /// A JSON document in the making.
 #[derive(Default)]
-pub(super) struct Json(pub(super) String);
+pub(crate) struct Json(pub(crate) String);
 
 impl Json {
     /// Writes an object with these fields.
-    pub(super) fn object(&mut self, fields: &[Field<'_>]) {
+    pub(crate) fn object(&mut self, fields: &[Field<'_>]) {
         self.sequence('{', '}', fields, |json, (name, write)| {
             json.text(name);
             json.0.push(':');
@@ -20,12 +20,21 @@ impl Json {
         });
     }
 
+    /// Writes an object whose fields are strings.
+    pub(crate) fn texts(&mut self, fields: &[(&str, String)]) {
+        self.sequence('{', '}', fields, |json, (name, value)| {
+            json.text(name);
+            json.0.push(':');
+            json.text(value);
+        });
+    }
+
     /// Writes a list.
-    pub(super) fn list<T>(&mut self, items: impl IntoIterator<Item = T>, write: impl FnMut(&mut Json, T)) {
+    pub(crate) fn list<T>(&mut self, items: impl IntoIterator<Item = T>, write: impl FnMut(&mut Json, T)) {
         self.sequence('[', ']', items, write);
     }
 
-    pub(super) fn sequence<T>(
+    fn sequence<T>(
         &mut self,
         open: char,
         close: char,
@@ -43,17 +52,24 @@ impl Json {
     }
 
     /// Writes a number, `true`, `false` or `null`.
-    pub(super) fn plain(&mut self, value: impl Display) {
+    pub(crate) fn plain(&mut self, value: impl Display) {
         let _ = write!(self.0, "{value}");
     }
 
+    pub(crate) fn or_null(&mut self, value: Option<impl Display>) {
+        match value {
+            Some(value) => self.plain(value),
+            None => self.plain("null"),
+        }
+    }
+
     /// Writes a number faster than [`plain`](Self::plain). A recording has millions.
-    pub(super) fn number(&mut self, number: u64) {
+    pub(crate) fn number(&mut self, number: u64) {
         push_digits(&mut self.0, number);
     }
 
     /// Writes a string. `<` is escaped, so that no text can end the element that the document stands in.
-    pub(super) fn text(&mut self, text: &str) {
+    pub(crate) fn text(&mut self, text: &str) {
         self.0.push('"');
         let mut begin = 0;
         for (place, byte) in text.bytes().enumerate() {

@@ -3,7 +3,6 @@
 use super::json::Json;
 use crate::base::time::{Duration, nanoseconds_of};
 use crate::observe::metrics::{Metrics, percentile};
-use std::fmt::Display;
 
 /// The number of windows in which the viewer shows availability.
 const WINDOWS: u64 = 60;
@@ -15,26 +14,19 @@ pub(super) fn write(json: &mut Json, metrics: &Metrics) {
     let latency = |rank| percentile(&whole.latencies, rank).map(nanoseconds_of);
     json.object(&[
         ("invoked", &|json| json.plain(whole.invoked)),
-        ("availability", &|json| or_null(json, whole.availability())),
+        ("availability", &|json| json.or_null(whole.availability())),
         ("isEstimated", &|json| json.plain(metrics.is_estimated())),
         ("isOfTime", &|json| json.plain(whole.closed_loops > 0)),
         ("refused", &|json| json.plain(whole.refused.part)),
         ("outage", &|json| json.plain(nanoseconds_of(whole.longest_outage))),
         ("latency", &|json| json.text(metrics.latency_label())),
-        ("median", &|json| or_null(json, latency(0.5))),
-        ("max", &|json| or_null(json, latency(1.0))),
+        ("median", &|json| json.or_null(latency(0.5))),
+        ("max", &|json| json.or_null(latency(1.0))),
         ("window", &|json| json.plain(window)),
         ("windows", &|json| {
             json.list(timeline.windows(Duration::from_nanos(window)), |json, it| {
-                or_null(json, it.availability())
+                json.or_null(it.availability())
             });
         }),
     ]);
-}
-
-fn or_null(json: &mut Json, value: Option<impl Display>) {
-    match value {
-        Some(value) => json.plain(value),
-        None => json.plain("null"),
-    }
 }

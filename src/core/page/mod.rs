@@ -23,6 +23,8 @@
 //!   outcome: [line, ..], outcomeAt,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
+//!   sketch:  { narration: [{ rows, text }], footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
+//!   stop:    { xLabel, yLabel, unit, value, x, readings: [{ label, y, theory }] } or null,
 //!   account: [{ at, kind, node, text, details }],
 //!   cause:   { check, ids, lanes, hasNumbers, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
 //!   moments: [{ at, question, answer }],
@@ -43,6 +45,7 @@
 //! missing. `minor` has the texts of [minor](crate::record::is_minor) messages and timers.
 //! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
 //! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
+//! `sketch` is the space-time diagram of a short run, and `stop` the place of the run on a slider.
 //!
 //! | kind | `of` | `text` | `number` |
 //! |---|---|---|---|
@@ -73,10 +76,11 @@ mod cause;
 mod excerpt;
 mod export;
 mod faults;
-mod json;
+pub(crate) mod json;
 mod lesson;
 mod measures;
 mod recording;
+mod slider;
 #[cfg(feature = "plot")]
 mod sweep;
 
@@ -91,7 +95,11 @@ pub(crate) use export::sequence;
 use json::Json;
 #[doc(hidden)]
 pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
+#[doc(hidden)]
+pub use recording::Label;
 pub use recording::Recording;
+#[doc(hidden)]
+pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]
 #[doc(hidden)]
 pub use sweep::{base64, sweep_page};
@@ -202,6 +210,8 @@ impl Run {
             ("outcome", &|json| json.list(&self.recording.outcome, |json, line| json.text(line))),
             ("outcomeAt", &|json| json.plain(self.recording.outcome_at.as_nanoseconds())),
             ("captions", &|json| self.recording.write_captions(json)),
+            ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
+            ("stop", &|json| self.recording.write_stop(json)),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
@@ -257,16 +267,7 @@ fn write_parameter(json: &mut Json, parameter: &Parameter) {
 }
 
 fn write_engine(json: &mut Json, engine: &Engine) {
-    json.object(&[
-        ("url", &|json| json.text(&engine.url)),
-        ("fields", &|json| {
-            json.sequence('{', '}', &engine.fields, |json, (name, value)| {
-                json.text(name);
-                json.plain(":");
-                json.text(value);
-            });
-        }),
-    ]);
+    json.object(&[("url", &|json| json.text(&engine.url)), ("fields", &|json| json.texts(&engine.fields))]);
 }
 
 /// The modules of the page's script. Each imports only those before it.
@@ -290,7 +291,6 @@ const MODULES: &[&str] = &[
     include_str!("web/run/queues.js"),
     include_str!("web/run/gauges.js"),
     include_str!("web/run/prices.js"),
-    include_str!("web/run/narration.js"),
     include_str!("web/run/captions.js"),
     include_str!("web/run/run.js"),
     include_str!("web/controls/case.js"),
@@ -305,7 +305,6 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/plot.js"),
     include_str!("web/diagram/rows.js"),
     include_str!("web/diagram/closeup.js"),
-    include_str!("web/diagram/glide.js"),
     include_str!("web/view/sentence.js"),
     include_str!("web/diagram/heads.js"),
     include_str!("web/diagram/queues.js"),
@@ -317,6 +316,7 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/pointer.js"),
     include_str!("web/diagram/verdict.js"),
     include_str!("web/diagram/stage.js"),
+    include_str!("web/diagram/sketch.js"),
     include_str!("web/run/compare.js"),
     include_str!("web/controls/comparison.js"),
     include_str!("web/controls/cause.js"),
@@ -339,10 +339,15 @@ const MODULES: &[&str] = &[
     include_str!("web/controls/results.js"),
     include_str!("web/controls/values.js"),
     include_str!("web/controls/setup.js"),
+    include_str!("web/controls/slider.js"),
     include_str!("web/controls/source.js"),
+    include_str!("web/view/frame.js"),
     include_str!("web/view/theme.js"),
     include_str!("web/main.js"),
 ];
+
+const STYLE: &str =
+    concat!(include_str!("web/base.css"), include_str!("web/style.css"), include_str!("web/plain.css"));
 
 /// Joins the modules to one script, which works in a page opened as a file. Comments and indentation are left out.
 fn script(modules: &[&str]) -> String {
@@ -405,7 +410,7 @@ impl Page {
             }),
         ]);
         include_str!("web/index.html")
-            .replace("/* style */", concat!(include_str!("web/base.css"), include_str!("web/style.css")))
+            .replace("/* style */", STYLE)
             .replace("/* script */", &script(MODULES))
             .replace("/* data */", &data.0)
     }

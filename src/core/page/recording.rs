@@ -4,8 +4,10 @@ use super::account::Entry;
 use super::faults::RecordedFault;
 use super::json::Json;
 use super::lesson::{Caption, TaskControls};
+use super::slider::Stop;
 use crate::base::fingerprint::fingerprint;
 use crate::base::index::Index;
+use crate::base::names::{Listed, Prefixes};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::abridged::Abridged;
 use crate::base::sorted::{Map, Set};
@@ -32,12 +34,19 @@ pub struct Recording {
     pub(super) nodes: Vec<Watched>,
     /// See [`naming`](Self::naming).
     naming: OnceLock<Names>,
+    prefixes: Prefixes,
     /// These two are large, and a finished recording is cloned for its page.
     pub(super) rows: Arc<Vec<Row>>,
     pub(super) texts: Arc<Texts>,
     /// The texts of messages and timers, with ids for names. The steps of scenarios are written so.
     pub(super) with_ids: Map<u32, String>,
+    label: Option<Label>,
+    /// The labels of messages, by their texts.
+    pub(super) labels: Map<u32, String>,
     pub(super) captions: Vec<Caption>,
+    /// The JSON of the space-time diagram, which `plot/spacetime/screen.rs` writes.
+    pub(crate) sketch: Option<String>,
+    pub(super) stop: Option<Stop>,
     pub(super) task_controls: Vec<Option<TaskControls>>,
     pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
@@ -64,6 +73,9 @@ pub struct Recording {
     has_no_states: bool,
     metrics: Metrics,
 }
+
+/// Returns the text for the arrow of a message, if that is not its `Debug` output.
+pub type Label = fn(&dyn AnyValue) -> Option<String>;
 
 impl fmt::Debug for Recording {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -191,8 +203,14 @@ impl Recording {
 
     /// Returns the names that texts have in place of ids.
     pub(super) fn naming(&self) -> Names {
-        let names = || self.nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>();
-        self.naming.get_or_init(|| Names::new(Arc::new(names()))).clone()
+        self.naming.get_or_init(|| Names::new(Arc::new(Listed::new(&self.names(), &self.prefixes)))).clone()
+    }
+
+    /// Lets space-time diagrams have these labels.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_label(self, label: Label) -> Self {
+        Recording { label: Some(label), ..self }
     }
 
     /// Like [`text`](Self::text), for a message or a timer.
@@ -202,6 +220,15 @@ impl Recording {
         if self.rows.len() < ROWS_WITH_STEPS {
             self.with_ids.entry(text).or_insert_with(|| shortened(&format!("{value:?}"), LONGEST).into());
         }
+        text
+    }
+
+    /// Like [`text_of_event`](Self::text_of_event), and keeps the label of the message.
+    fn text_of_message(&mut self, message: &dyn AnyValue) -> u32 {
+        let text = self.text_of_event(message);
+        let label = self.label.filter(|_| !self.has_no_states);
+        let label = label.and_then(|label| self.naming().scope(|| label(message)));
+        self.labels.extend(label.map(|label| (text, label)));
         text
     }
 
@@ -449,7 +476,7 @@ impl Observer for Recording {
                 self.add(Kind::Started, node, None, 0, 0);
             }
             What::Sent { address, message } => {
-                let text = self.text_of_event(message);
+                let text = self.text_of_message(message);
                 let to = Some(address.to.index());
                 let row = self.add(Kind::Sent, address.from, to, text, address.number);
                 self.sent.insert(address, row);
@@ -536,6 +563,10 @@ impl Observer for Recording {
     }
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(prefixes) = fact.downcast_ref() {
+            self.naming.take();
+            self.prefixes.clone_from(prefixes);
+        }
         if let Some(&QueueCapacity(capacity)) = fact.downcast_ref()
             && let Some(node) = self.nodes.get_mut(node.index())
         {

@@ -100,8 +100,18 @@ impl Measure {
     /// The 99th percentile of latency.
     pub const P99: Measure = Percentile(99.0);
 
+    /// Returns the measure with this name, or an error that lists the names.
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Result<Measure, String> {
+        match Measure::parse(&[name])? {
+            Parameter(_) => Err(expected_measure()),
+            measure => Ok(measure),
+        }
+    }
+
     /// Returns the name of the quantity. Measures with the same one can share an axis.
-    pub(super) fn quantity(&self) -> &'static str {
+    #[doc(hidden)]
+    pub fn quantity(&self) -> &'static str {
         match self {
             Measure::Time | Parameter(_) => "",
             Load | Throughput => "rate",
@@ -125,7 +135,8 @@ impl Measure {
     }
 
     /// Returns its name in a legend.
-    pub(super) fn label(&self) -> String {
+    #[doc(hidden)]
+    pub fn label(&self) -> String {
         match self {
             Gauge(name) => gauge_label(name).to_string(),
             _ => self.csv_label(),

@@ -1,7 +1,7 @@
 //! The ids, replies and backoff of requests, for clients and for calls.
 
 use crate::base::distribution::{Decimal, Distribution, uniform};
-use crate::base::node::{NodeId, prints_names};
+use crate::base::node::{NodeId, Place, place_of, prints_names};
 use crate::base::time::seconds;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
@@ -30,12 +30,15 @@ impl<'de> Deserialize<'de> for RequestId {
     }
 }
 
-/// The third operation of n5 is `n5/3`. Failure reports have `op5.3`, since it often serves as a value.
+/// The third operation of n5 is `n5/3`. Failure reports have `op5.3`, since it often serves as a value, or a number such as `T7`.
 impl fmt::Debug for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match prints_names() {
-            true => write!(f, "op{}.{}", self.client.index(), self.operation),
-            false => write!(f, "{}/{}", self.client, self.operation),
+        match place_of(self.client) {
+            Some(place @ Place { prefix: Some(prefix), .. }) => {
+                write!(f, "{prefix}{}", place.number(self.operation))
+            }
+            _ if prints_names() => write!(f, "op{}.{}", self.client.index(), self.operation),
+            _ => write!(f, "{}/{}", self.client, self.operation),
         }
     }
 }

@@ -55,7 +55,19 @@ impl Engine {
         for id in self.world.ids() {
             observer.observe(Self::added(self.now, &self.world, id));
         }
+        if !self.world.prefixes().0.is_empty() {
+            observer.observe_fact(self.now, NodeId::new(0), self.world.prefixes());
+        }
         self.attach(observer)
+    }
+
+    /// Lets reports print the operations of a role as a textbook does: with the prefix `T`, as T1, T2 and so on.
+    #[doc(hidden)]
+    pub fn number_operations(&mut self, role: &str, prefix: &'static str) {
+        self.world.set_prefix(role, prefix);
+        for observer in &mut self.observers {
+            observer.observe_fact(self.now, NodeId::new(0), self.world.prefixes());
+        }
     }
 
     /// Attaches an observer that knows the run so far.

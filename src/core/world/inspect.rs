@@ -1,6 +1,7 @@
 //! Read access to single nodes, for properties, pages and failure reports.
 
 use super::World;
+use crate::base::names::Prefixes;
 use crate::base::node::{Names, NodeId};
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
 use crate::observe::state;
@@ -10,6 +11,7 @@ use crate::protocol::process::{Status, Unfinished};
 use crate::protocol::storage::StorageError;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
+use std::sync::Arc;
 
 impl Names {
     /// Returns the names of the nodes of a world.
@@ -19,6 +21,14 @@ impl Names {
 }
 
 impl World {
+    pub(crate) fn prefixes(&self) -> &Prefixes {
+        &self.roster.prefixes
+    }
+
+    pub(crate) fn set_prefix(&mut self, role: &str, prefix: &'static str) {
+        Arc::make_mut(&mut self.roster).prefixes.0.insert(role.to_string(), prefix);
+    }
+
     /// Returns the log entries of `node` from `position` on, and moves `position` to the end. For properties that
     /// [remember](crate::property::Property::always_remembering) how much of a log they have read.
     ///

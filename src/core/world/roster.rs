@@ -1,7 +1,7 @@
 //! The names, roles and initial processes of all nodes. It only grows, and copies of a world share it.
 
 use super::process::{AnyProcess, TypedProcess};
-use crate::base::names::Directory;
+use crate::base::names::{Directory, Place, Prefixes};
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
 use crate::protocol::mail::{AnyMail, Letter};
@@ -139,6 +139,12 @@ impl Directory for Roster {
     fn name_at(&self, index: usize) -> Option<&str> {
         (index < self.count).then(|| self.name(index))
     }
+
+    fn place_at(&self, index: usize) -> Option<Place> {
+        let (group, at) = (index < self.count).then(|| self.group(index))?;
+        let prefix = self.prefixes.0.get(&group.role).copied();
+        Some(Place { index: (group.index + at) as u64, count: self.count(&group.role) as u64, prefix })
+    }
 }
 
 impl Names for Arc<Roster> {
@@ -156,11 +162,12 @@ pub(super) struct Roster {
     count: usize,
     /// The keys of the first [`FEW`] nodes.
     keys: Vec<NodeKey>,
+    pub(super) prefixes: Prefixes,
 }
 
 impl Roster {
     pub(super) fn new() -> Self {
-        Roster { groups: Vec::new(), count: 0, keys: Vec::new() }
+        Roster { groups: Vec::new(), count: 0, keys: Vec::new(), prefixes: Prefixes::default() }
     }
 
     /// Adds a node for each process, named after its role and its index in it. If `is_single`, the name of the first node

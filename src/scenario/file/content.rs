@@ -11,6 +11,7 @@ use super::keys::{Key, section, some_span};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
 use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
+use super::slider::SliderEntry;
 use super::steps::StepEntry;
 use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
@@ -22,7 +23,7 @@ use std::time::Duration;
 use toml::Spanned;
 
 /// The header of each section, and its keys.
-pub const SECTIONS: [(&str, &[Key]); 26] = [
+pub const SECTIONS: [(&str, &[Key]); 27] = [
     ("", Content::KEYS),
     ("[network]", NetworkEntry::KEYS),
     ("[[links]]", LinksEntry::KEYS),
@@ -48,6 +49,7 @@ pub const SECTIONS: [(&str, &[Key]); 26] = [
     ("[[steps]]", StepEntry::KEYS),
     ("[[moments]]", MomentEntry::KEYS),
     ("[[tasks]]", TaskEntry::KEYS),
+    ("[slider]", SliderEntry::KEYS),
     ("[grade]", GradeEntry::KEYS),
 ];
 
@@ -149,6 +151,8 @@ section! {
         /// Tasks for readers who can change the run.
         #[serde(default)]
         pub tasks: Vec<TaskEntry>,
+        /// A slider for one key, with a curve and the run of each value, which `netsplit lab` shows.
+        pub slider: Option<SliderEntry>,
         /// The points that `netsplit grade` gives for the scenario.
         pub grade: Option<GradeEntry>,
     }

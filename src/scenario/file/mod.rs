@@ -25,6 +25,7 @@ mod roles;
 pub mod secrets;
 pub mod settable;
 pub mod shipped;
+pub mod slider;
 pub mod steps;
 pub mod tasks;
 mod text_files;

@@ -9,7 +9,7 @@ section! {
     pub struct TaskEntry {
         /// The task. Required.
         pub text: String,
-        /// Conditions that the run must all meet, such as `["stale reads >= 1"]`. Required.
+        /// Conditions that the run must all meet, such as `["stale reads >= 1"]` or `["outcome: no value was chosen"]`. Required.
         pub goal: Vec<Spanned<Condition>>,
         /// The controls that a solution may change: parameters, `"fault durations"`, `"faults of replicas"`, `"single messages"`, `"manual requests"`, `"early timers"`, `"duration"`, `"seed"`. Default: all.
         pub controls: Option<Vec<Spanned<String>>>,
@@ -29,6 +29,8 @@ section! {
 pub enum Condition {
     /// The check with this name is violated.
     Violated(String),
+    /// A statement of the outcome begins with these words.
+    Outcome(String),
     /// `guarantee == exactly_once`, of a key in the section `parameters`.
     Parameter(String, String),
     /// `stale reads >= 1`
@@ -43,6 +45,9 @@ impl<'de> Deserialize<'de> for Condition {
         if let Some(check) = text.strip_prefix("violated: ") {
             return Ok(Condition::Violated(check.to_string()));
         }
+        if let Some(words) = text.strip_prefix("outcome: ") {
+            return Ok(Condition::Outcome(words.to_string()));
+        }
         if let Some((name, value)) = text.split_once("==") {
             return Ok(Condition::Parameter(name.trim().to_string(), value.trim().to_string()));
         }
@@ -52,8 +57,8 @@ impl<'de> Deserialize<'de> for Condition {
         };
         compared(">=", Condition::AtLeast).or_else(|| compared("<=", Condition::AtMost)).ok_or_else(|| {
             D::Error::custom(format!(
-                "\"{text}\": expected a condition such as \"stale reads >= 1\", \"latency <= 20\", or \"violated: \" with the \
-                 name of a check"
+                "\"{text}\": expected a condition such as \"stale reads >= 1\", \"latency <= 20\", \"violated: \" with the \
+                 name of a check, or \"outcome: \" with its first words"
             ))
         })
     }

@@ -16,7 +16,8 @@ use toml::de::{DeTable, DeValue};
 const SECTION: &str = "variables";
 
 /// The top-level keys whose texts are for people, and never formulas.
-const PROSE: [&str; 8] = [SECTION, "description", "plots", "files", "point", "steps", "moments", "tasks"];
+const PROSE: [&str; 9] =
+    [SECTION, "description", "plots", "files", "point", "steps", "moments", "tasks", "slider"];
 
 /// A number or a duration.
 struct Quantity {

@@ -179,6 +179,10 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
                     reached &= !check.holds();
                     continue;
                 }
+                Condition::Outcome(words) => {
+                    reached &= finished.outcome.iter().any(|statement| statement.starts_with(words));
+                    continue;
+                }
                 Condition::Parameter(name, wanted) => {
                     let value = scenario.content.parameters.get(name);
                     let value = value.map(|value| value.as_str().map_or(value.to_string(), str::to_string));

@@ -63,6 +63,12 @@ pub fn whole(
         let trial = Trial { faults: Faults::Plan(&finished.plan), ..Trial::of(seed) };
         runner.explain(&trial, &check.name, false, &mut run.recording);
     }
+    // A failure opens with its cause, and a point or a moment with the timeline.
+    let has_other_view =
+        finished.violated().is_some() || content.point.is_some() || !content.moments.is_empty();
+    if !content.steps.is_empty() || !has_other_view && run.recording.is_short() {
+        run.recording.add_sketch();
+    }
     if is_own {
         controls::check(runner, finished)?;
         match captions(scenario, &finished.recording) {

@@ -63,6 +63,7 @@ pub fn add_clients<M: ClientMessage>(
     clients: usize,
     options: &ClientOptions,
 ) {
+    sim.number_operations("client", "T");
     sim.add_clients("client", clients, |_, _| {
         let client = Client::new(Transactions(PhantomData), servers.clone(), options.clone());
         servers.rotate_left(1);

@@ -9,15 +9,15 @@ use netsplit_scenario::model::Ended;
 
 pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let world = run.world();
-    let mut lines = decisions(world);
-
     let in_doubt =
         |node: NodeId| world.get::<Participant>(node).into_iter().flat_map(|it| it.ledger().in_doubt());
     let (blocked, waiting): (Vec<_>, Vec<_>) = world
         .ids()
         .filter(|node| in_doubt(*node).next().is_some())
         .partition(|node| in_doubt(*node).any(|transaction| is_blocked(run, *node, transaction)));
-    lines.extend(nodes_are(world, blocked, "blocked: in doubt, and no reachable node knows the decision"));
+
+    let blocked = nodes_are(world, blocked, "blocked: in doubt, and no reachable node knows the decision");
+    let mut lines = Vec::from_iter(blocked.into_iter().chain(decisions(world)));
     lines.extend(nodes_are(world, waiting, "in doubt, waiting for a decision"));
     lines.extend(halted(world));
     lines

@@ -60,7 +60,7 @@ fn decisions(ledger: &Ledger) -> Option<String> {
 /// Names one or two transactions as messages do, and counts more.
 fn named(mut transactions: impl Iterator<Item = TransactionId>) -> Option<String> {
     Some(match (transactions.next()?, transactions.next(), transactions.count()) {
-        (only, None, _) => format!("transaction {only:?}"),
+        (only, None, _) => format!("{only:?}"),
         (first, Some(second), 0) => format!("{first:?} and {second:?}"),
         (.., more) => format!("{} transactions", 2 + more),
     })

@@ -5,9 +5,9 @@ use netsplit::client::{Activity, KeyValueOperation, KeyValueResponse, Protocol, 
 use netsplit::metrics::Metrics;
 use netsplit::process::Outcome;
 
-/// Names a value after the operation that wrote it, and as diagrams show it: `client-0's value 3 (op2.3)`.
-pub fn value(write: RequestId) -> String {
-    format!("{}'s value {} ({write:?})", write.client, write.operation)
+/// Returns a key with its value: `x = 1`. A value is the number of the operation that wrote it.
+pub fn assignment(key: u64, write: RequestId) -> String {
+    format!("{} = {write:?}", KeyValueOperation::variable(key))
 }
 
 /// Returns the status of a client.
@@ -19,9 +19,13 @@ where
     match activity {
         Activity::Waiting(Read { .. }, server) => format!("waits for its read at {server}"),
         Activity::Waiting(Write { .. }, server) => format!("waits for its write at {server}"),
-        Activity::Done(Write { value, .. }, _) => format!("wrote its value {} ({value:?})", value.operation),
-        Activity::Done(_, KeyValueResponse::Read(Some(write))) => format!("read {}", value(*write)),
-        Activity::Done(_, KeyValueResponse::Read(None)) => "read, and found no value".to_string(),
+        Activity::Done(Write { key, value }, _) => format!("wrote {}", assignment(*key, *value)),
+        Activity::Done(Read { key }, KeyValueResponse::Read(Some(write))) => {
+            format!("read {}", assignment(*key, *write))
+        }
+        Activity::Done(Read { key }, _) => {
+            format!("read {}, and found no value", KeyValueOperation::variable(*key))
+        }
         other => other.to_string(),
     }
 }
@@ -51,7 +55,7 @@ fn requests(metrics: &Metrics) -> String {
     let open = all - answered - unanswered;
 
     let mut line = format!("the store answered {answered} of {}", counted(all, "request"));
-    line.extend((unanswered > 0).then(|| format!("; {unanswered} got no answer in time")));
+    line.extend((unanswered > 0).then(|| format!(", and {unanswered} got no answer in time")));
     line.extend((open > 0).then(|| format!("; {} still open", counted_are(open, "request"))));
     line
 }

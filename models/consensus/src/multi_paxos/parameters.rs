@@ -142,7 +142,7 @@ impl Model for MultiPaxos {
             ),
             Property::always_of_each("no request is applied twice", |replica: &Replica| {
                 match replica.applied().last().filter(|_| replica.distinct() < replica.applied().len()) {
-                    Some(request) => Err(format!("{request:?} is applied again")),
+                    Some(request) => Err(format!("request {request:?} is applied again")),
                     None => Ok(()),
                 }
             }),
@@ -158,6 +158,8 @@ impl Model for MultiPaxos {
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
-        crate::outcome::describe(run, "ballot", |replica: &Replica| Some(replica.leads()?.round))
+        let describe =
+            || crate::outcome::describe(run, "ballot", |replica: &Replica| replica.leads()?.number());
+        netsplit::node::Names::of(run.world()).scope(describe)
     }
 }

@@ -1,7 +1,8 @@
 //! The outcome of a run: the chosen value, and the proposers that have learned it.
 
-use super::text::in_words;
-use super::{Acceptor, Ballot, Proposer, Quorums, Vote, Votes, quorums};
+use super::text::{shown, values};
+use super::{Acceptor, Proposer, Quorums, Vote, Votes, quorums};
+use netsplit::node::Names;
 use netsplit::prelude::*;
 use netsplit::sorted::Map;
 use netsplit_models_common::words::{counted, halted, nodes_are};
@@ -9,29 +10,33 @@ use netsplit_scenario::model::Ended;
 
 pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
     let world = run.world();
-    let mut lines = Vec::new();
+    let (chosen, votes) = chosen(run);
+    let quorums = votes.quorums(world);
 
-    let (chosen, quorums) = chosen(run);
-    for Vote { ballot: Ballot { round, proposer }, value } in chosen {
-        let value = in_words(value, world.name(value));
-        let ballot = format!("{round}.{} of {}", proposer.index(), world.name(proposer));
-        let also = if lines.is_empty() { "" } else { "also " };
-        lines.push(format!("value {value} was {also}chosen in ballot {ballot}"));
-    }
-    if lines.is_empty() {
-        let acceptors = world.nodes_of::<Acceptor>().count();
-        let (needed, all) = (quorums.phase_2, counted(acceptors, "acceptor"));
-        lines.push(format!("no value was chosen: no ballot was accepted by {needed} of {all}"));
-    }
-
-    lines.extend(learned(world));
+    let mut lines = Names::of(world).scope(|| {
+        [vec![choice(world, &chosen, quorums)], learned(world), defeated(&votes, &chosen)].concat()
+    });
     lines.extend(undecided(run, quorums.larger()));
     lines.extend(halted(world));
     lines
 }
 
-/// Returns the vote that first chose each value, and the quorums. The final state cannot tell, since an acceptor keeps only its last vote.
-fn chosen(run: &Ended<'_>) -> (Vec<Vote>, Quorums) {
+fn choice(world: &World, chosen: &[Vote], quorums: Quorums) -> String {
+    match chosen {
+        [] => {
+            let all = counted(world.nodes_of::<Acceptor>().count(), "acceptor");
+            format!("no value was chosen: no ballot was accepted by {} of {all}", quorums.phase_2)
+        }
+        [Vote { ballot, value }] => format!("{} was chosen in ballot {ballot:?}", shown(*value)),
+        _ => {
+            let each = Vec::from_iter(chosen.iter().map(|vote| format!("{vote:?}")));
+            format!("{} were chosen: {}", values(chosen.len()), each.join(", and "))
+        }
+    }
+}
+
+/// Returns the vote that first chose each value, and all votes. The final state cannot tell, since an acceptor keeps only its last vote.
+fn chosen(run: &Ended<'_>) -> (Vec<Vote>, Votes) {
     let (mut votes, mut first) = (Votes::default(), Vec::<Vote>::new());
     run.each_state(|world| {
         for vote in votes.chosen(world).values() {
@@ -40,7 +45,12 @@ fn chosen(run: &Ended<'_>) -> (Vec<Vote>, Quorums) {
             }
         }
     });
-    (first, votes.quorums(run.world()))
+    (first, votes)
+}
+
+fn defeated(votes: &Votes, chosen: &[Vote]) -> Vec<String> {
+    let others = votes.accepted().into_iter().filter(|value| chosen.iter().all(|vote| vote.value != *value));
+    others.map(|value| format!("{} was accepted, but not chosen", shown(value))).collect()
 }
 
 /// With an injected bug, proposers can learn several values, and values that are not chosen.
@@ -54,10 +64,7 @@ fn learned(world: &World) -> Vec<String> {
     }
 
     let all = counted(world.nodes_of::<Proposer>().count(), "proposer");
-    learners
-        .iter()
-        .map(|(value, count)| format!("{count} of {all} learned {}", in_words(*value, world.name(*value))))
-        .collect()
+    learners.iter().map(|(value, count)| format!("{count} of {all} learned {}", shown(*value))).collect()
 }
 
 /// Tells the proposers that only need more time from those that cannot succeed.

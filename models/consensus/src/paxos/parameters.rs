@@ -20,7 +20,7 @@ netsplit_scenario::parameters! {
     pub struct Parameters {
         /// number of acceptors
         acceptors: usize = 3,
-        /// number of proposers; each proposes itself
+        /// number of proposers; each proposes a value of its own
         proposers: usize = 2,
         /// shortest wait of a proposer before its next ballot
         backoff_low: Duration = milliseconds(5),
@@ -154,6 +154,10 @@ impl Model for Paxos {
 
     fn latency(&self, _: &Self::Parameters) -> &'static str {
         "proposal to decision"
+    }
+
+    fn label(message: &Message) -> Option<String> {
+        super::text::label(message)
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

@@ -1,25 +1,47 @@
-//! Prints ballots and values. Both contain the id of a proposer, which must not look like a node in a failure report.
+//! Prints ballots and values. Both contain the id of a proposer, but reports have a textbook's names: ballots 1, 2, 3, and values A, B.
 
-use super::{Ballot, Phase, Value, Vote};
-use netsplit::node::prints_names;
+use super::{Ballot, Message, Phase, Value, Vote};
+use netsplit::node::place_of;
 use netsplit_models_common::at;
 use std::fmt;
 
-/// Returns `n3`, or `v3` in a failure report.
+/// Returns `n3`, or in a report `A` for the value of the first proposer.
 pub(super) fn shown(value: Value) -> String {
-    if prints_names() { format!("v{}", value.index()) } else { value.to_string() }
+    match place_of(value).map(|place| place.index) {
+        Some(index @ ..26) => char::from(b'A' + index as u8).to_string(),
+        Some(index) => format!("V{}", index + 1),
+        None => value.to_string(),
+    }
 }
 
-/// Returns a value for statuses and outcomes, by its name and as diagrams show it: `"proposer-0" (v3)`.
-pub(super) fn in_words(value: Value, name: impl fmt::Display) -> String {
-    format!("\"{name}\" (v{})", value.index())
+/// Returns `two values` or `3 values`.
+pub(super) fn values(count: usize) -> String {
+    if count == 2 { "two values".to_string() } else { format!("{count} values") }
+}
+
+/// Returns the text on the arrow of a message, where that differs from its fields.
+pub(super) fn label(message: &Message) -> Option<String> {
+    match message {
+        Message::Promise(ballot, None) => Some(format!("Promise({ballot:?}, no value)")),
+        Message::Promise(ballot, Some(vote)) => Some(format!("Promise({ballot:?}, {vote:?})")),
+        Message::Accept(Vote { ballot, value }) => Some(format!("Accept({ballot:?}, {})", shown(*value))),
+        Message::Rejected(ballot, promised) => Some(format!("Rejected({ballot:?} < {promised:?})")),
+        Message::Prepare(_) | Message::Accepted(_) => None,
+    }
+}
+
+impl Ballot {
+    /// Returns its number in a report. Of two proposers, the first has the odd ones, and the second the even ones.
+    pub(crate) fn number(self) -> Option<u64> {
+        Some(place_of(self.proposer)?.number(self.round))
+    }
 }
 
 impl fmt::Debug for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match prints_names() {
-            true => write!(f, "{}.{}", self.round, self.proposer.index()),
-            false => write!(f, "{}.{}", self.round, self.proposer),
+        match self.number() {
+            Some(number) => write!(f, "{number}"),
+            None => write!(f, "{}.{}", self.round, self.proposer),
         }
     }
 }

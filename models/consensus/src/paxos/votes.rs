@@ -1,6 +1,6 @@
 //! What is chosen and what is learned: what the properties of Paxos are made of.
 
-use super::text::shown;
+use super::text::{shown, values};
 use super::{Acceptor, Proposer, Quorums, Value, Vote, quorums};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
@@ -38,6 +38,11 @@ impl Votes {
         self.2.unwrap_or_else(|| Quorums::majorities(world.nodes_of::<Acceptor>().count()))
     }
 
+    /// Returns the values that some acceptor has accepted.
+    pub(super) fn accepted(&self) -> Set<Value> {
+        self.0.keys().map(|vote| vote.value).collect()
+    }
+
     /// Says that a value is not chosen, as the reason of a violation.
     pub(super) fn deny(&self, value: Value, world: &World) -> String {
         let quorum = quorums::word(self.quorums(world).phase_2, world.nodes_of::<Acceptor>().count());
@@ -48,8 +53,8 @@ impl Votes {
     pub(super) fn describe(&self, chosen: &Map<Value, Vote>) -> String {
         let by = |vote: &Vote| {
             let voters: Vec<String> = self.0[vote].iter().map(NodeId::to_string).collect();
-            format!("{} is chosen in ballot {:?} by {}", shown(vote.value), vote.ballot, voters.join(" and "))
+            format!("{} in ballot {:?} by {}", shown(vote.value), vote.ballot, voters.join(" and "))
         };
-        chosen.values().map(by).collect::<Vec<_>>().join(", ")
+        format!("{} are chosen: {}", values(chosen.len()), Vec::from_iter(chosen.values().map(by)).join(", "))
     }
 }

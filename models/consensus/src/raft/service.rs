@@ -88,7 +88,9 @@ pub struct Request {
 
 impl fmt::Debug for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.request.fmt(f)
+        // In reports, a request is a number, which could be taken for the index of its entry.
+        let noun = if netsplit::node::prints_names() { "request " } else { "" };
+        write!(f, "{noun}{:?}", self.request)
     }
 }
 

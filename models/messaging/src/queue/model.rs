@@ -7,6 +7,7 @@ use super::{
 };
 use netsplit::prelude::*;
 use netsplit::property::Property;
+use netsplit::record::kind_of;
 use netsplit_scenario::model::{Count, Ended, Model, Setup};
 
 impl Model for Queue {
@@ -33,6 +34,16 @@ impl Model for Queue {
             sim.add_quorum(&cluster.consumers, 1);
         }
         Ok(sim)
+    }
+
+    /// Leaves out the numbers by which nodes recognize copies.
+    fn label(message: &Message) -> Option<String> {
+        match message {
+            Message::Publish { id, .. } => Some(format!("Publish({id:?})")),
+            Message::Deliver { id, .. } => Some(format!("Deliver({id:?})")),
+            Message::Subscribe(_) | Message::Restarted(_) | Message::Acknowledge(_) => Some(kind_of(message)),
+            Message::Confirmed(_) | Message::Rejected(_) => None,
+        }
     }
 
     fn counts(&self) -> Vec<Count> {

@@ -156,6 +156,7 @@ pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cl
     let broker = sim.add("broker", Broker::new(parameters.broker()).connected_to(ids));
     let consumers =
         sim.add_group("consumer", parameters.consumers, |_, _| Consumer::new(broker.id(), consumer.clone()));
+    sim.number_operations("producer", "m");
     let producers = sim
         .add_clients("producer", parameters.producers, |_, _| Producer::new(broker.id(), producer.clone()));
     Cluster { broker, consumers, producers }

@@ -18,15 +18,14 @@ pub(super) fn of_consumer(consumer: &Consumer) -> Status {
     let Some((_, served)) = consumer.in_hand.front() else { return Status::routine("is ready") };
     let prefetched = consumer.in_hand.len() - 1;
 
-    let mut text = format!("works on message {} of {} ({served:?})", served.operation, served.client);
+    let mut text = format!("works on {served:?}");
     text.extend((prefetched > 0).then(|| format!(", holds {prefetched} more")));
     Status::routine(text)
 }
 
 pub(super) fn of_producer(producer: &Producer) -> Status {
-    Status::routine(match (producer.open().next(), producer.open().len()) {
-        (None, _) => "is idle".to_string(),
-        (Some(only), 1) => format!("waits for the confirmation of message {only}"),
-        (_, count) => format!("waits for {count} confirmations"),
+    Status::routine(match producer.open().len() {
+        0 => "is idle".to_string(),
+        count => format!("waits for {}", counted(count, "confirmation")),
     })
 }

@@ -1,7 +1,7 @@
 //! The jobs that clients send.
 
 use super::Message;
-use netsplit::client::{Draws, Protocol, Reply, RequestId, Workload};
+use netsplit::client::{Activity, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::distribution::{Decimal, Distribution};
 use netsplit::time::format_span;
 use std::fmt;
@@ -91,6 +91,11 @@ impl Protocol for Requests {
             Message::Left(id) => Some((id, Reply::Done(Ending::Left))),
             Message::Request(..) => None,
         }
+    }
+
+    /// Diagrams then show how long each job took, in place of its fields.
+    fn describe_client(_: Activity<'_, Self>) -> Option<String> {
+        Some("sends jobs".to_string())
     }
 
     /// A customer who leaves counts like a client that gives up.

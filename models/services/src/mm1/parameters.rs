@@ -4,11 +4,12 @@ use super::jobs::{Jobs, Requests};
 use super::{Message, QUEUE_LENGTH, Rate, Station, ThinkTime, theory};
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential, mixture};
-use netsplit::metrics::Prediction;
+use netsplit::metrics::{Operation, Prediction};
 use netsplit::prelude::*;
 use netsplit::process::station::{self, Order};
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_models_common::words::{counted, halted};
+use netsplit_scenario::model::{Ended, Model, Setup};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -223,6 +224,7 @@ impl Model for Mm1 {
 
         let mut sim = setup.simulation(seed);
         let station = sim.add("station", station);
+        sim.number_operations("client", "job ");
         sim.add_clients("client", parameters.clients, |_, _| {
             Client::with_workload(Requests, jobs.clone(), station, options.clone())
         });
@@ -238,6 +240,19 @@ impl Model for Mm1 {
             && setup.topology.is_none()
             && setup.processing.is_empty();
         if is_alone && parameters.station().is_ok() { theory::of(parameters) } else { Vec::new() }
+    }
+
+    fn label(message: &Message) -> Option<String> {
+        let Message::Request(id, _) = message else { return None };
+        Some(format!("Request({id:?})"))
+    }
+
+    fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
+        let metrics = run.metrics();
+        let served = metrics.operations().iter().filter_map(Operation::latency).count();
+        let summary =
+            format!("the station served {served} of {}", counted(metrics.operations().len(), "job"));
+        [summary].into_iter().chain(halted(run.world())).collect()
     }
 
     fn prices(&self) -> Vec<&'static str> {

@@ -6,6 +6,7 @@ use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, LargeSet, Map, Set};
 use netsplit::world::Checkpoint;
+use netsplit_models_common::words::store::assignment;
 
 /// What clients were told, and therefore must stay stored.
 #[derive(Clone, Debug, Default, Hash)]
@@ -113,9 +114,8 @@ pub(super) fn stays_stored(told: &mut Told, world: &World, tells: Tells) -> Resu
             replicas().filter(|(_, replica)| stores(*replica)).map(|(node, _)| node).collect();
         if storing.len() < first.options().write_quorum {
             let Numbered { value, .. } = value;
-            return Err(format!(
-                "a client was told that key {key} is {value:?}, which only {storing:?} store"
-            ));
+            let told = assignment(key, value);
+            return Err(format!("a client was told that {told}, which only {storing:?} store"));
         }
     }
     Ok(())

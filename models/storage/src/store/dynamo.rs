@@ -156,6 +156,10 @@ impl Model for Dynamo {
         ])
     }
 
+    fn label(message: &Message) -> Option<String> {
+        Some(super::labels::label(message))
+    }
+
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         super::outcome::describe(run)
     }

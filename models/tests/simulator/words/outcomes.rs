@@ -50,7 +50,7 @@ fn a_proposer_is_stuck_only_if_it_never_decides() {
             "{seed}: {:?}",
             now.outcome
         );
-        assert!(!has_decided || now.outcome[0].starts_with("value \"proposer-0\" (v3) was chosen"));
+        assert!(!has_decided || now.outcome[0].starts_with("A was chosen"));
         seen.insert(said);
     }
     assert_eq!(seen.len(), 3);

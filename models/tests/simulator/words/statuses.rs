@@ -113,21 +113,22 @@ fn check(model: &str, parameters: &str, phrases: usize, oracle: Oracle) {
 
 #[test]
 fn of_paxos() {
-    check("paxos", "proposers = 3\nstagger = '400ms'", 6, |value, names| {
+    check("paxos", "proposers = 3\nstagger = '400ms'", 6, |value, _| {
         use paxos::Message::{Accept, Accepted, Prepare, Promise, Rejected};
-        let ballot = |it: &paxos::Ballot| format!("ballot {}.{}", it.round, it.proposer.index());
-        let named = |it: NodeId| format!("{:?} (v{})", names[it.index()], it.index());
+        // The three proposers are the nodes 3 to 5.
+        let ballot = |it: &paxos::Ballot| format!("ballot {}", 3 * it.round + it.proposer.index() as u64 - 5);
+        let named = |it: NodeId| ["A", "B", "C"][it.index() - 3];
         if let Some(learned) = value.downcast_ref::<NodeId>() {
             return Some(("knows that ", format!("{} is chosen", named(*learned))));
         }
         Some(match value.downcast_ref()? {
-            Prepare(it) => ("needs 2 more promises for ballot ", it.round.to_string()),
-            Promise(it, None) => ("promised ", format!("{} of {}", ballot(it), names[it.proposer.index()])),
+            Prepare(_) => ("needs 2 more promises", String::new()),
+            Promise(it, None) => ("promised ", ballot(it)),
             Promise(it, Some(vote)) if vote.ballot < *it => {
                 ("has ", format!("{}, promised {}", named(vote.value), ballot(it)))
             }
             Accept(vote) => ("proposes ", format!("{}, needs 2 more", named(vote.value))),
-            Accepted(it) | Promise(it, _) => (") in ", ballot(it)),
+            Accepted(it) | Promise(it, _) => (" in ", ballot(it)),
             Rejected(..) => return None,
         })
     });
@@ -170,7 +171,7 @@ fn statuses_of(model: &str, parameters: &str) -> String {
 }
 
 #[test]
-fn transactions_and_messages_have_the_ids_of_diagrams() {
+fn transactions_and_messages_have_the_names_of_a_textbook() {
     let commit =
         "participants = 2\nclients = 2\nthink_time = '50ms'\nstart_at = 'coordinator'\nrefusal_percent = 0";
     let all = [
@@ -180,12 +181,12 @@ fn transactions_and_messages_have_the_ids_of_diagrams() {
     .concat();
 
     for expected in [
-        "waits for 2 votes on transaction op3.1",
-        "waits for votes on op3.1 and op4.1",
-        "is in doubt: voted yes on transaction op4.2",
-        "has committed op3.1 and op4.1",
+        "waits for 2 votes on T1",
+        "waits for votes on T1 and T2",
+        "is in doubt: voted yes on T4",
+        "has committed T1 and T2",
         "has committed 4 transactions",
-        "works on message 2 of producer-0 (op2.2)",
+        "works on m2",
     ] {
         assert!(all.lines().any(|status| status == expected), "{expected}: {all}");
     }
@@ -196,7 +197,7 @@ fn of_a_queue() {
     check("queue", "consumers = 2\nprefetch = 2", 4, |value, _| {
         match (value.downcast_ref(), value.downcast_ref()) {
             (Some(queue::Message::Publish { .. }), _) => says("confirmation"),
-            (_, Some(queue::ConsumerTimer::Served)) => says("works on message"),
+            (_, Some(queue::ConsumerTimer::Served)) => says("works on m"),
             _ => None,
         }
     });
@@ -206,12 +207,14 @@ const ONE_KEY: &str =
     "workload.keys = { uniform = 1 }\nclient = { arrivals = { closed = '50ms' }, timeout = '300ms' }";
 
 fn written_by(RequestId { client, operation }: &RequestId, names: &[String]) -> String {
-    format!("{}'s value {operation} (op{}.{operation})", names[client.index()], client.index())
+    let clients = Vec::from_iter(names.iter().filter(|name| name.starts_with("client")));
+    let place = clients.iter().position(|name| **name == names[client.index()]).expect("a client");
+    format!("x = {}", (*operation as usize - 1) * clients.len() + place + 1)
 }
 
 fn of_a_store_client(value: &dyn AnyValue, names: &[String]) -> Option<Claim> {
     match value.downcast_ref()? {
-        KeyValueResponse::Written => says("wrote its value"),
+        KeyValueResponse::Written => says("wrote x = "),
         KeyValueResponse::Read(None) => says("found no value"),
         KeyValueResponse::Read(Some(id)) => Some(("read ", written_by(id, names))),
     }
@@ -220,8 +223,7 @@ fn of_a_store_client(value: &dyn AnyValue, names: &[String]) -> Option<Claim> {
 #[test]
 fn of_stores() {
     for model in ["abd", "dynamo"] {
-        check(model, ONE_KEY, 6, |value, names| match value.downcast_ref() {
-            Some(store::Message::Got { stored: None, .. }) => says("has no value"),
+        check(model, ONE_KEY, 5, |value, names| match value.downcast_ref() {
             Some(store::Message::Got { stored: Some(store::Numbered { value, .. }), .. }) => {
                 Some(("has ", written_by(value, names)))
             }
@@ -235,7 +237,11 @@ fn of_multi_paxos() {
     check("multi-paxos", ONE_KEY, 7, |value, names| {
         use multi_paxos::Message::{Accept, Prepare, Promise};
         match value.downcast_ref() {
-            Some(Prepare { ballot, .. }) => Some(("campaigns in ballot ", ballot.round.to_string())),
+            Some(Prepare { ballot, .. }) => {
+                let replicas = names.iter().filter(|name| name.starts_with("replica")).count();
+                let number = (ballot.round as usize - 1) * replicas + ballot.proposer.index() + 1;
+                Some(("campaigns in ballot ", number.to_string()))
+            }
             Some(Promise { ballot, .. }) => Some(("follows ", names[ballot.proposer.index()].clone())),
             Some(Accept { .. }) => says("leads in ballot"),
             _ => of_a_store_client(value, names),

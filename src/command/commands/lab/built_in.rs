@@ -54,7 +54,7 @@ pub(super) fn lesson(lab: &Lab<'_>, lesson: &Lesson) -> Site {
 /// Returns the site of one scenario. An export has only its page.
 pub(super) fn scenario(lab: &Lab<'_>, name: &Path) -> Result<Site> {
     let run = Run::Named(name.to_path_buf());
-    lab.runner(&run, &[])?;
+    lab.check(&run)?;
     if lab.is_static {
         return Ok(Site { items: [(INDEX.to_string(), Item::Run(run))].into(), ..Site::default() });
     }

@@ -169,7 +169,7 @@ impl Reader<'_> {
         }
 
         let run = Run::OfLesson { name, settings, root: self.root.clone() };
-        self.lab.runner(&run, &[])?;
+        self.lab.check(&run)?;
         self.add(&self.lab.path_of(&page), Item::Run(run))?;
         Ok(Some(self.lab.address_of(&page, &self.lesson)))
     }

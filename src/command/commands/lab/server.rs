@@ -82,8 +82,9 @@ impl Server<'_> {
             (Method::Post, Some(Item::Run(run))) => {
                 let mut body = String::new();
                 request.as_reader().take(LONGEST).read_to_string(&mut body)?;
-                let change = Change::parse(&body)?;
-                Ok((JSON, change.run(&self.lab.changed_runner(run, &change.settings)?)?.into()))
+                let changed =
+                    Change::parse(&body)?.run(&|settings| self.lab.changed_runner(run, settings))?;
+                Ok((JSON, changed.into()))
             }
             (method, _) => {
                 bail!("{method} /{path}: expected GET, or POST /NAME/run for a scenario of this lab")

@@ -3,6 +3,7 @@
 use crate::commands::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
 use crate::resolve;
+use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
 use anyhow::{Context, Result};
@@ -111,6 +112,12 @@ impl Lab<'_> {
         Runner::new(self.models, self.scenario(run, changed)?)
     }
 
+    /// Fails if the scenario of a run, or a value of its slider, is invalid.
+    pub(super) fn check(&self, run: &Run) -> Result<()> {
+        let runner = self.runner(run, &[])?;
+        Slider::of(&runner.scenario, &|settings| self.runner(run, settings)).map(drop)
+    }
+
     /// Like [`Lab::runner`], for the settings of a request. Anybody on this machine can send one, and other keys can name files.
     pub(super) fn changed_runner(&self, run: &Run, changed: &[String]) -> Result<Runner> {
         if !changed.is_empty() {
@@ -123,7 +130,7 @@ impl Lab<'_> {
     pub(super) fn page(&self, run: &Run, runner: &Runner) -> Result<Page> {
         match run {
             Run::Exercise(number) => exercise_page(self.models, *number),
-            _ => change::page(runner),
+            _ => change::page(runner, &|settings| self.runner(run, settings)),
         }
     }
 }

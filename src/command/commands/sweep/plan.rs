@@ -215,7 +215,7 @@ pub(crate) fn seeds(text: &str) -> Result<Range<u64>, String> {
     Ok(range)
 }
 
-fn vary(text: &str) -> Result<Key, String> {
+pub(crate) fn vary(text: &str) -> Result<Key, String> {
     let Some((key, list)) = text.split_once('=') else {
         return Ok(Key { name: text.trim().to_string(), values: Vec::new() });
     };

@@ -186,6 +186,10 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
                     let (address, code) = (attribute(&address), attribute(code));
                     runs.extend(is_embedded.then(|| frame(&address, &code)));
                     is_watched = false;
+                    // The run replaces a paragraph that is only its command.
+                    if is_embedded && source == paragraph {
+                        continue;
+                    }
                     event =
                         Event::InlineHtml(format!("<a href=\"{address}\"><code>{code}</code></a>").into());
                 }

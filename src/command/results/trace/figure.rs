@@ -1,5 +1,6 @@
 //! Traces as space-time diagrams: parses `--between`, and suggests an interval if there is no diagram.
 
+use super::TraceOptions;
 use crate::system::terminal::{say_aside, warn};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::judge::Checked;
@@ -28,11 +29,13 @@ pub(super) fn interval(text: &str) -> Result<Interval> {
 pub(super) fn draw(
     recording: &Recording,
     violated: Option<&Checked>,
-    interval: Option<Interval>,
+    options: &TraceOptions,
 ) -> Result<Drawing> {
     let violation = violated.and_then(|check| Some((check.breach.as_ref()?.at, check.name.as_str())));
     let diagram = SpaceTime::new(recording, violation);
-    if let Some(cause) = diagram.draw_cause().filter(|_| interval.is_none()) {
+    let diagram = if options.no_states { diagram.without_states() } else { diagram };
+    let interval = options.between.clone();
+    if let Some(cause) = diagram.draw_cause().filter(|_| interval.is_none() && !options.no_states) {
         say_aside("note: the figure shows what led to the violation; `--between ..` draws the whole run");
         return Ok(cause);
     }

@@ -27,6 +27,9 @@ pub(crate) struct TraceOptions {
     /// Draw only this interval in the space-time diagram of --trace, such as 1s..1.2s, ..50ms or 2s..
     #[arg(long, value_name = "FROM..TO", value_parser = figure::interval)]
     between: Option<Interval>,
+    /// Leave the states of the nodes out of the space-time diagram of --trace, for an exam
+    #[arg(long)]
+    no_states: bool,
 }
 
 /// An unfinished trace file.
@@ -38,7 +41,7 @@ pub(crate) struct Trace<'o> {
 enum Output {
     Lines(Lines),
     Tool(PartialFile, Format),
-    Figure { file: PartialFile, extension: String, interval: Option<Interval> },
+    Figure { file: PartialFile, extension: String, options: TraceOptions },
 }
 
 impl TraceOptions {
@@ -56,6 +59,10 @@ impl TraceOptions {
         ensure!(
             self.is_figure() || self.between.is_none(),
             "--between needs --trace with a .svg, .pdf or .png file; the other formats have the whole run"
+        );
+        ensure!(
+            self.is_figure() || !self.no_states,
+            "--no-states needs --trace with a .svg, .pdf or .png file"
         );
         let Some(path) = self.trace.as_deref() else { return Ok(()) };
         ensure!(path.as_os_str() != "-", "--trace -: expected a file; use /dev/stdout for stdout");
@@ -76,7 +83,7 @@ impl TraceOptions {
         let extension = self.extension();
         let output = match Format::ENDINGS.iter().find(|(known, _)| *known == extension) {
             Some((_, format)) => Output::Tool(file, *format),
-            None if self.is_figure() => Output::Figure { file, extension, interval: self.between.clone() },
+            None if self.is_figure() => Output::Figure { file, extension, options: self.clone() },
             None => Output::Lines(Lines::new(file, runner.model.hides_ids().then(|| runner.names.clone()))),
         };
         Ok(Some(Trace { path, output }))
@@ -117,8 +124,8 @@ impl Trace<'_> {
                 }
                 (file, bytes)
             }
-            Output::Figure { file, extension, interval } => {
-                let drawing = figure::draw(recording, violated, interval);
+            Output::Figure { file, extension, options } => {
+                let drawing = figure::draw(recording, violated, &options);
                 let drawing = drawing.with_context(|| format!("{path} is not written"))?;
                 if extension != "svg" {
                     drawing.warnings.iter().for_each(|warning| warn(&format!("{path}: {warning}")));

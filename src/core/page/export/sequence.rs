@@ -3,7 +3,7 @@
 use super::super::recording::{Kind, Recording, Row};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
 use crate::protocol::process::Status;
@@ -35,8 +35,18 @@ pub(crate) enum Event {
     Send(usize),
     /// Its end, whatever its fate.
     End(usize),
-    Synced(NodeId),
+    /// With its row.
+    Mark(NodeId, Mark, usize),
     Note(Note),
+}
+
+/// An event without a text.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Mark {
+    Synced,
+    Timer,
+    /// The bar of the operation begins here.
+    Invoked,
 }
 
 pub(crate) struct Note {
@@ -59,8 +69,13 @@ pub(crate) struct Message<'r> {
     pub from: NodeId,
     pub to: NodeId,
     pub text: &'r str,
+    /// The model's words for it, if it has any.
+    pub label: Option<&'r str>,
     pub is_copy: bool,
     pub fate: Fate,
+    /// The rows at which it starts and ends.
+    pub rows: (usize, Option<usize>),
+    pub times: (When, When),
 }
 
 /// The state of a message at the end of the interval.
@@ -109,11 +124,13 @@ impl Recording {
             clients.chain(self.rows.iter().filter(|row| row.kind == Kind::Invoked).map(|row| row.node));
         let sequence = Sequence { names: self.names(), clients: clients.collect(), ..Sequence::default() };
         let dropped = self.rows[rows.clone()].iter().filter(|row| row.kind == Kind::Dropped);
+        let statuses = self.rows.iter().filter(|row| row.kind == Kind::Status);
         let mut reader = Reader {
             recording: self,
             sequence,
             dropped: dropped.filter_map(|row| row.of).collect(),
             in_flight: Map::new(),
+            described: statuses.map(|row| row.node).collect(),
         };
 
         for row in self.lasting_at(rows.start) {
@@ -165,6 +182,8 @@ struct Reader<'r> {
     dropped: Set<usize>,
     /// The indices of messages, by the row that sent them and whether they are its copy.
     in_flight: Map<(usize, bool), usize>,
+    /// The nodes with statuses. These and the arrows tell their operations, in the words of the model.
+    described: Set<NodeId>,
 }
 
 impl Reader<'_> {
@@ -174,29 +193,38 @@ impl Reader<'_> {
         let note = |topic, text| Event::Note(Note { node: Some(row.node), topic, text, row: Some(index) });
 
         let event = match (row.kind, row.of) {
-            (Kind::Sent, _) => self.send(index, false),
-            (Kind::Duplicated, Some(sent)) => self.send(sent, true),
-            (Kind::Delivered | Kind::Dropped, Some(sent)) => self.end(sent, row),
-            (Kind::Synced, _) => Some(Event::Synced(row.node)),
+            (Kind::Sent, _) => self.send(index, index, when),
+            (Kind::Duplicated, Some(sent)) => self.send(sent, index, when),
+            (Kind::Delivered | Kind::Dropped, Some(sent)) => self.end(sent, index, when),
+            (Kind::Synced, _) => Some(Event::Mark(row.node, Mark::Synced, index)),
             (Kind::Fault, _) => Some(self.fault(index)),
             (Kind::Fired, _) if !self.recording.minor.contains(&row.text) => {
                 Some(note(Topic::Timer, with_value("timer", text)))
             }
             (Kind::Invoked, _) => {
-                // The timer that paces a client says nothing beside the operation that it starts.
-                self.sequence.events.pop_if(|last| last.0 == when && last.1.is_note(row.node, Topic::Timer));
+                // Neither the timer that paces a client nor its new status says more than the operation.
+                for topic in [Topic::Status, Topic::Timer] {
+                    self.sequence.events.pop_if(|last| last.0 == when && last.1.is_note(row.node, topic));
+                }
                 let period = Period { condition: Condition::Operation(row.node), end: None };
                 self.sequence.periods.insert(index, period);
-                Some(note(Topic::Operation, with_value("invoke", text)))
+                Some(match self.described.contains(&row.node) {
+                    true => Event::Mark(row.node, Mark::Invoked, index),
+                    false => note(Topic::Operation, with_value("invoke", text)),
+                })
             }
             (Kind::Responded, invoked) => {
                 if let Some(period) = invoked.and_then(|row| self.sequence.periods.get_mut(&row)) {
                     period.end.get_or_insert(index);
                 }
-                Some(note(
-                    Topic::Operation,
-                    with_value(["ok", "failed", "unknown"][row.number as usize], text),
-                ))
+                let text = match invoked.filter(|_| self.described.contains(&row.node)) {
+                    Some(invoked) => {
+                        let words = ["took", "failed after", "no result after"][row.number as usize];
+                        format!("{words} {}", rounded(row.time - self.recording.rows[invoked].time))
+                    }
+                    None => with_value(["ok", "failed", "unknown"][row.number as usize], text),
+                };
+                Some(note(Topic::Operation, text))
             }
             (Kind::Status, _) => return self.status(row, when, note(Topic::Status, text.to_string())),
             _ => None,
@@ -204,8 +232,9 @@ impl Reader<'_> {
         self.sequence.events.extend(event.map(|event| (when, event)));
     }
 
-    fn send(&mut self, sent: usize, is_copy: bool) -> Option<Event> {
-        let row = &self.recording.rows[sent];
+    /// `index` is the row `sent` itself, or the one that duplicates it.
+    fn send(&mut self, sent: usize, index: usize, when: When) -> Option<Event> {
+        let (row, is_copy) = (&self.recording.rows[sent], index != sent);
         if self.recording.minor.contains(&row.text) && !self.dropped.contains(&sent) {
             self.sequence.folded += 1;
             return None;
@@ -213,14 +242,26 @@ impl Reader<'_> {
 
         let (to, text) = (NodeId::new(row.of?), self.recording.text_of(row));
         let message = self.sequence.messages.len();
-        self.sequence.messages.push(Message { from: row.node, to, text, is_copy, fate: Fate::InFlight });
+        self.sequence.messages.push(Message {
+            from: row.node,
+            to,
+            text,
+            label: self.recording.labels.get(&row.text).map(String::as_str),
+            is_copy,
+            fate: Fate::InFlight,
+            rows: (index, None),
+            times: (when, When::Later),
+        });
         self.in_flight.insert((sent, is_copy), message);
         Some(Event::Send(message))
     }
 
-    fn end(&mut self, sent: usize, row: &Row) -> Option<Event> {
+    fn end(&mut self, sent: usize, index: usize, when: When) -> Option<Event> {
+        let row = &self.recording.rows[index];
         let message = self.in_flight.remove(&(sent, row.number == 1))?;
-        self.sequence.messages[message].fate = match (row.kind, self.recording.text_of(row)) {
+        let Message { fate, rows, times, .. } = &mut self.sequence.messages[message];
+        (rows.1, times.1) = (Some(index), when);
+        *fate = match (row.kind, self.recording.text_of(row)) {
             (Kind::Delivered, _) => Fate::Delivered,
             (_, "partition") => Fate::Blocked,
             _ => Fate::Lost,
@@ -240,13 +281,13 @@ impl Reader<'_> {
             .periods
             .extend(condition.map(|condition| (row, Period { condition, end: recorded.end })));
 
-        let text = self.recording.fault_at(row);
+        let text = self.recording.naming().scope(|| in_words(&recorded.fault));
         Event::Note(Note { node: recorded.fault.node(), topic: Topic::Fault, text, row: Some(row) })
     }
 
     /// Adds a status, in place of one that has lasted no time.
     fn status(&mut self, row: &Row, when: When, status: Event) {
-        let Sequence { events, clients, .. } = &mut self.sequence;
+        let events = &mut self.sequence.events;
         let instant = events.iter().rposition(|(at, _)| *at != when).map_or(0, |before| before + 1);
         if let Some(replaced) =
             (instant..events.len()).find(|at| events[*at].1.is_note(row.node, Topic::Status))
@@ -254,11 +295,36 @@ impl Reader<'_> {
             events.remove(replaced);
         }
 
-        // Routine statuses add nothing to the start of a run, or to the operations of a client.
-        let is_obvious =
-            row.number == Status::ROUTINE && (row.time == Time::ZERO || clients.contains(&row.node));
+        // Routine statuses add nothing to the start of a run.
+        let is_obvious = row.number == Status::ROUTINE && row.time == Time::ZERO;
         if row.text != 0 && !is_obvious {
             events.push((when, status));
+        }
+    }
+}
+
+impl Sequence<'_> {
+    /// Leaves out the statuses, which would give away the answers of an exam.
+    pub fn hide_statuses(&mut self) {
+        self.events.retain(|(_, event)| !matches!(event, Event::Note(Note { topic: Topic::Status, .. })));
+    }
+
+    /// Draws timers without their names, which only a reader of the source knows.
+    pub fn hide_names_of_timers(&mut self) {
+        for (_, event) in &mut self.events {
+            if let Event::Note(Note { topic: Topic::Timer, node: Some(node), row: Some(row), .. }) = *event {
+                *event = Event::Mark(node, Mark::Timer, row);
+            }
+        }
+    }
+
+    /// Returns the row of an event. The end of a message in flight has none.
+    pub fn row_of(&self, event: &Event) -> Option<usize> {
+        match event {
+            Event::Send(message) => Some(self.messages[*message].rows.0),
+            Event::End(message) => self.messages[*message].rows.1,
+            Event::Mark(.., row) => Some(*row),
+            Event::Note(note) => note.row,
         }
     }
 }
@@ -271,4 +337,28 @@ impl Event {
 
 fn with_value(word: &str, value: &str) -> String {
     if value == "()" { word.to_string() } else { format!("{word}: {value}") }
+}
+
+fn rounded(latency: Duration) -> String {
+    match latency.as_micros() {
+        ..1_000 => format!("{} µs", latency.as_micros()),
+        microseconds => format!("{} ms", (microseconds + 500) / 1_000),
+    }
+}
+
+fn in_words(fault: &Fault) -> String {
+    let listed = |side: &[NodeId]| Vec::from_iter(side.iter().map(NodeId::to_string)).join(", ");
+    match fault {
+        Fault::Crash(node) => format!("{node} crashes"),
+        Fault::Restart(node) => format!("{node} restarts"),
+        Fault::Pause(node) => format!("{node} pauses"),
+        Fault::Resume(node) => format!("{node} resumes"),
+        Fault::Request { node, request } => format!("{node} is asked to {}", request.replace("key 0", "x")),
+        Fault::FireEarly { node, .. } => format!("a timer of {node} runs out early"),
+        Fault::Partition(Links { from, to, one_way: false }) => {
+            format!("a partition separates {} from {}", listed(from), listed(to))
+        }
+        Fault::HealPartition(_) => "the partition heals".to_string(),
+        _ => fault.to_string(),
+    }
 }

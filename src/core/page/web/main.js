@@ -11,7 +11,7 @@ import { drawEvents } from "./controls/events.js";
 import { moment } from "./run/format.js";
 import { listenToKeys, nameOfKey } from "./controls/keys.js";
 import { createLegend, nextHit } from "./controls/legend.js";
-import { atLink, linkTo, readLink } from "./controls/link.js";
+import { atLink, followHistory, linkTo, readLink } from "./controls/link.js";
 import { createMenu } from "./controls/menu.js";
 import { drawMoment } from "./controls/moment.js";
 import { createOutcome } from "./controls/outcome.js";
@@ -24,6 +24,9 @@ import { createQueues } from "./diagram/queues.js";
 import { drawResults } from "./controls/results.js";
 import { readRun } from "./run/run.js";
 import { createSetup } from "./controls/setup.js";
+import { createSketch } from "./diagram/sketch.js";
+import { createSlider } from "./controls/slider.js";
+import { followFrame } from "./view/frame.js";
 import { sourceOf } from "./controls/source.js";
 import { createSteps, isUntold } from "./controls/steps.js";
 import { createStory } from "./controls/story.js";
@@ -53,6 +56,9 @@ let view;
 let isDrawn = true;
 let place = 0;
 
+/** Adds a change to the history of the browser, once those of the link are made. */
+let remember = () => {};
+
 /** @param {(view: View) => View} transition */
 function change(transition) {
   view = transition(view);
@@ -69,12 +75,13 @@ const lab =
     ?.replace(/ run /, " lab ")
     .replace(/ --seed.*/, "") ?? "netsplit lab NAME";
 const changes = new Changes(byId("changes"), source, showChanged);
-const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), toggleSetup);
+const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), showTask);
 const menu = createMenu(byId("menu"), change, changes, tasks, lab);
 const stage = new Stage(byId("stage"), change, menu);
 const comparison = new Comparison(byId("other"), stage, change, menu);
 const drawLegend = createLegend(byId("legend"), change);
 const drawCaption = createSteps(byId("steps"), change);
+const drawSketch = createSketch(byId("sketch"), byId("names"), menu);
 const drawOutcome = createOutcome(byId("outcome"));
 const drawQueues = createQueues(byId("queues"));
 const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
@@ -82,6 +89,9 @@ const drawAccount = createAccount(byId("account"), (step, time) => glideTo(step,
 const drawCause = createCause(byId("cause"), change);
 const question = new Question(byId("question"), () => change((now) => changed(now, {})));
 const player = new Player(byId("controls"), change);
+const stops = page.runs.flatMap(({ stop }) => stop ?? []);
+const drawSlider = stops.length ? createSlider(byId("slider"), stops, open, player) : null;
+const drawSetup = source && createSetup(changes, source);
 const drawOverview = createOverview(byId("overview"), (time) =>
   change((now) => {
     const width = now.window[1] - now.window[0];
@@ -103,7 +113,7 @@ const panel = new Panel(
     },
     { name: "Events", draw: (parent, now) => drawEvents(parent, now, change) },
     { name: "Results", draw: (parent, now) => drawResults(parent, now, change, page) },
-    ...(source ? [{ name: "Change", draw: createSetup(changes, source) }] : []),
+    ...(drawSetup ? [{ name: "Change", draw: (/** @type {HTMLElement} */ parent) => drawSetup(parent, tasks.controls) }] : []),
   ],
   () => view && change((now) => changed(now, {})),
 );
@@ -133,7 +143,8 @@ function showChanged(run, isNew) {
   const isAtPoint = view.run.json.point && String(window) === String(firstWindow(view.run));
   const caption = captionOf(view);
   if (caption && run.captions.length) change(() => atStep(kept, captionInPlaceOf(run, caption, timeOfAction(view.run, now)).step));
-  else change(() => (isNew || isAtPoint || run.json.point ? fresh : atTime(kept, now)));
+  else change(() => (!run.json.sketch && (isNew || isAtPoint || run.json.point) ? fresh : atTime(kept, now)));
+  remember();
   drawHeader();
 }
 
@@ -173,7 +184,8 @@ function drawHeader() {
       : "";
   fill(
     byId("verdict"),
-    verdict && button(element("b", {}, verdict), () => showTab(2), { title: "Show the results" }),
+    // Beside an anomaly, a verdict that all is well would mislead.
+    verdict && (violation || !prices.all.length) && button(element("b", {}, verdict), () => showTab(2), { title: "Show the results" }),
     ` seed ${json.seed}`,
   );
   byId("point").textContent = json.point?.text ?? "";
@@ -198,22 +210,11 @@ function drawHeader() {
         "aria-pressed": String(view.beside !== null),
       }),
   );
-  fitTitle();
-}
-
-/** Sets a title that does not fit into one line in two smaller ones. */
-function fitTitle() {
-  const title = byId("title");
-  title.className = "";
-  // `scrollWidth` is rounded, and text that is a fraction of a pixel too long loses its last word.
-  const text = document.createRange();
-  text.selectNodeContents(title);
-  const isLong = text.getBoundingClientRect().width > title.getBoundingClientRect().width + 0.01;
-  title.className = isLong ? "long" : "";
 }
 
 /** Puts another run beside this one: the one before the reader's changes, or else the next one of the page. */
 function compare() {
+  if (view.layout === "sketch") togglePanel();
   change(view.beside ? (now) => changed(now, { beside: null, trace: null }) : besideOther);
   drawHeader();
 }
@@ -245,18 +246,30 @@ function toggleSetup() {
   else showTab(3);
 }
 
+/** Shows the controls of a task that the reader has started. A short run begins again, so that a fault can come first. */
+function showTask() {
+  if (view.layout !== "sketch") return tasks.isStarted ? showTab(3) : togglePanel();
+  if (tasks.isStarted) changes.undo(changes.versions.length);
+  change((now) => atStep(now, tasks.isStarted ? 0 : now.step));
+  requestAnimationFrame(() => byId("task").scrollIntoView({ block: tasks.isStarted ? "start" : "nearest" }));
+}
+
 /** Whether the reader wants the panel. Until they say so, it is beside the close-up and on wide pages. */
 let wantsPanel = /** @type {boolean | null} */ (null);
 
+/** On a plain page, the panel comes with the rest of the debugger. */
 function togglePanel() {
   wantsPanel = byId("panel").hidden === true || view.showsCause;
-  change((now) => changed(now, { showsCause: false }));
+  const layout = !view.run.captions.length ? view.layout : wantsPanel ? "closeup" : "sketch";
+  change((now) => changed(now, { showsCause: false, layout, ...(layout === "sketch" && { beside: null }) }));
 }
 
 const details = button("Details", togglePanel, { title: "What happened, as text (i)" });
+const undo = button("Undo", () => changes.undo(), { title: "Undo (u)" });
 fill(
   byId("tools"),
-  source && button("Change", toggleSetup, { title: "Change parameters, the seed and faults" }),
+  undo,
+  source && button("Change", toggleSetup, { id: "change", title: "Change parameters, the seed and faults" }),
   details,
   button("A+", magnify, { title: "Larger text (a)", "aria-label": "A+: larger text" }),
   button(icon("full"), toggleFullScreen, { title: "Full screen (f)", "aria-label": "Full screen" }),
@@ -289,8 +302,13 @@ function draw() {
   // A caption describes the nodes after all of its events.
   if (caption && caption.step !== view.step) view = atStep(view, caption.step);
   const width = innerWidth / view.zoom;
-  const hasRoom = !caption && (width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside));
-  byId("panel").hidden = !(wantsPanel ?? hasRoom);
+  const isPlain = caption !== null || (drawSlider !== null && !wantsPanel);
+  const hasRoom = width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside);
+  byId("panel").hidden = isPlain || !(wantsPanel ?? hasRoom);
+  byId("slider").hidden = !isPlain || !drawSlider;
+  byId("setup").hidden = !isPlain || !tasks.isStarted;
+  undo.hidden = !isPlain || changes.versions.length < 2;
+  document.body.classList.toggle("plain", isPlain);
   document.body.classList.toggle("low", width > 760 && innerHeight / view.zoom < LOW_PAGE);
   details.setAttribute("aria-pressed", String(!byId("panel").hidden && !view.showsCause));
   drawLegend(view);
@@ -301,18 +319,24 @@ function draw() {
   question.draw(view);
   // A question can be about nodes that the point leaves out.
   if (question.isWaiting && !view.isVeiled) view = beyondThePoint(view);
-  const isVeiled = question.isWaiting || isUntold(view);
+  const isVeiled = question.isWaiting || (isUntold(view) && !tasks.isStarted);
   view = view.isVeiled === isVeiled ? view : changed(view, { isVeiled });
   document.body.classList.toggle("veiled", view.isVeiled);
   drawOutcome(view);
+  drawSlider?.(view, place);
+  if (!byId("setup").hidden) drawSetup?.(byId("setup"), tasks.controls);
+  drawSketch(view);
   drawQueues(view);
-  stage.draw(view);
-  comparison.draw(view);
-  drawOverview(view, stage.times());
-  player.draw(view);
-  panel.draw(view);
+  byId("stages").hidden = caption !== null || (isPlain && view.run.queues.length > 0);
+  if (!byId("stages").hidden) {
+    stage.draw(view);
+    comparison.draw(view);
+    if (!isPlain) drawOverview(view, stage.times());
+    player.draw(view);
+    panel.draw(view);
+  }
   clearTimeout(linking);
-  linking = setTimeout(() => history.replaceState(null, "", linked() + tasks.parts()), 400);
+  linking = setTimeout(() => history.replaceState(history.state, "", linked() + tasks.parts()), 400);
   const said = caption ? `${caption.text} ${caption.question}` : spoken(view.run, whatHappened(view.run, view.step));
   if (!player.isPlaying && byId("now").textContent !== said) byId("now").textContent = said;
 }
@@ -346,10 +370,10 @@ function glideTo(step, time) {
 /** Opens the menu of the messages that the last step, or any step of its caption, has handled or sent. */
 function chooseMessage() {
   const { recording, messages } = view.run;
-  const from = captionOf(view)?.from ?? view.step;
+  const from = captionOf(view) ? (view.run.captions.findLast(({ step }) => step < view.step)?.step ?? -1) + 1 : view.step;
   const found = messages.ofRow.subarray(recording.first[from], recording.first[view.step + 1]).filter((it) => it >= 0);
   if (!found.length) return;
-  const { left, top, width, height } = byId("stage").getBoundingClientRect();
+  const { left, top, width, height } = byId(captionOf(view) ? "names" : "stage").getBoundingClientRect();
   menu.messages(view, [...new Set(found)], left + width / 3, top + height / 3);
 }
 
@@ -413,7 +437,6 @@ listenToKeys(keys);
 fill(byId("help"), ...keys.map((key) => element("div", {}, element("kbd", {}, nameOfKey(key.keys[0])), key.does)));
 
 function resized() {
-  fitTitle();
   // On a phone, an open menu takes room from the diagram, which must keep the lane that the menu is about.
   const hasMenu = byId("menu").matches(":popover-open");
   change((now) => changed(now, { ...pageOf(), ...(hasMenu && { most: now.most }) }));
@@ -423,13 +446,12 @@ const link = readLink(location.hash);
 const { hash } = location;
 open(link.place < page.runs.length ? link.place : 0);
 tasks.open(link);
-if ((link.text || link.settings.length) && source)
-  changes.repeat(link.settings, link.text ?? "").then(() => change((now) => atLink(now, hash)));
-else change((now) => atLink(now, hash));
-// A link to this page that is pasted into its tab only changes the hash, and browsers do not load the page for that.
-addEventListener("hashchange", () => {
-  clearTimeout(linking);
-  location.reload();
+const repeated = source && (link.text || link.settings.length) ? changes.repeat(link.settings, link.text ?? "") : null;
+Promise.resolve(repeated).then(() => {
+  change((now) => atLink(now, hash));
+  remember = followHistory(changes);
 });
-new ResizeObserver(resized).observe(byId("stage"));
+followFrame();
+const sizes = new ResizeObserver(resized);
+for (const id of ["stage", "sketch"]) sizes.observe(byId(id));
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", resized);

@@ -1,11 +1,11 @@
-//! Places the labels of messages along their arrows, clear of all other text.
+//! Places the labels of messages along their arrows, clear of all other text. Equal messages that fan out or in share a label.
 
 use super::geometry::{Quad, Segment};
 use super::lanes::LOOP;
 use super::layout::{Card, Layout, TOP};
 use super::words::{LINE, Wording};
 use crate::base::sort::ColdSort;
-use crate::page::sequence::Fate;
+use crate::page::sequence::{Fate, Mark, Message, Sequence};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
 
@@ -13,14 +13,18 @@ use crate::plot::text::{EM, text_width};
 const STRIDE: usize = 12;
 
 // The costs of a position, in the unit of its distance from the middle of the arrow.
-const SHORTENED: i32 = 5000;
+const HIDES_TEXT: i32 = 50_000;
+const SHORTENED: i32 = 12_000;
 const HIDES_ARROW: i32 = 2000;
+const OVERHANGS: i32 = 1500;
 const NEAR_ARROW: i32 = 400;
 const BELOW_ARROW: i32 = 700;
 const HIDES_LANE: i32 = 300;
 
 pub(super) struct Label<'t> {
     pub text: &'t str,
+    /// The message on whose arrow it stands.
+    pub message: usize,
     pub quad: Quad,
     /// The middle of the baseline.
     pub at: Pixel,
@@ -32,63 +36,113 @@ impl Label<'_> {
     pub fn is_crowded(&self) -> bool {
         self.cost >= HIDES_ARROW
     }
+
+    pub fn is_legible(&self) -> bool {
+        self.cost < HIDES_TEXT
+    }
 }
 
-/// Returns the label of each message, if there is a place for it.
-pub(super) fn place<'t>(layout: &Layout<'_>, texts: &'t [Wording]) -> Vec<Option<Label<'t>>> {
+/// Groups the messages that are equal, also in their times, and have one sender or one receiver.
+pub(super) fn fans(sequence: &Sequence<'_>) -> Vec<Vec<usize>> {
+    let mut fans: Vec<Vec<usize>> = Vec::new();
+    for (index, message) in sequence.messages.iter().enumerate() {
+        let is_equal = |other: &Message<'_>| {
+            (other.text, other.is_copy, other.times) == (message.text, message.is_copy, message.times)
+        };
+        let fits = |fan: &&mut Vec<usize>| {
+            let others = || fan.iter().map(|other| &sequence.messages[*other]);
+            let fans_out = others().all(|other| other.from == message.from && other.to != message.to);
+            let fans_in = others().all(|other| other.to == message.to && other.from != message.from);
+            others().all(is_equal) && (fans_out || fans_in)
+        };
+        match fans.iter_mut().rfind(fits) {
+            Some(fan) => fan.push(index),
+            None => fans.push(vec![index]),
+        }
+    }
+    fans
+}
+
+/// Returns the label of each fan.
+pub(super) fn place<'t>(layout: &Layout<'_>, fans: &[Vec<usize>], texts: &'t [Wording]) -> Vec<Label<'t>> {
     let mut taken = Vec::from_iter(layout.cards.iter().map(Card::quad));
     let tips = (0..texts.len()).filter_map(|message| layout.path(message).pop());
-    taken.extend(tips.chain(layout.syncs.iter().copied()).map(|mark| Quad::around(mark, (7, 7))));
+    let marks = layout.marks.iter().filter(|(mark, ..)| *mark != Mark::Invoked).map(|(_, at, _)| *at);
+    taken.extend(tips.chain(marks).map(|mark| Quad::around(mark, (7, 7))));
 
     // Short arrows have the fewest positions, so they choose first.
-    let mut order = Vec::from_iter(0..texts.len());
+    let mut order = Vec::from_iter(0..fans.len());
     let room = |message: &usize| layout.arrows[*message].length() - text_width(&texts[*message].long, EM);
-    order.cold_sort_by_key(room);
+    order.cold_sort_by_key(|fan| fans[*fan].iter().map(room).max());
 
-    let mut labels: Vec<Option<Label<'t>>> = Vec::from_iter(texts.iter().map(|_| None));
-    for message in order {
-        let mut free = positions(layout, message, &texts[message].long, 0);
-        free.extend(positions(layout, message, &texts[message].short, SHORTENED));
-        free.cold_sort_by_key(|label| label.cost);
-
-        let obstacles = obstacles(layout, message);
-        let mut limit = SHORTENED + 2 * HIDES_ARROW;
-        for mut label in free {
-            if label.cost >= limit || taken.iter().any(|quad| quad.overlaps(&label.quad)) {
-                continue;
-            }
-            let hit = obstacles.iter().filter(|(quad, _)| quad.overlaps(&label.quad));
-            label.cost += hit.map(|(_, cost)| cost).sum::<i32>();
-            if label.cost < limit {
-                limit = label.cost;
-                labels[message] = Some(label);
-            }
-        }
-        taken.extend(labels[message].as_ref().map(|label| label.quad));
+    let mut labels = Vec::new();
+    for fan in order {
+        let label = cheapest(layout, &fans[fan], &texts[fans[fan][0]], &taken);
+        taken.push(label.quad);
+        labels.push((fan, label));
     }
-    labels
+    labels.cold_sort_by_key(|(fan, _)| *fan);
+    labels.into_iter().map(|(_, label)| label).collect()
 }
 
-/// Returns the lines that the label of a message should avoid, with their costs.
-fn obstacles(layout: &Layout<'_>, message: usize) -> Vec<(Quad, i32)> {
-    let others = layout.arrows.iter().enumerate().filter(|(other, _)| *other != message);
-    let Segment((_, top), (_, bottom)) = layout.arrows[message];
-    let near = others.filter(|(_, it)| it.0.1 < bottom + 2 * LINE && top - 2 * LINE < it.1.1);
-    let arrows = near.flat_map(|(_, it)| [(it.widened(1), HIDES_ARROW), (it.widened(9), NEAR_ARROW)]);
+fn cheapest<'t>(layout: &Layout<'_>, fan: &[usize], text: &'t Wording, taken: &[Quad]) -> Label<'t> {
+    let mut free = Vec::new();
+    for message in fan {
+        free.extend(positions(layout, *message, &text.long, 0));
+        free.extend(positions(layout, *message, &text.short, SHORTENED));
+    }
+    free.cold_sort_by_key(|label| label.cost);
+
+    let obstacles = obstacles(layout, fan, taken);
+    let mut best: Option<Label<'t>> = None;
+    for mut label in free {
+        let limit = best.as_ref().map_or(i32::MAX, |best| best.cost);
+        if label.cost >= limit {
+            break;
+        }
+        let hit = obstacles.iter().filter(|(quad, _)| quad.overlaps(&label.quad));
+        label.cost += hit.map(|(_, cost)| cost).sum::<i32>();
+        if label.cost < limit {
+            best = Some(label);
+        }
+    }
+    best.expect("each arrow has a position")
+}
+
+/// Returns what the label of a fan should avoid, with the costs.
+fn obstacles(layout: &Layout<'_>, fan: &[usize], taken: &[Quad]) -> Vec<(Quad, i32)> {
+    let mut obstacles = Vec::from_iter(taken.iter().map(|quad| (*quad, HIDES_TEXT)));
+    for (message, arrow) in layout.arrows.iter().enumerate() {
+        obstacles.push((arrow.widened(1), HIDES_ARROW));
+        obstacles.extend((!fan.contains(&message)).then(|| (arrow.widened(9), NEAR_ARROW)));
+    }
     let lanes = layout.lanes.all.iter().map(|lane| Segment((lane.x, TOP), (lane.x, layout.bottom)));
-    arrows.chain(lanes.map(|lane| (lane.widened(8), HIDES_LANE))).collect()
+    obstacles.extend(lanes.map(|lane| (lane.widened(8), HIDES_LANE)));
+
+    let (first, last) = (layout.arrows[fan[0]], layout.arrows[fan[fan.len() - 1]]);
+    let (top, bottom) = (first.0.1.min(last.0.1) - 4 * LINE, first.1.1.max(last.1.1) + 4 * LINE);
+    obstacles.retain(|(Quad(corners), _)| {
+        corners.iter().any(|(_, y)| *y > top) && corners.iter().any(|(_, y)| *y < bottom)
+    });
+    obstacles
 }
 
 /// Returns the positions of a label, with at least the cost `base`.
 fn positions<'t>(layout: &Layout<'_>, message: usize, text: &'t str, base: i32) -> Vec<Label<'t>> {
     let arrow @ Segment(start, end) = layout.arrows[message];
     let width = text_width(text, EM) + 4;
-    let label = |line: Segment, along: i32, top: i32, cost: i32| Label {
-        text,
-        quad: line.strip([along, along + width], [top, top + LINE - 2]),
-        at: line.at(along + width / 2, top + LINE - 7),
-        direction: line.direction(),
-        cost: base + cost,
+    let label = |line: Segment, along: i32, top: i32, cost: i32| {
+        let quad = line.strip([along, along + width], [top, top + LINE - 2]);
+        let is_outside =
+            quad.0.iter().any(|(x, _)| !(layout.lanes.left - EM / 2..=layout.lanes.right).contains(x));
+        Label {
+            text,
+            message,
+            quad,
+            at: line.at(along + width / 2, top + LINE - 7),
+            direction: line.direction(),
+            cost: base + cost + if is_outside { HIDES_TEXT } else { 0 },
+        }
     };
 
     if start.0 == end.0 {
@@ -106,6 +160,13 @@ fn positions<'t>(layout: &Layout<'_>, message: usize, text: &'t str, base: i32) 
         let cost = (along - slack / 2).abs() / 2;
         positions.push(label(line, along, 2 - LINE - distance, cost));
         positions.push(label(line, along, distance, cost + BELOW_ARROW));
+    }
+
+    // A label that is longer than its arrow stands level, beside the middle of the arrow.
+    let (x, y) = arrow.at(arrow.length() / 2, 0);
+    for shift in (-width - EM..=EM).step_by(STRIDE).filter(|_| slack < 3 * EM) {
+        let cost = OVERHANGS + (shift + width / 2).abs() / 2;
+        positions.push(label(Segment((x, y), (x + EM, y)), shift, -LINE / 2, cost));
     }
     positions
 }

@@ -8,14 +8,16 @@ use crate::network::links::Links;
 use crate::page::sequence::{Event, Sequence, When};
 use crate::plot::text::{EM, shorten, text_width};
 
-const MAX_LANES: usize = 12;
+pub(super) const MAX_LANES: usize = 12;
 /// The least distance between lanes.
-pub(super) const GAP: i32 = 270;
+const GAP: i32 = 270;
+/// On a screen, the distance is between these.
+const SCREEN_GAPS: (i32, i32) = (96, 520);
 /// The width of the loop of a message from a node to itself.
 pub(super) const LOOP: i32 = 36;
 
 /// The width for the notes beside an outer lane.
-pub(super) const MARGIN: i32 = 220;
+const MARGIN: i32 = 220;
 
 pub(super) struct Lane {
     pub node: NodeId,
@@ -32,16 +34,16 @@ pub(super) struct Lanes {
     pub times: Vec<String>,
     pub left: i32,
     pub right: i32,
+    /// The widths for the notes on a lane, and for those in a margin.
+    pub gap: i32,
+    pub margin: i32,
 }
 
 impl Lanes {
     /// Leaves room for the `labels` of the messages, and `extra`. Returns `None` if too many nodes take part.
     pub fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Option<Lanes> {
-        let nodes = ordered(sequence, &shown(sequence)?);
-        let mut instants = Vec::from_iter(sequence.events.iter().map(|(when, _)| *when));
-        instants.dedup();
-        let times = words::times(&instants);
-        let left = EM + times.iter().map(|time| text_width(time, SMALL)).max()?;
+        let nodes = Some(shown(sequence)).filter(|nodes| nodes.len() <= MAX_LANES)?;
+        let (times, left) = axis(sequence);
 
         let name = |node: &NodeId| shorten(sequence.names[node.index()], LARGE, 2 * GAP);
         let gap = nodes.iter().map(|node| text_width(&name(node), LARGE) + EM).fold(GAP, i32::max);
@@ -49,9 +51,7 @@ impl Lanes {
         let (mut all, mut x) = (Vec::new(), left + margin);
         for (place, node) in nodes.iter().enumerate() {
             let next = nodes.get(place + 1);
-            let has_loops = sequence.messages.iter().any(|it| it.from == *node && it.to == *node);
-            let side = if place == 0 { -1 } else { i32::from(next.is_none() && !has_loops) };
-            all.push(Lane { node: *node, name: name(node), x, side });
+            all.push(Lane { node: *node, name: name(node), x, side: side(sequence, &nodes, place) });
 
             let is_beside = |a: NodeId, b: NodeId| a == *node && (b == *node || Some(&b) == next);
             let messages = sequence.messages.iter().zip(labels);
@@ -60,7 +60,35 @@ impl Lanes {
             x +=
                 beside.map(|(_, label)| text_width(&label.long, EM) + 2 * LOOP + extra).fold(least, i32::max);
         }
-        Some(Lanes { all, times, left, right: x.max(left + 2 * GAP) })
+        Some(Lanes { all, times, left, right: x.max(left + 2 * GAP), gap: GAP, margin: MARGIN })
+    }
+
+    /// Spreads the lanes over a width, whatever their labels, so that a change of the run leaves the scale as it is.
+    pub fn across(sequence: &Sequence<'_>, width: i32) -> Lanes {
+        let (nodes, (times, left)) = (shown(sequence), axis(sequence));
+        let (count, room) = (nodes.len().max(1) as i32, width - left);
+
+        let between_margins = (room - 2 * (MARGIN + EM)) / (count - 1).max(1);
+        let has_margins = between_margins >= GAP;
+        let gap =
+            if has_margins { between_margins } else { room / count }.clamp(SCREEN_GAPS.0, SCREEN_GAPS.1);
+        let first = left + ((room - gap * (count - 1)) / 2).max(SCREEN_GAPS.0 / 2);
+
+        let lane = |(place, node): (usize, &NodeId)| Lane {
+            node: *node,
+            name: sequence.names[node.index()].to_string(),
+            x: first + gap * place as i32,
+            side: if has_margins { side(sequence, &nodes, place) } else { 0 },
+        };
+        let right = width.max(left + SCREEN_GAPS.0 * count);
+        Lanes {
+            all: nodes.iter().enumerate().map(lane).collect(),
+            times,
+            left,
+            right,
+            gap,
+            margin: first - left - EM,
+        }
     }
 
     pub fn of(&self, node: NodeId) -> Option<&Lane> {
@@ -75,18 +103,32 @@ impl Lanes {
     }
 }
 
-/// Returns the nodes that take part in the interval, and the other servers if they are few.
-fn shown(sequence: &Sequence<'_>) -> Option<Set<NodeId>> {
+/// Returns the labels of the time axis, and their right end.
+fn axis(sequence: &Sequence<'_>) -> (Vec<String>, i32) {
+    let mut instants = Vec::from_iter(sequence.events.iter().map(|(when, _)| *when));
+    instants.dedup();
+    let times = words::times(&instants);
+    let widest = times.iter().map(|time| text_width(time, SMALL)).max();
+    (times, EM + widest.unwrap_or_default())
+}
+
+/// Returns the [side](Lane::side) of the lane at a place.
+fn side(sequence: &Sequence<'_>, nodes: &[NodeId], place: usize) -> i32 {
+    let has_loops = sequence.messages.iter().any(|it| [it.from, it.to] == [nodes[place]; 2]);
+    if place == 0 { -1 } else { i32::from(place + 1 == nodes.len() && !has_loops) }
+}
+
+/// Returns the nodes that take part in the interval, and the others if they are few, from left to right.
+pub(super) fn shown(sequence: &Sequence<'_>) -> Vec<NodeId> {
     let mut active = Set::from_iter(sequence.messages.iter().flat_map(|it| [it.from, it.to]));
     active.extend(sequence.events.iter().filter_map(|event| match event {
         (When::At(_), Event::Note(note)) => note.node,
-        (_, Event::Synced(node)) => Some(*node),
+        (When::At(_), Event::Mark(node, ..)) => Some(*node),
         _ => None,
     }));
 
-    let nodes = (0..sequence.names.len()).map(NodeId::new);
-    let more = Set::from_iter(nodes.filter(|it| active.contains(it) || !sequence.clients.contains(it)));
-    [more, active].into_iter().find(|nodes| nodes.len() <= MAX_LANES)
+    let all = Set::from_iter((0..sequence.names.len().min(MAX_LANES + 1)).map(NodeId::new));
+    ordered(sequence, if all.len() <= MAX_LANES { &all } else { &active })
 }
 
 /// Puts half of the clients on each side of the servers. The order is the same in all intervals of a run.

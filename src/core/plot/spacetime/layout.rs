@@ -1,22 +1,20 @@
 //! The vertical layout of a space-time diagram. Each instant is below the one before, and as high as its events need.
 
 use super::geometry::{Quad, Segment};
-use super::lanes::{GAP, LOOP, Lane, Lanes, MARGIN};
+use super::lanes::{LOOP, Lane, Lanes};
 use super::words::{self, LINE, SMALL};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::page::sequence::{Condition, Event, Fate, Message, Note, Sequence, When};
+use crate::page::sequence::{Condition, Event, Fate, Mark, Message, Note, Sequence, When};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
 
 /// The upper end of the lanes.
 pub(super) const TOP: i32 = 52;
-/// Their lowest end. On a whole page of A4, the labels then have about 6 points.
-pub(super) const MAX_HEIGHT: i32 = 2400;
 /// The distance between two events of a lane.
 const STEP: i32 = 12;
-/// The least height of an arrow, for each lane that it passes and once more.
-const SLOPE: i32 = 22;
+/// The least height of an arrow.
+const SLOPE: i32 = 42;
 
 pub(super) struct Layout<'s> {
     pub sequence: &'s Sequence<'s>,
@@ -26,7 +24,10 @@ pub(super) struct Layout<'s> {
     /// One for each message.
     pub arrows: Vec<Segment>,
     pub cards: Vec<Card<'s>>,
-    pub syncs: Vec<Pixel>,
+    /// Each with its row.
+    pub marks: Vec<(Mark, Pixel, usize)>,
+    /// For each row with an event, how far the lanes are taken after it.
+    pub depths: Vec<(usize, i32)>,
     pub bottom: i32,
     /// The height from which the lane at each `x` is free.
     free: Map<i32, i32>,
@@ -62,15 +63,15 @@ impl<'s> Card<'s> {
 }
 
 impl<'s> Layout<'s> {
-    /// Returns `None` if the events do not fit on a page.
-    pub fn new(sequence: &'s Sequence<'s>, lanes: &'s Lanes, room: &'s [i32]) -> Option<Self> {
+    pub fn new(sequence: &'s Sequence<'s>, lanes: &'s Lanes, room: &'s [i32]) -> Self {
         let mut layout = Layout {
             sequence,
             lanes,
             ticks: Vec::new(),
             arrows: Vec::new(),
             cards: Vec::new(),
-            syncs: Vec::new(),
+            marks: Vec::new(),
+            depths: Vec::new(),
             bottom: TOP + STEP,
             free: lanes.all.iter().map(|lane| (lane.x, TOP)).collect(),
             room,
@@ -81,16 +82,19 @@ impl<'s> Layout<'s> {
                 match event {
                     Event::Send(message) => layout.send(*message),
                     Event::End(message) => layout.end(*message),
-                    Event::Synced(node) => layout.sync(*node),
+                    Event::Mark(node, mark, row) => layout.mark(*node, *mark, *row),
                     Event::Note(note) => layout.note(note),
                 }
-                if layout.bottom > MAX_HEIGHT {
-                    return None;
-                }
+                layout.depths.extend(sequence.row_of(event).map(|row| (row, layout.bottom)));
             }
         }
-        layout.bottom += LINE;
-        Some(layout)
+        layout.bottom = layout.lowest() + STEP;
+        layout
+    }
+
+    /// Returns the lower end of all events so far. A note in a margin can reach into the next instants.
+    fn lowest(&self) -> i32 {
+        self.cards.iter().map(Card::below).fold(self.bottom, i32::max)
     }
 
     /// Begins an instant so low that its messages can arrive side by side.
@@ -136,16 +140,14 @@ impl<'s> Layout<'s> {
     }
 
     fn earliest_end(&self, message: usize) -> i32 {
-        let Segment((from, sent), (to, _)) = self.arrows[message];
-        let passed = self.free.range(from.min(to)..=from.max(to)).count() as i32;
-        sent + SLOPE * passed.clamp(2, 5) + self.room[message]
+        self.arrows[message].0.1 + SLOPE + self.room[message]
     }
 
     fn end(&mut self, message: usize) {
         let Segment(start, (to, _)) = self.arrows[message];
         let ended = self.parallels(start.0, to).filter(|arrow| arrow.1.1 > arrow.0.1);
         let apart = ended.map(|arrow| arrow.1.1 + LINE + STEP);
-        let departures = self.arrows.iter().filter(|arrow| arrow.0.0 == to).map(|arrow| arrow.0.1 + LINE);
+        let departures = self.arrows.iter().filter(|arrow| arrow.0.0 == to).map(|arrow| arrow.0.1 + STEP);
         let least = apart.chain(departures).fold(self.free[&to].max(self.earliest_end(message)), i32::max);
 
         // An arrow that passes behind a note of its receiver seems to end there.
@@ -156,49 +158,75 @@ impl<'s> Layout<'s> {
         self.take(to, y + STEP + self.room[message] / 2);
     }
 
-    fn sync(&mut self, node: NodeId) {
-        let x = self.x(node);
-        let y = self.free[&x] + STEP / 2;
-        self.syncs.push((x, y));
-        self.take(x, y + STEP);
+    fn mark(&mut self, node: NodeId, mark: Mark, row: usize) {
+        // An earlier operation of a node without events.
+        let Some(&Lane { x, .. }) = self.lanes.of(node) else { return };
+        let free = self.free[&x];
+
+        // A sync stands beside the state that it makes durable.
+        let state = self.cards.iter().rfind(|card| card.centre.0 == x && card.below() == free);
+        let at = match (mark, state) {
+            (Mark::Invoked, _) => (x, free),
+            (Mark::Synced, Some(card)) => (x - card.extent.0 - 2, card.centre.1),
+            _ => {
+                self.take(x, free + STEP * 3 / 2);
+                (x, free + STEP / 2)
+            }
+        };
+        self.marks.push((mark, at, row));
     }
 
     fn note(&mut self, note: &'s Note) {
         let Lanes { left, right, .. } = *self.lanes;
         let card = match note.node.map(|node| self.lanes.of(node)) {
             None => {
-                let card = Card::new(note, right - left, (left.midpoint(right), self.bottom));
+                let card = Card::new(note, right - left, (left.midpoint(right), self.lowest()));
                 self.take_all(card.below());
                 card
             }
             Some(Some(&Lane { x, side: 0, .. })) => {
                 let departures = self.arrows.iter().filter(|arrow| arrow.0.0 == x);
                 let top = departures.map(|arrow| arrow.0.1 + 3 * STEP).fold(self.free[&x], i32::max);
-                let card = Card::new(note, GAP, (x, top));
+                let card = Card::new(note, self.lanes.gap, (x, top));
                 self.take(x, card.below());
                 card
             }
             Some(Some(&Lane { x, side, .. })) => {
                 let above = self.cards.iter().filter(|card| card.note.node == note.node);
                 let top = above.map(Card::below).fold(self.free[&x], i32::max);
-                let mut card = Card::new(note, MARGIN, (x, top));
+                let mut card = Card::new(note, self.lanes.margin, (x, top));
                 card.centre.0 += side * (card.extent.0 + STEP);
-                self.take(x, card.centre.1 + STEP / 2);
+                self.take(x, self.free[&x].max(top - LINE) + STEP / 2);
+                // The next instant may begin beside the lower lines of the note.
+                self.bottom = self.bottom.max(card.centre.1).max(top + LINE);
                 card
             }
             // The earlier state of a node without events.
             Some(None) => return,
         };
-        self.bottom = self.bottom.max(card.below());
         self.cards.push(card);
     }
 
     /// Returns the conditions, each with its upper and lower end.
     pub fn periods(&self) -> impl Iterator<Item = (Condition<'s>, i32, i32)> {
-        let y = |row| self.cards.iter().find(|card| card.note.row == Some(row)).map(|card| card.centre.1);
+        let cards = || self.cards.iter().filter_map(|card| Some((card.note.row?, card.centre.1)));
+        let marks = || self.marks.iter().map(|(_, (_, y), row)| (*row, *y));
+        let y = move |row| Some(cards().chain(marks()).find(|(own, _)| *own == row)?.1);
         self.sequence.periods.iter().filter_map(move |(row, period)| {
-            Some((period.condition, y(*row)?, period.end.and_then(y).unwrap_or(self.bottom)))
+            let top = y(*row)?;
+            let end = match (period.condition, period.end.and_then(y)) {
+                (Condition::Operation(node), Some(note)) => self.event_above((self.x(node), note)),
+                (_, end) => end.unwrap_or(self.bottom),
+            };
+            Some((period.condition, top, end))
         })
+    }
+
+    /// Returns the height of the arrival or the timer that has led to a note, or else that of its instant.
+    fn event_above(&self, (x, note): Pixel) -> i32 {
+        let events = self.arrows.iter().map(|arrow| arrow.1).chain(self.marks.iter().map(|(_, at, _)| *at));
+        let heights = events.filter(|at| at.0 == x).map(|at| at.1).chain(self.ticks.iter().copied());
+        heights.filter(|y| *y <= note).max().unwrap_or(note)
     }
 
     /// Returns the corners of the line of a message, up to its head or its cross.

@@ -7,7 +7,9 @@ mod geometry;
 mod labels;
 mod lanes;
 mod layout;
+mod narration;
 mod paint;
+mod screen;
 mod words;
 
 use super::canvas::Canvas;
@@ -18,10 +20,13 @@ use crate::page::Recording;
 use crate::page::sequence::{Event, Note, Sequence, Topic, When};
 use labels::Label;
 use lanes::Lanes;
-use layout::{Layout, MAX_HEIGHT};
+use layout::Layout;
 use std::iter::successors;
 use std::ops::RangeInclusive;
+use words::Wording;
 
+/// The height of a page. On a whole sheet of A4, the labels then have about 6 points.
+const MAX_HEIGHT: i32 = 2400;
 /// More instants do not fit on a page.
 const MAX_INSTANTS: usize = (MAX_HEIGHT / words::LINE) as usize;
 const MAX_MESSAGES: usize = 80;
@@ -35,6 +40,7 @@ const SIZE: i32 = 20;
 pub struct SpaceTime<'r> {
     recording: &'r Recording,
     violation: Option<(Time, &'r str)>,
+    has_states: bool,
 }
 
 /// The reason why an interval has no diagram.
@@ -52,7 +58,13 @@ pub enum Undrawable {
 impl<'r> SpaceTime<'r> {
     /// Takes a run, with the time and the name of the check that it violates.
     pub fn new(recording: &'r Recording, violation: Option<(Time, &'r str)>) -> Self {
-        SpaceTime { recording, violation }
+        SpaceTime { recording, violation, has_states: true }
+    }
+
+    /// Leaves out the states of the nodes, for an exam.
+    #[must_use]
+    pub fn without_states(self) -> Self {
+        SpaceTime { has_states: false, ..self }
     }
 
     /// Draws all of an interval.
@@ -103,13 +115,20 @@ impl<'r> SpaceTime<'r> {
         if sequence.messages.len() > MAX_MESSAGES {
             return None;
         }
+        if !self.has_states {
+            sequence.hide_statuses();
+        }
         if let Some((time, check)) = self.violation.filter(|(time, _)| interval.contains(time)) {
             let note =
                 Note { node: None, topic: Topic::Fault, text: format!("violated: {check}"), row: None };
             let place = sequence.events.partition_point(|(when, _)| *when <= When::At(time));
             sequence.events.insert(place, (When::At(time), Event::Note(note)));
         }
-        fit(&sequence)
+
+        let lanes = |texts: &[Wording], extra| Lanes::new(&sequence, texts, extra);
+        fit(&sequence, &lanes, MAX_HEIGHT, |layout, labels| {
+            labels.iter().all(Label::is_legible).then(|| paint::on_paper(layout, labels))
+        })?
     }
 }
 
@@ -125,28 +144,37 @@ fn drawing(mut canvas: Canvas) -> Drawing {
     }
 }
 
-/// Gives crowded labels more and more room, and returns the best diagram that has all labels.
-fn fit(sequence: &Sequence<'_>) -> Option<Canvas> {
+/// Gives crowded labels more and more room, and paints the best layout. Returns `None` if there are no lanes, or if it is too high.
+fn fit<T>(
+    sequence: &Sequence<'_>,
+    lanes: &dyn Fn(&[Wording], i32) -> Option<Lanes>,
+    max_height: i32,
+    paint: impl Fn(&Layout<'_>, &[Label<'_>]) -> T,
+) -> Option<T> {
     let texts = Vec::from_iter(sequence.messages.iter().map(words::wording));
-    let (mut room, mut complete) = (vec![0; texts.len()], Vec::new());
+    let fans = labels::fans(sequence);
+    let (mut room, mut best) = (vec![0; texts.len()], None::<(i32, T)>);
     for stretch in 0..=MAX_STRETCHES {
-        let lanes = Lanes::new(sequence, &texts, stretch * words::LINE / 2)?;
-        let Some(layout) = Layout::new(sequence, &lanes, &room) else { break };
-
-        let labels = labels::place(&layout, &texts);
-        let crowded =
-            Vec::from_iter((0..texts.len()).filter(|it| labels[*it].as_ref().is_none_or(Label::is_crowded)));
-        if let Some(labels) = labels.into_iter().collect::<Option<Vec<_>>>() {
-            let cost =
-                labels.iter().map(|label| label.cost).sum::<i32>() + SIZE * (lanes.right + layout.bottom);
-            complete.push((cost, paint::paint(&layout, &labels)));
+        let lanes = lanes(&texts, stretch * words::LINE / 2)?;
+        let layout = Layout::new(sequence, &lanes, &room);
+        if layout.bottom > max_height {
+            break;
         }
+
+        let labels = labels::place(&layout, &fans, &texts);
+        let cost = labels.iter().map(|label| label.cost).sum::<i32>() + SIZE * (lanes.right + layout.bottom);
+        if best.as_ref().is_none_or(|(least, _)| cost < *least) {
+            best = Some((cost, paint(&layout, &labels)));
+        }
+
+        let crowded = fans.iter().zip(&labels).filter(|(_, label)| label.is_crowded());
+        let crowded = Vec::from_iter(crowded.flat_map(|(fan, _)| fan));
         if crowded.is_empty() {
             break;
         }
-        crowded.into_iter().for_each(|message| room[message] += words::LINE / 2);
+        crowded.into_iter().for_each(|message| room[*message] += words::LINE / 2);
     }
-    complete.into_iter().min_by_key(|(cost, _)| *cost).map(|(_, canvas)| canvas)
+    best.map(|(_, painted)| painted)
 }
 
 /// Returns an interval with round ends that has only the times from `first` to `last`.

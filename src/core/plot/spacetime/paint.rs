@@ -4,71 +4,134 @@ use super::geometry::{Quad, Segment};
 use super::labels::Label;
 use super::layout::{Card, Layout, TOP};
 use super::words::{self, LARGE, LINE, SMALL};
-use crate::page::sequence::{Condition, Fate, Topic};
+use crate::page::sequence::{Condition, Fate, Mark, Topic};
 use crate::plot::canvas::{Anchor, Canvas, Pixel, Shape};
 use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
 use crate::plot::text::EM;
 
-const STATUS: Colour = [253, 243, 205];
-const OPERATION: Colour = [185; 3];
+pub(super) const STATUS: Colour = [253, 243, 205];
+pub(super) const OPERATION: Colour = [185; 3];
 /// Half of the width of a bar on a lane.
 const BAR: i32 = 5;
 
-pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
+/// The row of the end of a message that is still in flight. It is the same number in WebAssembly.
+const NEVER: Option<usize> = Some(u32::MAX as usize);
+
+/// The shapes of a diagram.
+pub(super) struct Painted {
+    pub canvas: Canvas,
+    /// For each shape, the row of its event. The bars have none.
+    pub rows: Vec<Option<usize>>,
+}
+
+impl Painted {
+    fn add(&mut self, row: Option<usize>, draw: impl FnOnce(&mut Canvas)) {
+        draw(&mut self.canvas);
+        self.rows.resize(self.canvas.shapes.len(), row);
+    }
+}
+
+/// Paints a diagram with the names of its lanes, and its legend.
+pub(super) fn on_paper(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
     let lanes = layout.lanes;
     let legend = words::lines(&legend(layout), lanes.right - lanes.left);
     let size = (lanes.right + EM / 2, layout.bottom + LINE * (legend.len() as i32 + 1));
     let points = (f64::from(size.0) / 2.0, f64::from(size.1) / 2.0);
-    let mut canvas = Canvas::new(size, points);
+    let mut canvas = Canvas { size, points, ..paint(layout, labels).canvas };
 
-    for (time, y) in lanes.times.iter().zip(&layout.ticks) {
-        canvas.draw(Shape::line(vec![(lanes.left, *y), (lanes.right, *y)], 1), PALE);
-        canvas.write(time, SMALL, (lanes.left - EM / 2, *y), Anchor::End);
-    }
     for lane in &lanes.all {
-        canvas.draw(Shape::line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2), GREY);
         canvas.write(&lane.name, LARGE, (lane.x, LINE), Anchor::Middle);
     }
     for (line, text) in (1..).zip(&legend) {
         canvas.write(text, SMALL, (lanes.left, layout.bottom + line * LINE), Anchor::Start);
     }
-    periods(&mut canvas, layout);
-
-    // Arrows stay faintly visible behind texts, so that they can be followed. Lanes do not.
-    let grounds = labels.iter().map(|label| (label.quad, WHITE));
-    let grounds = Vec::from_iter(
-        grounds.chain(
-            layout
-                .cards
-                .iter()
-                .map(|card| (card.quad(), if card.note.topic == Topic::Status { STATUS } else { WHITE })),
-        ),
-    );
-    grounds.iter().for_each(|(quad, colour)| fill(&mut canvas, *quad, *colour));
-    (0..layout.arrows.len()).for_each(|message| shaft(&mut canvas, layout, message));
-    canvas.shapes.extend(grounds.iter().map(|(quad, colour)| (Shape::polygon(quad.0.into()), *colour, 0.7)));
-
-    layout.cards.iter().for_each(|it| card(&mut canvas, it));
-    layout.syncs.iter().for_each(|sync| fill(&mut canvas, Quad::around(*sync, (6, 6)), BLACK));
-    (0..layout.arrows.len()).for_each(|message| ends(&mut canvas, layout, message));
-    for label in labels {
-        canvas.draw(Shape::Slanted(label.text.to_string(), EM, label.at, label.direction), BLACK);
-    }
     canvas
 }
 
+pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
+    let mut painted = Painted { canvas: Canvas::new((0, 0), (0.0, 0.0)), rows: Vec::new() };
+    grid(&mut painted, layout);
+    for lane in &layout.lanes.all {
+        let line = Shape::line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2);
+        painted.add(Some(0), |canvas| canvas.draw(line, GREY));
+    }
+    painted.add(None, |canvas| periods(canvas, layout));
+
+    // Arrows stay faintly visible behind texts, so that they can be followed. Lanes do not.
+    let row_of = |message: usize| layout.sequence.messages[message].rows.1.or(NEVER);
+    let mut grounds = Vec::from_iter(labels.iter().map(|label| (row_of(label.message), label.quad, WHITE)));
+    for card in &layout.cards {
+        grounds.push((
+            card.note.row,
+            card.quad(),
+            if card.note.topic == Topic::Status { STATUS } else { WHITE },
+        ));
+    }
+    for (row, quad, colour) in &grounds {
+        painted.add(*row, |canvas| fill(canvas, *quad, *colour));
+    }
+    for message in 0..layout.arrows.len() {
+        painted.add(row_of(message), |canvas| shaft(canvas, layout, message));
+    }
+    for (row, quad, colour) in &grounds {
+        painted.add(*row, |canvas| canvas.shapes.push((Shape::polygon(quad.0.into()), *colour, 0.7)));
+    }
+
+    for it in &layout.cards {
+        painted.add(it.note.row, |canvas| card(canvas, it));
+    }
+    for (it, at, row) in &layout.marks {
+        painted.add(Some(*row), |canvas| mark(canvas, *it, *at));
+    }
+    for message in 0..layout.arrows.len() {
+        painted.add(row_of(message), |canvas| ends(canvas, layout, message));
+    }
+    for label in labels {
+        let text = Shape::Slanted(label.text.to_string(), EM, label.at, label.direction);
+        painted.add(row_of(label.message), |canvas| canvas.draw(text, BLACK));
+    }
+    painted
+}
+
 /// Explains the symbols that have no text, and says what is left out.
-fn legend(layout: &Layout<'_>) -> String {
+pub(super) fn legend(layout: &Layout<'_>) -> String {
     let sequence = layout.sequence;
     let has_losses = sequence.messages.iter().any(|it| matches!(it.fate, Fate::Lost | Fate::Blocked));
+    let has_stops = layout.periods().any(|it| matches!(it.0, Condition::Down(_) | Condition::Paused(_)));
+    let has = |wanted| layout.marks.iter().any(|(mark, ..)| *mark == wanted);
     let idle = sequence.names.len() - layout.lanes.all.len();
 
-    let mut parts = vec!["time is not to scale".to_string()];
+    let mut parts = vec!["time runs down, not to scale".to_string()];
+    parts.extend(has(Mark::Invoked).then(|| "grey bar: waits for a result".to_string()));
+    parts.extend(has_stops.then(|| "wide bar: down or paused".to_string()));
     parts.extend(has_losses.then(|| "✕ lost".to_string()));
-    parts.extend((!layout.syncs.is_empty()).then(|| "■ synced to disk".to_string()));
+    parts.extend(has(Mark::Synced).then(|| "■ written to disk".to_string()));
+    parts.extend(has(Mark::Timer).then(|| "○ timer".to_string()));
     parts.extend((idle > 0).then(|| format!("nodes without events, not shown: {idle}")));
     parts.extend((sequence.folded > 0).then(|| format!("minor messages, not shown: {}", sequence.folded)));
     parts.join(" · ")
+}
+
+fn grid(painted: &mut Painted, layout: &Layout<'_>) {
+    let Layout { lanes, sequence, ticks, .. } = layout;
+    let instants = sequence.events.chunk_by(|a, b| a.0 == b.0);
+    for ((time, y), instant) in lanes.times.iter().zip(ticks).zip(instants) {
+        painted.add(sequence.row_of(&instant[0].1).or(NEVER), |canvas| {
+            canvas.draw(Shape::line(vec![(lanes.left, *y), (lanes.right, *y)], 1), PALE);
+            canvas.write(time, SMALL, (lanes.left - EM / 2, *y), Anchor::End);
+        });
+    }
+}
+
+fn mark(canvas: &mut Canvas, mark: Mark, at: Pixel) {
+    match mark {
+        Mark::Synced => fill(canvas, Quad::around(at, (6, 6)), BLACK),
+        Mark::Timer => {
+            canvas.draw(Shape::disc(at, 8), BLACK);
+            canvas.draw(Shape::disc(at, 5), WHITE);
+        }
+        Mark::Invoked => {}
+    }
 }
 
 fn periods(canvas: &mut Canvas, layout: &Layout<'_>) {

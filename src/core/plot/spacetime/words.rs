@@ -14,7 +14,7 @@ pub(super) const SMALL: i32 = 18;
 pub(super) const LARGE: i32 = 24;
 
 const MAX_LABEL: i32 = 19 * EM;
-const MAX_LINES: usize = 4;
+const MAX_LINES: usize = 6;
 
 /// The texts for the arrow of a message.
 pub(super) struct Wording {
@@ -26,10 +26,11 @@ pub(super) struct Wording {
 
 pub(super) fn wording(message: &Message<'_>) -> Wording {
     let copy = if message.is_copy { "copy of " } else { "" };
-    let whole = format!("{copy}{}", message.text);
-    let kind = kind_of(&format_args!("{}", message.text));
-    let values: Vec<String> = match &message.text[kind.len()..] {
-        rest if rest.starts_with(" { ") => fields(message.text).into_iter().map(|(_, value)| value).collect(),
+    let text = message.label.unwrap_or(message.text);
+    let whole = format!("{copy}{text}");
+    let kind = kind_of(&format_args!("{text}"));
+    let values: Vec<String> = match &text[kind.len()..] {
+        rest if rest.starts_with(" { ") => fields(text).into_iter().map(|(_, value)| value).collect(),
         rest => tuple(rest).into_iter().flatten().map(str::to_string).collect(),
     };
 
@@ -48,8 +49,9 @@ pub(super) fn wording(message: &Message<'_>) -> Wording {
 /// Breaks the text of a note into lines.
 pub(super) fn lines(text: &str, width: i32) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    // No-break spaces keep braces with the values that they enclose.
-    for word in text.replace("{ ", "{\u{a0}").replace(" }", "\u{a0}}").split_ascii_whitespace() {
+    let keep_together = |text: String, part: &str| text.replace(part, &part.replace(' ', "\u{a0}"));
+    let text = ["{ ", " }", " = ", " ms"].into_iter().fold(text.to_string(), keep_together);
+    for word in text.split_ascii_whitespace() {
         let is_last = lines.len() == MAX_LINES;
         match lines.last_mut() {
             Some(line) if is_last || text_width(&format!("{line} {word}"), SMALL) <= width => {
@@ -58,7 +60,8 @@ pub(super) fn lines(text: &str, width: i32) -> Vec<String> {
             _ => lines.push(word.to_string()),
         }
     }
-    lines.iter().map(|line| shorten(line, SMALL, width)).collect()
+    // On a narrow screen, the name of a node can be longer than a line.
+    lines.iter().map(|line| shorten(&line.replace('\u{a0}', " "), SMALL, width.max(8 * EM))).collect()
 }
 
 /// Returns the labels of the time axis: milliseconds, with as many decimals as tell the instants apart.

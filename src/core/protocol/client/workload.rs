@@ -230,6 +230,14 @@ pub enum KeyValueOperation {
     },
 }
 
+impl KeyValueOperation {
+    /// Returns the name of a key in reports: `x`, `x1`, `x2` and so on.
+    #[doc(hidden)]
+    pub fn variable(key: u64) -> String {
+        if key == 0 { "x".to_string() } else { format!("x{key}") }
+    }
+}
+
 /// The response of a key-value store.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]

@@ -5,30 +5,37 @@ use netsplit::prelude::*;
 use netsplit_models_common::words::{counted, store};
 
 pub(super) fn of(replica: &Replica) -> Status {
-    let values = match replica.stored.values().next() {
-        None if !replica.is_member => "only coordinates".to_string(),
-        None => "has no value".to_string(),
-        Some(only) if replica.stored.len() == 1 => format!("has {}", store::value(only.value)),
+    // An operation that waits matters more than a read that has its answer, and only goes on for read repair.
+    let is_answered = |call: &&Call| matches!(call.phase, Phase::Query { answered: true, .. });
+    let call = replica.calls.values().min_by_key(is_answered);
+    let call = call.map(|call| progress(replica, call));
+
+    let values = match replica.stored.iter().next() {
+        Some((key, only)) if replica.stored.len() == 1 => {
+            format!("has {}", store::assignment(*key, only.value))
+        }
+        _ if call.is_some() => String::new(),
         Some(_) => format!("has values for {} keys", replica.stored.len()),
+        None if replica.is_member => "has no value".to_string(),
+        None => "only coordinates".to_string(),
     };
 
-    match replica.calls.values().find_map(|call| awaited(replica, call)) {
-        Some(replicas) => Status::routine(format_args!("{values}, waits for {replicas}")),
-        None => Status::routine(values),
-    }
+    Status::routine(match call {
+        Some(call) if values.is_empty() => call,
+        Some(call) => format!("{values}, {call}"),
+        None => values,
+    })
 }
 
-/// Returns the replicas that a call lacks for its quorum, unless its client has the answer.
-fn awaited(replica: &Replica, call: &Call) -> Option<String> {
+/// Says how many replicas an operation has heard from, this one included.
+fn progress(replica: &Replica, call: &Call) -> String {
     let (heard, quorum) = match &call.phase {
-        Phase::Query { answered: true, .. } => return None,
-        Phase::Query { replies, .. } => (Vec::from_iter(replies.keys()), replica.options.read_quorum),
-        Phase::Store { stored, .. } => (Vec::from_iter(stored.iter()), replica.options.write_quorum),
+        Phase::Query { answered: true, .. } => {
+            let all = counted(call.asked.len(), "replica");
+            return format!("answered a read from {} of {all}", replica.options.read_quorum);
+        }
+        Phase::Query { replies, .. } => (replies.len(), replica.options.read_quorum),
+        Phase::Store { stored, .. } => (stored.len(), replica.options.write_quorum),
     };
-
-    let mut silent = call.asked.iter().filter(|asked| !heard.contains(asked));
-    Some(match (silent.next(), silent.next()) {
-        (Some(only), None) => only.to_string(),
-        _ => counted(quorum - heard.len(), "more replica"),
-    })
+    format!("reached {heard} of the {} that it needs", counted(quorum, "replica"))
 }

@@ -1,6 +1,7 @@
 //! Runs seeds again to record the parts that the points of a page lead to.
 
 use super::points::Point;
+use super::reasons::Reasons;
 use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
 use netsplit::check::experiment::{Experiment, Trial};
@@ -33,8 +34,14 @@ pub(super) struct Excerpt {
     pub(super) interval: Range<Time>,
     /// The indices of the points whose examples it contains.
     pub(super) points: Vec<usize>,
-    /// The run, once it is recorded.
-    pub(super) packed: Option<String>,
+    pub(super) recorded: Option<Recorded>,
+}
+
+#[derive(Clone)]
+pub(super) struct Recorded {
+    pub(super) packed: String,
+    /// For each of its points, why the example went as it did.
+    pub(super) reasons: Vec<Option<String>>,
 }
 
 /// Returns the excerpts for these points, the most wanted first: those of totals, of anomalies, and then the rest.
@@ -62,7 +69,7 @@ pub(super) fn plan(points: &[Point]) -> Vec<Excerpt> {
                 seed: example.seed,
                 interval,
                 points: vec![index],
-                packed: None,
+                recorded: None,
             });
         }
     }
@@ -93,8 +100,8 @@ pub(super) fn by_run(excerpts: &[Excerpt], budget: usize) -> Vec<Vec<usize>> {
     all
 }
 
-/// Runs a seed up to the end of its excerpts, and returns each one packed. Returns nothing if the command must end first.
-pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt]) -> Vec<Option<String>> {
+/// Runs a seed up to the end of its excerpts, and records them. Returns nothing if the command must end first.
+pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt], points: &[Point]) -> Vec<Option<Recorded>> {
     let (seed, intervals) = (excerpts[0].seed, excerpts.iter().map(|excerpt| excerpt.interval.clone()));
     let limit = intervals.clone().map(|interval| interval.end).max().unwrap_or_default();
     let observer = Excerpts::new(intervals, MAX_ROWS).with_interruption(interrupt::is_nearly_cancelled);
@@ -113,22 +120,27 @@ pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt]) -> Vec<Option<Strin
     };
     let needs_checks = checked.faults.nemesis.is_some() || runner.model.runs_programs();
 
-    let mut observer = Some(observer);
+    let examples = excerpts.iter().flat_map(|excerpt| &excerpt.points).map(|point| &points[*point].example);
+    let mut observers = Some((observer, Reasons::new(examples)));
     let mut observed = None;
     let run = if needs_checks { checked } else { &unchecked }.run(&trial, &mut |sim| {
         sim.detach_all();
-        observed = observer.take().map(|observer| sim.observe(observer));
+        observed = observers.take().map(|(excerpts, reasons)| (sim.observe(excerpts), sim.observe(reasons)));
     });
-    let Some((run, observed)) = run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled()) else {
+    let Some((run, (observed, reasons))) =
+        run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled())
+    else {
         return Vec::new();
     };
 
-    let packed = |index| {
+    let mut reasons = runner.names.scope(|| Vec::from_iter(run.sim.observer(reasons).all())).into_iter();
+    let recorded = |index: usize| {
+        let reasons = reasons.by_ref().take(excerpts[index].points.len()).collect();
         let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;
         if runner.model.hides_ids() {
             recording.hide_ids();
         }
-        Some(Run { seed, recording, ..Run::default() }.packed())
+        Some(Recorded { packed: Run { seed, recording, ..Run::default() }.packed(), reasons })
     };
-    (0..excerpts.len()).map(packed).collect()
+    (0..excerpts.len()).map(recorded).collect()
 }

@@ -2,6 +2,7 @@
 
 mod excerpts;
 mod points;
+mod reasons;
 
 use super::figures::{self, Figures};
 use super::row::Row;
@@ -71,10 +72,10 @@ impl SweepPage {
         let record = |run: u64| {
             let indices = &runs[run as usize];
             let own = Vec::from_iter(indices.iter().map(|index| &planned[*index]));
-            let record = || excerpts::record(runners[own[0].row], &own);
+            let record = || excerpts::record(runners[own[0].row], &own, &self.points);
             let memo = shared.lock().rows[own[0].row].memo_of(own[0].seed);
-            for (index, packed) in indices.iter().zip(memo.map_or_else(record, |memo| memo.reuse(record))) {
-                self.excerpts()[*index].packed = packed;
+            for (index, recorded) in indices.iter().zip(memo.map_or_else(record, |memo| memo.reuse(record))) {
+                self.excerpts()[*index].recorded = recorded;
             }
         };
         progress::during("recording excerpts", || {
@@ -102,8 +103,8 @@ impl SweepPage {
         });
 
         let mut room = MAX_BYTES.saturating_sub(sweep_page(&data.to_string()).len());
-        let fitting = |Excerpt { interval, points, packed, .. }: &Excerpt| {
-            let packed = packed.as_ref()?;
+        let fitting = |Excerpt { interval, points, recorded, .. }: &Excerpt| {
+            let packed = &recorded.as_ref()?.packed;
             let mut excerpt = json!({"since": interval.start, "points": points, "packed": ""});
             room = room.checked_sub(excerpt.to_string().len() + packed.len() + ",".len())?;
             excerpt["packed"] = json!(packed);
@@ -118,7 +119,12 @@ impl SweepPage {
     /// Returns the JSON of the points, and of the runs that they refer to.
     fn described(&self, results: &SweepResults) -> (Vec<Value>, Vec<Value>) {
         let (mut points, mut runs, mut indices) = (Vec::new(), Vec::new(), BTreeMap::new());
-        for point @ Point { example, .. } in &self.points {
+        let mut reasons = BTreeMap::new();
+        for Excerpt { points, recorded, .. } in self.excerpts().iter() {
+            reasons.extend(recorded.iter().flat_map(|it| points.iter().copied().zip(it.reasons.clone())));
+        }
+
+        for (index, point @ Point { example, .. }) in self.points.iter().enumerate() {
             let row = &results.rows[point.row];
             let run = *indices.entry((point.row, example.seed)).or_insert_with(|| {
                 let replay = results.plan.run_line(&program_name(), example.seed, &row.values);
@@ -127,10 +133,16 @@ impl SweepPage {
             });
 
             let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
+            let lead = if example.is_anomaly() { "Why:" } else { "Halfway through," };
+            let why = reasons
+                .remove(&index)
+                .flatten()
+                .map(|reason| format!(" {lead} {reason}."))
+                .unwrap_or_default();
             points.push(json!({
                 "run": run,
                 "label": point.label,
-                "text": row.runner.names.scope(|| format!("{lack}{example}")),
+                "text": row.runner.names.scope(|| format!("{lack}{example}{why}")),
                 "client": example.client.map(|client| client.index()),
                 "from": example.during.start,
                 "to": example.during.end,
@@ -193,7 +205,7 @@ fn about(results: &SweepResults) -> String {
         about += &format!(" The checks of {models} allow stale reads.");
     }
     if rows.iter().any(|row| row.searched().is_some()) {
-        about += " The search beside them has found a violation.";
+        about += " A search of other schedules has found a violation.";
     }
     if let Some(gap) = rows.iter().find_map(|row| results.verdicts(row).gaps.first().map(gaps::describe)) {
         about += &format!(" Evidence is missing: {gap}.");

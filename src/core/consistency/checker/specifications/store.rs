@@ -2,6 +2,7 @@
 
 use super::placed::Judgement;
 use super::register::{RegisterAccess, explain_read, judge_unique_writes};
+use crate::base::node::prints_names;
 use crate::consistency::checker::{EntryOf, Specification};
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use KeyValueOperation::{Read, Write};
@@ -54,11 +55,14 @@ impl Specification for Store {
     }
 
     fn describe(&self, operation: &KeyValueOperation, response: Option<&KeyValueResponse>) -> String {
+        let (Read { key } | Write { key, .. }) = *operation;
+        let (key, is) =
+            if prints_names() { (KeyValueOperation::variable(key), " =") } else { (key.to_string(), ":") };
         match (operation, response) {
-            (Read { key }, Some(KeyValueResponse::Read(Some(value)))) => format!("read {key}: {value:?}"),
-            (Read { key }, Some(_)) => format!("read {key}: nothing"),
-            (Read { key }, None) => format!("read {key}"),
-            (Write { key, value }, _) => format!("write {key}: {value:?}"),
+            (Read { .. }, Some(KeyValueResponse::Read(Some(value)))) => format!("read {key}{is} {value:?}"),
+            (Read { .. }, Some(_)) => format!("read {key}: nothing"),
+            (Read { .. }, None) => format!("read {key}"),
+            (Write { value, .. }, _) => format!("write {key}{is} {value:?}"),
         }
     }
 
@@ -91,21 +95,29 @@ impl Specification for Store {
 
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
         let Some(KeyValueResponse::Read(value)) = history[impossible].response else { return None };
+        let (Read { key } | Write { key, .. }) = *history[impossible].operation;
+        let stored = |value| StoredValue { key, value };
         let written = |entry: &EntryOf<'_, Self>| match entry.operation {
-            Write { value, .. } => Some(StoredValue(Some(*value))),
+            Write { value, .. } => Some(stored(Some(*value))),
             Read { .. } => None,
         };
-        explain_read(&StoredValue(None), &StoredValue(*value), history, impossible, written)
+        explain_read(&stored(None), &stored(*value), history, impossible, written)
     }
 }
 
 /// A value whose `Debug` format suits a sentence.
 #[derive(PartialEq, Eq)]
-struct StoredValue(Option<RequestId>);
+struct StoredValue {
+    key: u64,
+    value: Option<RequestId>,
+}
 
 impl std::fmt::Debug for StoredValue {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.0 {
+        match self.value {
+            Some(value) if prints_names() => {
+                write!(f, "{} = {value:?}", KeyValueOperation::variable(self.key))
+            }
             Some(value) => write!(f, "{value:?}"),
             None => write!(f, "nothing"),
         }

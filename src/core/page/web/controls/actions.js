@@ -14,6 +14,7 @@ import { timerInWords } from "../run/words.js";
  * @property {Run} run
  * @property {number} node
  * @property {number} at in nanoseconds
+ * @property {boolean} isPlain whether the menu has only the main actions
  * @property {(label: string, text: string, title?: string) => HTMLButtonElement} edit creates a button that runs a changed case
  * @property {(choice: HTMLElement) => void} turnTo shows a choice in place of the menu's buttons
  */
@@ -46,7 +47,7 @@ export function timeOfAction(run, now) {
  * Returns the buttons that stop the process of a node, or let it go on.
  * @param {Target} target
  */
-export function processItems({ run, node, at, edit }) {
+export function processItems({ run, node, at, edit, isPlain }) {
   const inForce = faultsInForce(run.json.case, at);
   const has = (/** @type {string} */ word) => inForce.includes(`${word} n${node}`);
   const begin = (/** @type {string} */ word) => withFault(run.json.case, `${word} n${node}`, at);
@@ -55,9 +56,8 @@ export function processItems({ run, node, at, edit }) {
   if (has("crash") || has("kill")) return [edit("Restart it", end("crash"))];
   return [
     edit("Crash it", begin("crash")),
-    edit("Kill it", begin("kill")),
+    !isPlain && edit("Kill it", begin("kill"), "Ends only the process. A crash cuts the power, and can lose unsynced writes."),
     has("pause") ? edit("Resume it", end("pause")) : edit("Pause it", begin("pause")),
-    element("span", {}, "A crash cuts the power, and can lose unsynced writes. A kill ends only the process."),
   ];
 }
 
@@ -66,17 +66,17 @@ export function processItems({ run, node, at, edit }) {
  * @param {Target} target
  * @param {Offers} offers
  */
-export function offerItems({ run, node, at, edit }, { canAct, requests, timers }) {
-  if (!canAct) return [element("span", {}, "No requests or timers while it is down, paused or busy.")];
+export function offerItems({ run, node, at, edit, isPlain }, { canAct, requests, timers }) {
+  if (!canAct) return [!isPlain && element("span", {}, "No requests or timers while it is down, paused or busy.")];
 
   const add = (/** @type {string} */ word, /** @type {string} */ name) =>
     withFault(run.json.case, `${word} n${node} (${name})`, at);
   const fire = (/** @type {Offers["timers"][0]} */ { name, due }) =>
     edit(`Fire ${timerInWords(run.recording, name)}, ${duration(due - at)} early`, add("fire", name));
-  const later = timers.filter(({ due }) => due > at);
-  const isMute = run.recording.nodes[node].client && !requests.length;
+  const later = timers.filter(({ due }) => due > at && !isPlain);
+  const isMute = !isPlain && run.recording.nodes[node].client && !requests.length;
   return [
-    ...requests.map((request) => edit(capitalized(request), add("request", request))),
+    ...requests.map((request) => edit(capitalized(request.replace("key 0", "x")), add("request", request))),
     ...later.slice(0, MAX_TIMERS).map(fire),
     later.length > MAX_TIMERS && element("span", {}, `Not shown: ${counted(later.length - MAX_TIMERS, "later timer")}.`),
     isMute && element("span", {}, "This client cannot send a request for you."),

@@ -2,7 +2,7 @@
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
 import { withCaptions } from "../run/captions.js";
-import { duration, exact, nanoseconds } from "../run/format.js";
+import { nanoseconds } from "../run/format.js";
 import { readRun } from "../run/run.js";
 import { lineInWords, withNames } from "../run/words.js";
 import { addedLines, isManual, linesOf, rebased, timedFault, withoutEnd } from "./case.js";
@@ -14,9 +14,6 @@ import { addedLines, isManual, linesOf, rebased, timedFault, withoutEnd } from "
  * A run that lasts longer than its scenario also has its tasks as they stand at the end of the scenario.
  * @typedef {{run: Run, settings: string[], drawn: string, tasksAtOwnEnd?: Run["json"]["tasks"]}} Version
  */
-
-/** A run goes on for at least this many nanoseconds, which outlasts the retries in the short runs of lessons. */
-const MIN_EXTENSION = 500e6;
 
 const EARLY_TIMER =
   "A timer ran out early, as if its clock were wrong. If this protocol relies on time, as leases and failure detectors do, " +
@@ -113,17 +110,13 @@ export class Changes {
     });
   }
 
-  /** The duration in the scenario, as the value of a setting. Pages without a source have none. */
-  get ownDuration() {
-    return this.source?.parameters.find(({ name }) => name === "duration")?.value ?? "";
-  }
-
   /**
    * Returns the duration under some settings, in nanoseconds.
    * @param {string[]} settings
    */
   endWith(settings) {
-    return nanoseconds(settings.find(isDuration)?.split("=")[1] ?? this.ownDuration);
+    const own = this.source?.parameters.find(({ name }) => name === "duration")?.value ?? "";
+    return nanoseconds(settings.find(isDuration)?.split("=")[1] ?? own);
   }
 
   /**
@@ -132,16 +125,9 @@ export class Changes {
    */
   setDuration(value) {
     const settings = this.wanted.filter((setting) => !isDuration(setting));
-    if (nanoseconds(value) !== nanoseconds(this.ownDuration)) settings.push(`duration=${value}`);
+    if (nanoseconds(value) !== this.endWith([])) settings.push(`duration=${value}`);
     this.wanted = settings;
     return this.ask(() => ({ settings, case: this.current.run.json.case }));
-  }
-
-  /** Returns the label and the action of a button that lets the run go on. */
-  get extension() {
-    const more = Math.max(MIN_EXTENSION, nanoseconds(this.ownDuration));
-    const end = this.endWith(this.wanted);
-    return { label: `Run ${duration(more)} longer`, act: () => this.setDuration(`"${exact(end + more)}"`) };
   }
 
   /**
@@ -200,7 +186,9 @@ export class Changes {
     this.error = "";
     if (this.source) {
       try {
-        const run = withCaptions(readRun(await this.source.run(request)), this.versions[0].run);
+        const original = this.versions[0].run;
+        const json = await this.source.run({ ...request, sketch: Boolean(original.json.sketch) });
+        const run = withCaptions(readRun(json), original);
         const drawn = "seed" in request ? run.json.case : this.current.drawn;
         const tasksAtOwnEnd = await this.tasksAtOwnEnd(run, request.settings);
         this.versions.push({ run, settings: request.settings, drawn, tasksAtOwnEnd });
@@ -234,10 +222,15 @@ export class Changes {
       this.last.then(() => this.undo(count));
       return;
     }
-    if (this.versions.length > 1 && !this.pending && !this.error) {
-      this.versions.splice(Math.max(1, this.versions.length - count));
-      this.show(this.current.run, false);
-    }
+    const isRun = !this.pending && !this.error;
+    this.restore(this.versions.slice(0, Math.max(1, this.versions.length - (isRun ? count : 0))));
+  }
+
+  /** @param {Version[]} versions */
+  restore(versions) {
+    const before = this.current;
+    this.versions = [...versions];
+    if (this.current !== before) this.show(this.current.run, false);
     this.wanted = this.current.settings;
     this.pending = this.error = "";
     this.draw();
@@ -261,22 +254,17 @@ export class Changes {
     const isLost = (/** @type {string} */ line) => !this.pending && added.includes(line) && isInVain(run, line);
     const chip = (/** @type {string} */ line, /** @type {string} */ next, /** @type {string} */ title) => {
       const label = lineInWords(run, line) + (isLost(line) ? " (no effect: not possible at that time)" : "");
-      return removable(label, () => this.edit(next), `${title}: ${withNames(run, line)}`);
+      const content = element("span", {}, label, element("b", { "aria-hidden": true }, "×"));
+      return button(content, () => this.edit(next), { class: "trace", title: `${title}: ${withNames(run, line)}` });
     };
     const isEarly = (/** @type {string} */ line) => line.startsWith("fire ") && !isLost(line);
     const isTimeBent = Boolean(run.violation || this.error) && added.some(isEarly);
-    const settingChip = (/** @type {string} */ setting) => {
-      const text = setting.replaceAll('"', "");
-      return isDuration(setting)
-        ? removable(text.replace(/duration=([\d.]*)/, "the run lasts $1\u00a0"), () => this.setDuration(this.ownDuration), `Remove this: ${text}`)
-        : element("code", { title: setting }, text);
-    };
     keepingFocus(this.bar, () =>
       fill(
         this.bar,
         isTimeBent && element("strong", { role: "note" }, EARLY_TIMER),
         element("span", {}, isBusy ? "Running…" : "Changed:"),
-        ...settings.map(settingChip),
+        ...settings.map((setting) => element("code", { title: setting }, setting.replaceAll('"', ""))),
         ...added.map((line) => chip(line, without(line), "Remove this")),
         ...removed.map((line) => element("s", {}, chip(line, `${text}\n${line}`, "Restore this"))),
         !added.length && !removed.length && !settings.length && `seed ${run.json.seed}`,
@@ -284,7 +272,6 @@ export class Changes {
         element(
           "span",
           { class: "group" },
-          button(this.extension.label, this.extension.act),
           !this.pending && run.json.test && copyButton(() => run.json.test, "Copy as test"),
           button("Undo", () => this.undo(), { title: "Undo (u)" }),
           this.versions.length > 2 && button("Start over", () => this.undo(this.versions.length)),
@@ -292,16 +279,6 @@ export class Changes {
       ),
     );
   }
-}
-
-/**
- * Returns the button that lists a change and removes it.
- * @param {string} label
- * @param {() => void} remove
- * @param {string} title
- */
-function removable(label, remove, title) {
-  return button(element("span", {}, label, element("b", { "aria-hidden": true }, "×")), remove, { class: "trace", title });
 }
 
 /** @param {string} setting */

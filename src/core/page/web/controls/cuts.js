@@ -22,22 +22,24 @@ function withCut({ run, at }, one, other) {
  * @param {Target} target
  */
 export function cutItems(target) {
-  const { run, node, at, edit, turnTo } = target;
+  const { run, node, at, edit, turnTo, isPlain } = target;
   const others = [...run.recording.nodes.keys()].filter((other) => other !== node);
   const cuts = [...new Set(faultsInForce(run.json.case, at))].flatMap((text) => {
     const fault = faultOfCase(text);
     if (fault?.kind !== "partition" || !fault.sides.flat().includes(node)) return [];
     const isolates = !fault.oneWay && fault.sides.some((side) => String(side) === String(others));
-    return [{ text, isolates, label: isolates ? "Reconnect it" : `Heal: ${faultInWords(run, fault)}` }];
+    return [{ text, isolates, label: isolates ? "Reconnect it" : isPlain ? "Heal the partition" : `Heal: ${faultInWords(run, fault)}` }];
   });
   const heals = cuts.map(({ text, label }) => edit(label, withRepair(run.json.case, text, at)));
   if (!others.length || cuts.some(({ isolates }) => isolates)) return heals;
 
+  const cutOff = edit("Cut it off", withCut(target, [node], others), "Cut its links to all other nodes");
+  const hasChoice = others.length > 1 && !isPlain && !cutOff.hidden;
   return [
-    edit("Cut it off", withCut(target, [node], others), "Cut its links to all other nodes"),
-    others.length > 1 && button("Cut one link…", () => turnTo(linkChoice(target, others))),
-    others.length > 1 && button("Choose two sides…", () => turnTo(sideChoice(target, others))),
     ...heals,
+    cutOff,
+    hasChoice && button("Cut one link…", () => turnTo(linkChoice(target, others))),
+    hasChoice && button("Choose two sides…", () => turnTo(sideChoice(target, others))),
   ];
 }
 

@@ -103,11 +103,11 @@ function logsOfVotes({ run, shown, step }) {
   if (!votes.length || votes[0].step > step) return [];
   /** @type {Entry[][]} */
   const logs = nodes.map(() => []);
-  for (const { step: cast, node, slot, round, command } of votes) {
+  for (const { step: cast, node, slot, ballot, command } of votes) {
     if (cast > step) break;
     const choice = chosen.get(slot);
     const isCommitted = choice !== undefined && choice.step <= step && choice.command === command;
-    logs[node][slot] = { what: command, term: round, identity: command, isCommitted };
+    logs[node][slot] = { what: command, term: ballot, identity: command, isCommitted };
   }
   return shown.lanes.filter((node) => !nodes[node].client).map((node) => ({ node, entries: logs[node] }));
 }

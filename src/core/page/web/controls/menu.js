@@ -24,7 +24,10 @@ import { messageLabel, whyLost, withNames } from "../run/words.js";
  */
 
 /** Returns whether the menu is a sheet at the bottom of the screen, as in `style.css`. */
-const isSheet = () => matchMedia("(max-width: 500px)").matches;
+const isSheet = () => matchMedia("(max-width: 500px)").matches && !document.body.classList.contains("plain");
+
+/** The most actions for a node on a plain page. */
+const MAX_PLAIN = 4;
 
 /**
  * @param {HTMLElement} parent an element with the attribute `popover`
@@ -47,16 +50,14 @@ export function createMenu(parent, change, changes, tasks, lab) {
    * @param {Child[]} children
    */
   const open = (x, y, ...children) => {
-    // The key comes last, so that no button moves if only a late offer needs it.
-    const key = element("p", { id: "forbidden" }, "Crossed out: you can try it, but the task does not allow it.");
-    fill(parent, ...children, key);
+    fill(parent, ...children, element("p", { id: "forbidden" }, "The task allows no change here."));
     parent.showPopover();
     if (isSheet()) scrollBy(0, byId("stage").getBoundingClientRect().top);
 
     const { offsetWidth, offsetHeight } = parent;
     parent.style.left = `${Math.max(8, Math.min(x, innerWidth - offsetWidth - 8))}px`;
     parent.style.top = `${y + offsetHeight + 8 > innerHeight ? Math.max(8, y - offsetHeight - 24) : y}px`;
-    parent.querySelector(/** @type {"button"} */ ("button, input"))?.focus({ preventScroll: true });
+    parent.querySelector(/** @type {"button"} */ ("button:not([hidden]), input"))?.focus({ preventScroll: true });
   };
   /**
    * @param {string} label
@@ -73,25 +74,24 @@ export function createMenu(parent, change, changes, tasks, lab) {
       { title },
     );
   /** @type {Target["edit"]} */
-  const edit = (label, text, title = "") => {
-    const created = item(label, title, () => changes.edit(text));
-    if (!tasks.allows(text)) created.setAttribute("aria-describedby", "forbidden");
-    return created;
-  };
+  const edit = (label, text, title = "") => Object.assign(item(label, title, () => changes.edit(text)), { hidden: !tasks.allows(text) });
   /** @param {() => Child[]} edits */
   const ifChangeable = (edits) =>
     changes.source
       ? edits()
       : [element("p", {}, "This page is a recording. To change the run, start ", element("code", {}, lab))];
   /**
-   * Returns the requests and timers of a node. They come last, since the source takes a moment to find them.
+   * Returns the requests and timers of a node, before the `others`. The source takes a moment to find them.
    * @param {Target} target
+   * @param {Child[]} others
    */
-  const offersOf = (target) => {
-    const offered = element("div", { class: "acts", "aria-busy": "true" }, element("span", {}, "Looking for requests and timers…"));
+  const offersOf = (target, others) => {
+    const offered = element("div", { class: "acts", "aria-busy": "true" }, element("span", {}, "Looking for actions…"));
     const show = (/** @type {Child[]} */ children) => {
-      fill(offered, ...children);
+      const all = [...children, ...others].filter((it) => it instanceof HTMLElement && !it.hidden);
+      fill(offered, ...all.slice(0, target.isPlain ? MAX_PLAIN : Infinity));
       offered.removeAttribute("aria-busy");
+      if (target.isPlain) offered.querySelector("button")?.focus({ preventScroll: true });
       if (offered.isConnected) parent.style.top = `${Math.min(parent.offsetTop, innerHeight - parent.offsetHeight - 8)}px`;
     };
     changes.offers(target.node, target.at).then(
@@ -117,34 +117,32 @@ export function createMenu(parent, change, changes, tasks, lab) {
           ? "is still in flight at the end"
           : `arrives after ${duration(took)}`;
       const step = end[message] < 0 ? -1 : recording.step[end[message]];
-      const route = `${names[0]} → ${names[1]}, ${withNames(run, address)}`;
+      const route = `${names[0]} → ${names[1]}`;
+      const edits = ifChangeable(() => [
+        element(
+          "div",
+          { class: "acts" },
+          !isLost[message] && edit("Drop it", alter("drop"), "The network drops the message"),
+          edit("Delay it", alter("delay", Math.max(1e6, took * 3)), "It takes three times as long"),
+          edit("Duplicate it", alter("duplicate", Math.max(1e6, took * 2)), "A second copy arrives later"),
+        ),
+      ]);
+      if (view.layout === "sketch") return open(x, y, element("h3", {}, kind, element("small", {}, route)), ...edits);
+
       open(
         x,
         y,
-        element("h3", {}, messageLabel(run, message), element("small", {}, route)),
+        element("h3", {}, messageLabel(run, message), element("small", {}, `${route}, ${withNames(run, address)}`)),
         element("code", {}, recording.texts[messages.text[message]]),
         element("p", {}, `Sent at ${moment(sent[message], run.unit)}, ${fate}.`),
         element(
           "div",
           { class: "acts" },
-          item("Follow", "Show its causes and effects", () =>
-            change((now) => following(now, message)),
-          ),
+          item("Follow", "Show its causes and effects", () => change((now) => following(now, message))),
           item("Go to send", "", () => change((now) => atStep(now, recording.step[messages.row[message]]))),
-          step >= 0 &&
-            item(isLost[message] ? "Go to loss" : "Go to arrival", "", () => change((now) => atStep(now, step))),
+          step >= 0 && item(isLost[message] ? "Go to loss" : "Go to arrival", "", () => change((now) => atStep(now, step))),
         ),
-        ...ifChangeable(() => [
-          element(
-            "div",
-            { class: "acts edits" },
-            element("span", {}, "Change the run:"),
-            !isLost[message] && edit("Drop it", alter("drop"), "The network drops the message"),
-            edit("Delay it", alter("delay", Math.max(1e6, took * 3)), "It takes three times as long"),
-            edit("Duplicate it", alter("duplicate", Math.max(1e6, took * 2)), "A second copy arrives later"),
-            edit("Hold it", alter("delay", recording.end - sent[message] + 1e9), "It does not arrive before the end"),
-          ),
-        ]),
+        ...edits,
       );
     },
     messages(view, messages, x, y) {
@@ -164,50 +162,21 @@ export function createMenu(parent, change, changes, tasks, lab) {
       const { run } = view;
       const at = timeOfAction(run, view.now);
       const { left, bottom } = beside.getBoundingClientRect();
-      const title = element("h3", {}, run.recording.nodes[node].name, !run.json.hidesIds && element("small", {}, `n${node}`));
+      const isPlain = view.layout === "sketch";
+      const id = isPlain || run.json.hidesIds ? "" : `n${node}, `;
+      const title = element("h3", {}, run.recording.nodes[node].name, element("small", {}, `${id}at ${moment(at, run.unit)}`));
       const turnTo = (/** @type {Child[]} */ ...children) => open(left, bottom + 4, title, ...children);
-      const target = { run, node, at, edit, turnTo };
-      const hide = (/** @type {Set<number>} */ hidden) => change((it) => changed(it, { hidden }));
+      const target = { run, node, at, isPlain, edit, turnTo };
+      const [stop, ...others] = processItems(target);
+      const faults = () => [stop, ...cutItems(target), ...others];
+      if (isPlain) return turnTo(...ifChangeable(() => [offersOf(target, faults())]));
+
+      const hide = () => change((it) => changed(it, { hidden: new Set([...view.hidden, node]) }));
       turnTo(
-        element(
-          "div",
-          { class: "acts" },
-          item("Hide it", "Hide its lane and messages", () => hide(new Set([...view.hidden, node]))),
-          item("Only its peers", "Hide nodes that it exchanges no messages with", () =>
-            hide(strangersOf(view, node)),
-          ),
-        ),
-        ...ifChangeable(() => [
-          element(
-            "div",
-            { class: "acts edits" },
-            element("span", {}, `Change the run at ${moment(at, run.unit)}:`),
-            ...processItems(target),
-            ...cutItems(target),
-            item(changes.extension.label, "Let the whole run go on", changes.extension.act),
-          ),
-          offersOf(target),
-        ]),
+        element("div", { class: "acts" }, item("Hide it", "Hide its lane and messages", hide)),
+        ...ifChangeable(() => [element("div", { class: "acts" }, ...faults()), offersOf(target, [])]),
       );
     },
   };
   return menu;
-}
-
-/**
- * Returns the nodes that exchange no messages with a node.
- * @param {View} view
- * @param {number} node
- */
-function strangersOf({ run }, node) {
-  const { recording, messages } = run;
-  const { nodes } = recording;
-  const { count, from, to } = messages;
-  const strangers = new Set(nodes.keys());
-  strangers.delete(node);
-  for (let message = 0; message < count; message++) {
-    if (from[message] === node) strangers.delete(to[message]);
-    if (to[message] === node) strangers.delete(from[message]);
-  }
-  return strangers;
 }

@@ -4,7 +4,6 @@ import { element, fill } from "../view/dom.js";
 import { duration } from "../run/format.js";
 import { headlineOf } from "../run/words.js";
 /** @import { Child } from "../view/dom.js" */
-/** @import { Run } from "../run/run.js" */
 /** @import { View } from "../view/view.js" */
 
 /**
@@ -12,30 +11,33 @@ import { headlineOf } from "../run/words.js";
  * @param {HTMLElement} parent A live region. It is emptied and never hidden, so that screen readers keep watching it.
  */
 export function createOutcome(parent) {
-  let drawn = /** @type {unknown[]} */ ([]);
-  return (/** @type {View} */ { run, isVeiled }) => {
-    if (drawn[0] === run && drawn[1] === isVeiled) return;
-    drawn = [run, isVeiled];
-
-    if (isVeiled) fill(parent, run.isChanged && element("small", {}, "The outcome follows after the questions."));
-    else fill(parent, ...outcomeOf(run));
+  let drawn = "";
+  return (/** @type {View} */ view) => {
+    const parts = outcomeOf(view);
+    const text = parts.map((part) => (part instanceof Node ? part.textContent : part)).join("");
+    if (drawn !== text) fill(parent, ...parts);
+    drawn = text;
   };
 }
 
 /**
- * @param {Run} run
+ * @param {View} view
  * @returns {Child[]}
  */
-function outcomeOf({ json, violation, isChanged, captions }) {
+function outcomeOf({ run: { json, violation, isChanged }, isVeiled, layout }) {
+  if (isVeiled) return [isChanged && element("small", {}, "The outcome follows after the questions.")];
+
   // A point states the outcome in the author's words, and questions ask for it. A changed run has neither.
-  const lines = json.point || json.moments?.length ? [] : (json.outcome ?? []);
-  // The header has the verdict, but captions hide it, and a change needs an answer.
-  if (!lines.length && !isChanged && !(violation && captions.length)) return [];
+  const isPlain = layout === "sketch";
+  const lines = !isPlain && (json.point || json.moments?.length) ? [] : (json.outcome ?? []);
+  // The header has the verdict, but a plain page hides it, and a change needs an answer.
+  if (!lines.length && !isChanged && !(violation && isPlain)) return [];
 
   const [first = "no check is violated", ...others] = violation ? [...headlineOf(violation.check), ...lines] : lines;
+  const hasTime = json.outcomeAt && !violation && !isPlain;
   return [
-    element("small", {}, json.outcomeAt && !violation ? `Outcome after ${duration(json.outcomeAt)}: ` : "Outcome: "),
+    element("small", {}, hasTime ? `Outcome after ${duration(json.outcomeAt ?? 0)}: ` : "Outcome: "),
     element("strong", { class: violation ? "bad" : undefined }, first),
-    ...others.map((line) => `; ${line}`),
+    ...(isPlain ? [] : others.map((line) => `; ${line}`)),
   ];
 }

@@ -78,6 +78,7 @@ export class Player {
 
   /** @param {View} view */
   isOver({ layout, run, now, shown, step }) {
+    if (layout === "sketch") return step >= run.captions[run.captions.length - 1].step;
     return layout === "closeup" ? step >= (shown.steps[shown.steps.length - 1] ?? 0) : now >= run.recording.end;
   }
 
@@ -112,7 +113,7 @@ export class Player {
    * @param {number} seconds
    */
   moved(view, seconds) {
-    if (view.layout === "closeup") {
+    if (view.layout !== "timeline") {
       this.part += seconds * STEPS * 2 ** this.speed;
       const steps = Math.floor(this.part);
       this.part -= steps;

@@ -9,7 +9,7 @@ import { lineInWords, withNames } from "../run/words.js";
 /** @import { Parameter, Source } from "./source.js" */
 
 /**
- * Returns the function that draws the panel.
+ * Returns the function that draws the panel, with only the `controls` of a task if it gets these.
  * @param {Changes} changes
  * @param {Source} source
  */
@@ -18,22 +18,20 @@ export function createSetup(changes, source) {
   const another = () => changes.set(changes.wanted, String(Number(changes.current.run.json.seed) + 1));
   const parameters = source.parameters.map((parameter) => parameterRow(changes, parameter));
   const lines = element("section", { class: "lines" });
-  const sections = [
-    element("section", {}, "Set a parameter here, or click a message or the name of a node in the diagram."),
-    element("section", {}, element("h3", {}, "Parameters"), ...parameters.map(({ row }) => row)),
-    lines,
-    element(
-      "section",
-      { class: "setting" },
-      element("label", { for: "seed" }, "Seed"),
-      seed,
-      button("Next", another, { title: "Run the next seed" }),
-    ),
-  ];
+  const next = button("Next", another, { title: "Run the next seed" });
+  const seedRow = element("section", { class: "setting" }, element("label", { for: "seed" }, "Seed"), seed, next);
+  const advice = element("section", {}, "To add a fault, click the name of a node, or a message.");
+  const sections = [element("section", {}, ...parameters.map(({ row }) => row)), lines, seedRow, advice];
   let drawn = /** @type {Version | null} */ (null);
-  return (/** @type {HTMLElement} */ parent) => {
+  return (/** @type {HTMLElement} */ parent, /** @type {string[] | null} */ controls) => {
     if (lines.parentElement !== parent) fill(parent, ...sections);
-    for (const { draw } of parameters) draw();
+    const lacks = (/** @type {string} */ control) => controls?.includes(control) === false;
+    [lines.hidden, seedRow.hidden] = [lacks("fault durations"), lacks("seed")];
+    advice.hidden = controls?.some((control) => /^(faults of|single|manual|early) /.test(control)) === false;
+    for (const { name, row, draw } of parameters) {
+      row.hidden = lacks(name.replace(/^parameters\./, ""));
+      draw();
+    }
     if (drawn === changes.current) return;
     drawn = changes.current;
     seed.value = drawn.run.json.seed;
@@ -58,6 +56,7 @@ function parameterRow(changes, parameter) {
     changes.set(next === value ? others : [...others, `${name}=${next}`]);
   });
   return {
+    name,
     row: element("div", { class: "parameter" }, controls, element("small", {}, help)),
     draw: () => show(changes.wanted.find(isOwn)?.slice(name.length + 1) ?? value),
   };

@@ -4,7 +4,8 @@
 
 /**
  * The inputs of a run: settings of the scenario such as `replicas=5`, and either a case or a seed, which draws one.
- * @typedef {{settings: string[]} & ({case: string} | {seed: string})} Request
+ * With `sketch`, the run has a diagram, and goes on until its requests have ended.
+ * @typedef {{settings: string[], sketch?: boolean} & ({case: string} | {seed: string})} Request
  */
 
 /** @typedef {{name: string, value: string, help: string, choices: string[]}} Parameter */

@@ -25,7 +25,7 @@ export class Tasks {
    * @param {HTMLElement} parent
    * @param {Changes} changes
    * @param {() => string} link returns the address of what is shown
-   * @param {() => void} showControls
+   * @param {() => void} showControls is called when the reader starts or leaves the task
    */
   constructor(parent, changes, link, showControls) {
     this.parent = parent;
@@ -34,7 +34,9 @@ export class Tasks {
     this.showControls = showControls;
     this.place = 0;
     this.hints = 0;
-    /** What the reader expects to happen. */
+    /** Whether the page offers only the controls of the task. */
+    this.isStarted = false;
+    /** The prediction in a link that was submitted. */
     this.expected = "";
     /** Whether the page was opened with a solution that somebody has handed in. */
     this.isHandedIn = false;
@@ -51,6 +53,11 @@ export class Tasks {
     this.expected = expected ?? "";
     this.isHandedIn = isHandedIn;
     this.draw();
+  }
+
+  /** The controls that the page offers, or `null` for all. */
+  get controls() {
+    return (this.isStarted && this.changes.current.run.json.tasks?.[this.place]?.controls) || null;
   }
 
   /** @param {number} place */
@@ -70,13 +77,13 @@ export class Tasks {
   }
 
   /**
-   * Returns whether the open task, if there is one, allows the step from the current case to another.
+   * Returns whether the task, if it is started, allows the step from the current case to another.
    * @param {string} text
    */
   allows(text) {
     const { run, drawn } = this.changes.current;
     const task = run.json.tasks?.[this.place];
-    return !task || addedLines(text, run.json.case).every((line) => allowsLine(task, line, drawn));
+    return !task || !this.isStarted || addedLines(text, run.json.case).every((line) => allowsLine(task, line, drawn));
   }
 
   /**
@@ -98,7 +105,7 @@ export class Tasks {
     if (parent.hidden) return;
 
     const { task, count, scope } = this.graded(tasks[this.place]);
-    const rules = [task.controls && `You may change: ${task.controls.join(", ")}`, scope].filter(Boolean).join(". ");
+    const rules = [this.controls && task.controls && `You may change: ${task.controls.join(", ")}`, scope].filter(Boolean).join(". ");
     const isReached = task.reached && count > 0;
     // A solution only adds to the faults of the scenario, so to leave one out evades the task.
     const isEvaded = task.solution.length > 0 && changes.lacksFault;
@@ -107,9 +114,7 @@ export class Tasks {
     const next = tasks.findIndex((_, place) => !this.solved.has(place));
     const made = counted(count, "change");
     const unsolved = !isReached
-      ? count
-        ? `Not yet (${task.now})`
-        : task.now
+      ? [count && "Not yet", (count || this.isStarted) && task.now].filter(Boolean).join(": ")
       : isEvaded
         ? "Reached, but only because a fault was removed. Restore it."
         : `Reached, but with ${made}. Try it with ${task.most}.`;
@@ -120,13 +125,12 @@ export class Tasks {
       this.hints++;
       this.draw();
     };
-    const expectation = element("input", {
-      value: this.expected,
-      placeholder: "Your prediction",
-      title: "Optional: what do you expect to happen? The link that you submit includes it.",
-      "aria-label": "Your prediction",
-      oninput: () => (this.expected = expectation.value),
-    });
+    const start = () => {
+      this.isStarted = !this.isStarted;
+      this.showControls();
+      this.draw();
+    };
+    parent.classList.toggle("started", this.isStarted);
     keepingFocus(parent, () =>
       fill(
         parent,
@@ -135,19 +139,17 @@ export class Tasks {
           { class: "group", role: "group", "aria-label": "Tasks" },
           this.isHandedIn ? "Submission: task" : "Task",
           ...tasks.map((_, place) =>
-            button(this.solved.has(place) ? `${place + 1} ✓` : String(place + 1), () => this.show(place), {
+            tasks.length > 1 && button(this.solved.has(place) ? `${place + 1} ✓` : String(place + 1), () => this.show(place), {
               "aria-pressed": String(place === this.place),
             }),
           ),
         ),
         element("div", {}, element("strong", {}, task.text), " ", status, rules && element("small", {}, rules)),
-        isSolved || this.isHandedIn
-          ? this.expected && element("span", {}, "Expected: ", element("q", {}, this.expected))
-          : expectation,
+        this.expected && element("span", {}, "Expected: ", element("q", {}, this.expected)),
         element(
           "span",
           { class: "group" },
-          !isSolved && button("Change the run", this.showControls, { class: "go" }),
+          (this.isStarted || !isSolved) && button(this.isStarted ? "Leave the task" : "Start the task", start, { class: !this.isStarted && "go" }),
           !isSolved && this.hints < task.hints.length && button(`Hint ${this.hints + 1} of ${task.hints.length}`, hint),
           !isSolved &&
             this.hints >= task.hints.length &&
@@ -163,7 +165,7 @@ export class Tasks {
 }
 
 /**
- * Returns whether a task allows a new line of a case. This only marks menus: `src/scenario/page/controls.rs` grades by the same rules.
+ * Returns whether a task allows a new line of a case. This only shortens menus: `src/scenario/page/controls.rs` grades by the same rules.
  * @param {Task} task
  * @param {string} line
  * @param {string} drawn the case without the reader's changes

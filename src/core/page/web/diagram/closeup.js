@@ -9,7 +9,7 @@ import { COLUMN, drawColumns, drawKey, sidesOf } from "./columns.js";
 import { drawNames } from "./names.js";
 import { Labels } from "../view/pen.js";
 import { ROW, upTo } from "../run/recording.js";
-import { captionOf, isHit } from "../view/view.js";
+import { isHit } from "../view/view.js";
 import { NARROW } from "./plot.js";
 import { placeOf, rowsFor } from "./rows.js";
 /** @import { Arrow } from "./arrows.js" */
@@ -170,8 +170,6 @@ function arrowsOf(closeup) {
   const [from, until] = closeup.times;
   const [low, high] = inFlight(messages, from, until);
   const bottom = closeup.origin + closeup.rows.height;
-  // A message that is still in flight belongs to the next caption.
-  const told = view.isVeiled && captionOf(view) ? view.step : Infinity;
   /** @type {Arrow[]} */
   const arrows = [];
   for (let message = low; message < high; message++) {
@@ -179,7 +177,6 @@ function arrowsOf(closeup) {
     const sent = messages.row[message];
     const last = messages.end[message];
     const arrived = recording.waited.get(last) ?? last;
-    if (step[arrived] > told) continue;
     const side = Math.sign(x[messages.to[message]] - x[messages.from[message]]) || 1;
     const x0 = x[messages.from[message]] + side * (COLUMN + 2);
     const y0 = y(sent);
@@ -259,7 +256,7 @@ function drawSteps(closeup, labels) {
     if (isOwnMove) {
       const operation = upTo(operations.row, first[step + 1] - 1) - 1;
       const invokes = operation >= 0 && operations.row[operation] > row;
-      const cause = kind[row] === ROW.fault ? "request" : captionOf(view) ? "timer" : texts[text[row]];
+      const cause = kind[row] === ROW.fault ? "request" : texts[text[row]];
       const whole = invokes ? labelOf(recording, operations, operation).split(":")[0] : cause;
       const name = pen.shortened(whole, closeup.each * 0.72, 13);
       // The name is on the side to which the step sends nothing, or else above.

@@ -2,7 +2,6 @@
 
 import { OUTCOME } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
-import { captionOf } from "../view/view.js";
 /** @import { Closeup } from "./closeup.js" */
 /** @import { Labels } from "../view/pen.js" */
 /** @import { Run } from "../run/run.js" */
@@ -56,8 +55,6 @@ export function drawColumns(closeup, labels) {
   for (const spell of partitions) (spell.isOneLink ? drawCutLink : drawPartition)(closeup, spell, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
-    // Beside states in words, bars say nothing new, and the colour of a refused message would look like a change of state.
-    if (captionOf(view)) continue;
     drawHeard(closeup, node, bottom);
     for (const span of run.states.spans[node]) {
       const begin = Math.max(top, y(span.row));

@@ -8,8 +8,6 @@ import { upTo } from "../run/recording.js";
 import { spanAt, valueAt } from "../run/states.js";
 import { inShort } from "../run/words.js";
 import { unbroken } from "../view/sentence.js";
-import { captionOf } from "../view/view.js";
-/** @import { Caption } from "../run/captions.js" */
 /** @import { Child } from "../view/dom.js" */
 /** @import { View } from "../view/view.js" */
 
@@ -30,13 +28,12 @@ const mostValues = ({ zoom }) => (zoom > 1.2 ? 1 : 3);
  * Returns what a node does: it is down, it leads, or it waits for an answer.
  * @param {View} view
  * @param {number} node
- * @param {number} [since] the first step whose changes are new
  * @returns {Doing | null}
  */
-export function doing({ run, step, now }, node, since = step) {
+export function doing({ run, step, now }, node) {
   const { recording, states, spells, hues, operations } = run;
   const { first, time } = recording;
-  const begun = time[first[since]];
+  const begun = time[first[step]];
   const down = spells.find(
     (spell) =>
       spell.nodes[0] === node &&
@@ -45,13 +42,13 @@ export function doing({ run, step, now }, node, since = step) {
       (spell.to < 0 || spell.to > step) &&
       (spell.kind === "crash" || spell.kind === "pause"),
   );
-  if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from >= since };
+  if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from === step };
   const span = spanAt(states.statuses[node], first[step + 1] - 1);
   if (span) {
     return {
       text: span.text,
       hue: hues.byKey.get(String(span.key)) ?? 0,
-      isNew: since > 0 && recording.step[span.row] >= since,
+      isNew: step > 0 && recording.step[span.row] === step,
     };
   }
   const own = operations.ofNode[node];
@@ -63,18 +60,6 @@ export function doing({ run, step, now }, node, since = step) {
   if (isOpen) return { text: `${name.split(":")[0]}…`, hue: 0, isNew };
   const ending = endingOf(recording, recording.answer[operations.row[last]]);
   return { text: ending ? `${name}, ${ending}` : name, hue: 0, isNew };
-}
-
-/**
- * Returns the state of a node after a caption: in its author's words, or else in those of the model.
- * @param {View} view
- * @param {Caption} caption
- * @param {number} node
- */
-export function stateInWords(view, caption, node) {
-  if (caption.states[node]?.text) return caption.states[node];
-  const { text = "", isNew = false } = doing(view, node, caption.from) ?? {};
-  return { text, isNew: isNew && caption.from > 0 };
 }
 
 /**
@@ -126,9 +111,6 @@ const SMALL_LINE = 14.5;
  * @param {number} room the number of lines that fit
  */
 function detailsOf(view, node, room) {
-  const caption = captionOf(view);
-  const told = caption && stateInWords(view, caption, node);
-  if (told) return [element("div", { class: `told${told.isNew ? " new" : ""}` }, ...unbroken(told.text))];
   const what = doing(view, node);
   const lines = [];
   const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);

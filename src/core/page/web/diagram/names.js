@@ -3,7 +3,6 @@
 import { FAINT } from "../view/filter.js";
 import { COLUMN } from "./columns.js";
 import { messageLabel } from "../run/words.js";
-import { captionOf } from "../view/view.js";
 /** @import { Arrow } from "./arrows.js" */
 /** @import { Closeup } from "./closeup.js" */
 /** @import { Labels } from "../view/pen.js" */
@@ -43,10 +42,8 @@ export function drawNames(closeup, labels) {
     const { message, points } = arrow;
     const [x0, y0, x1, y1] = points;
     if (shown.messages[message] === FAINT) continue;
-    const label = messageLabel(run, message);
-    const [kind] = label.split(" ");
-    // Captions tell the values in words.
-    const whole = captionOf(view) ? kind : label;
+    const whole = messageLabel(run, message);
+    const [kind] = whole.split(" ");
     const sent = `${run.recording.step[run.messages.row[message]]} ${whole}`;
     const text = pen.fitting([whole, kind], Math.max(each, Math.abs(x1 - x0)) - 2 * COLUMN - 10, 13.5, 600);
     const half = pen.measure(text, 13.5, 600) / 2;

@@ -4,7 +4,7 @@ import { duration } from "../run/format.js";
 import { messageLabel, whyLost } from "../run/words.js";
 import { element, fill } from "../view/dom.js";
 import { limited, zoomed } from "../view/time.js";
-import { atStep, atTime, captionOf, changed, inWindow } from "../view/view.js";
+import { atStep, atTime, changed, inWindow } from "../view/view.js";
 import { stepNear } from "./closeup.js";
 import { AXIS } from "./plot.js";
 import { arrowAt } from "./timeline.js";
@@ -111,8 +111,8 @@ function choose(stage, menu, event) {
  * @param {WheelEvent} event
  */
 function turn(stage, event) {
-  // Inside a lesson, the wheel scrolls the lesson. Captions scroll the diagram.
-  if (window !== top && stage.view && captionOf(stage.view)) return;
+  // Beside a slider, the wheel scrolls the lesson.
+  if (document.body.classList.contains("plain")) return;
   event.preventDefault();
   const { plot } = stage;
   const { x } = placeIn(stage, event);

@@ -14,7 +14,7 @@ const MAX_QUEUES = 4;
 const MAX_WAITING = 24;
 const MAX_SERVED = 4;
 
-/** The width of an item with its gap, in pixels of normal type, as in `style.css`. */
+/** The size of an item with its gap, in pixels of normal type, as in `style.css`. */
 const ITEM = 20;
 
 /** The number of places that the count of further items takes. */
@@ -37,7 +37,7 @@ export function createQueues(parent) {
     }
     drawn = view;
 
-    parent.hidden = !rows.length || beside !== null;
+    parent.hidden = !rows.length || beside !== null || view.layout === "sketch";
     if (!parent.hidden) for (const row of rows) row.draw(view);
   };
 }
@@ -55,7 +55,7 @@ class QueueRow {
     this.served = element("div", { class: "served", "aria-hidden": "true", hidden: !queue.served.length });
     const label = element("p", {}, element("b", {}, `Queue of ${name}`), ": ", this.words);
     this.box = element("div", { class: "queue" }, label, this.waiting, this.served);
-    this.drawn = { words: "", places: 0, waiting: 0, served: 0 };
+    this.drawn = { words: "", places: 0 };
   }
 
   /** @param {View} view */
@@ -71,20 +71,18 @@ class QueueRow {
     const room = Math.min(MAX_WAITING, Math.max(waiting, capacity - served));
     const margin = Math.max(0, Math.min(MAX_WAITING, capacity) - room) * ITEM * view.zoom;
     this.waiting.style.cssText = `--room:${room};margin-left:${margin}px`;
-    const places = Math.max(COUNT_PLACES, Math.floor(this.waiting.clientWidth / (ITEM * view.zoom)));
-    const before = this.drawn;
-    if (words === before.words && places === before.places) return;
-    this.drawn = { words, places, waiting, served };
+    const fitting = (/** @type {number} */ pixels) => Math.floor(pixels / (ITEM * view.zoom));
+    const places = Math.max(COUNT_PLACES, fitting(this.waiting.clientWidth) * fitting(this.waiting.clientHeight));
+    if (words === this.drawn.words && places === this.drawn.places) return;
+    this.drawn = { words, places };
 
     const free = Number.isFinite(capacity) ? Math.min(room, places) - waiting : 0;
     this.words.textContent = words;
     this.box.classList.toggle("stopped", stopped !== "");
     this.box.classList.toggle("full", waiting + served >= capacity);
-    // If items have left, all others move up. Otherwise, only the new ones move.
-    const still = waiting < before.waiting ? 0 : before.waiting;
     const slots = Array.from({ length: free }, () => element("i", { class: "free" }));
-    fill(this.waiting, ...queueItems(waiting, places, still), ...slots);
-    fill(this.served, ...queueItems(served, MAX_SERVED, before.served));
+    fill(this.waiting, ...queueItems(waiting, places), ...slots);
+    fill(this.served, ...queueItems(served, MAX_SERVED));
   }
 }
 
@@ -92,11 +90,10 @@ class QueueRow {
  * Returns the items that fit, and the number of the others.
  * @param {number} count
  * @param {number} places
- * @param {number} still the number of items at the front that have not moved
  */
-function queueItems(count, places, still) {
+function queueItems(count, places) {
   const length = count > places ? places - COUNT_PLACES : count;
-  const items = Array.from({ length }, (_, place) => element("i", { class: place < still ? "item" : "item moved" }));
+  const items = Array.from({ length }, () => element("i", { class: "item" }));
   return [...items, count > length && element("span", {}, `+${(count - length).toLocaleString("en")}`)];
 }
 

@@ -1,15 +1,14 @@
 // The diagram with what is around it: the heads of its lanes, and the verdict.
 
-import { captionOf, changed } from "../view/view.js";
+import { changed } from "../view/view.js";
 import { element, fill } from "../view/dom.js";
 import { Pen } from "../view/pen.js";
 import { closeupOf, drawCloseup, scrollable } from "./closeup.js";
-import { Glide } from "./glide.js";
 import { LINE, createHeads, linesOfValues } from "./heads.js";
 import { NARROW } from "./plot.js";
 import { listenToPointer } from "./pointer.js";
 import { Timeline } from "./timeline.js";
-import { createVerdict, hasVerdict } from "./verdict.js";
+import { createVerdict } from "./verdict.js";
 
 /** @import { Change } from "../controls/legend.js" */
 /** @import { Menu } from "../controls/menu.js" */
@@ -23,11 +22,8 @@ import { createVerdict, hasVerdict } from "./verdict.js";
 /** The height of the name of a node in the close-up. */
 const NAME = 40;
 
-/** The max number of lines of a status in the close-up, with a caption and without. */
-const STATUS_LINES = { told: 7, plain: 3 };
-
-/** Up to this width, `style.css` shows the states of a caption as a list. */
-const PHONE = 760;
+/** The max number of lines of a status in the close-up. */
+const STATUS_LINES = 3;
 
 /** Draws a view into an element, and lets the pointer change it. */
 export class Stage {
@@ -50,7 +46,6 @@ export class Stage {
     fill(parent, this.canvas, this.headBox, this.card, this.label, tip);
     this.pen = new Pen(this.canvas);
     this.timeline = new Timeline(this.pen);
-    this.glide = new Glide();
     this.drawHeads = createHeads(this.headBox, (node, beside) => this.view && menu.node(this.view, node, beside));
     this.drawVerdict = createVerdict(this.card);
     /** The name of the run, if there are two. */
@@ -89,7 +84,6 @@ export class Stage {
     const plot = this.timeline.draw(view);
     const isNarrow = this.pen.width < NARROW;
     [this.plot, this.closeup, this.arrows, this.card.hidden] = [plot, null, this.timeline.arrows, true];
-    this.glide.stop();
     this.headBox.style.height = "";
     this.drawHeads(view, (node) => {
       const { y, height } = plot.lanes[node] ?? { y: 0, height: 0 };
@@ -110,23 +104,22 @@ export class Stage {
     const { pen } = this;
     const head = headHeight(pen, view);
     if (view.beside) this.foot = 190;
-    else if (!hasVerdict(view)) this.foot = 40;
+    else if (!view.run.violation) this.foot = 40;
     const top = this.scrolled(closeupOf(pen, view, head, this.foot, 0), before);
     const closeup = closeupOf(pen, view, head, this.foot, top);
-    const isMoving = this.glide.move(closeup);
     drawCloseup(closeup);
     [this.plot, this.closeup, this.arrows] = [null, closeup, closeup.arrows];
     this.headBox.style.height = `${head * view.zoom}px`;
     this.drawHeads(view, (node) => {
       const { x, each } = closeup;
-      const left = x[node] - Math.min(each / 2 - 6, captionOf(view) ? Infinity : 78);
+      const left = x[node] - Math.min(each / 2 - 6, 78);
       return scaled({ left, top: 9, width: Math.min(each - 10, pen.width - left), height: head - 10 }, view.zoom);
     });
     this.drawVerdict(closeup);
     const foot = this.card.hidden || view.beside ? this.foot : Math.max(60, this.card.offsetHeight / view.zoom + 36);
     const isOther = Math.abs(foot - this.foot) > 2;
     this.foot = isOther ? foot : this.foot;
-    if (isMoving || isOther) this.change((now) => changed(now, {}));
+    if (isOther) this.change((now) => changed(now, {}));
   }
 
   /**
@@ -140,7 +133,7 @@ export class Stage {
     const { recording, violation } = run;
     const most = scrollable(closeup, this.foot);
     const cursor = closeup.y(recording.first[step]);
-    const names = /** @type {const} */ (["step", "shown", "layout", "isVeiled"]);
+    const names = /** @type {const} */ (["step", "shown", "layout"]);
     const isMoved = names.some((name) => before?.[name] !== view[name]);
     if (this.leader) this.top = this.leader.top;
     else if (isMoved) {
@@ -149,7 +142,6 @@ export class Stage {
       if (cursor - this.top > pen.height - (isEnd ? this.foot : 90)) this.top = low - pen.height;
       // What comes after the cursor is faint, so most of the room is for what was before.
       if (cursor - this.top < head + 40) this.top = cursor - head - 0.6 * (pen.height - head);
-      if (view.isVeiled) this.top = cursor + 40 - pen.height;
     }
     // At the end, it stays there when the room changes.
     this.top = this.isAtEnd && !isMoved ? most : Math.max(0, Math.min(most, this.top));
@@ -183,16 +175,14 @@ function headHeight(pen, view) {
   const { states, operations, spells } = run;
   // The longest words of the whole run decide, so that the diagram stays in place from step to step.
   const width = (pen.width - 110) / shown.lanes.length - 20;
-  const written = run.captions.flatMap((caption) => caption.states.map(({ text }) => text));
-  const texts = [...states.longest, ...(beside ? beside.run.states.longest : written)];
+  const texts = [...states.longest, ...(beside?.run.states.longest ?? [])];
   const needed = Math.max(1, ...[...new Set(texts)].map((text) => wrappedLines(pen, text, width)));
-  if (captionOf(view)) return NAME + (innerWidth > PHONE ? LINE * Math.min(STATUS_LINES.told, Math.max(2, needed)) : 0);
 
   const hasStatus =
     operations.count > 0 || spells.length > 0 || beside !== null || states.longest.some(Boolean);
   const isNarrow = (pen.width - 70) / shown.lanes.length < 88;
   const lines = Math.max(linesOfValues(view, view.zoom), beside ? linesOfValues(beside, view.zoom) : 0);
-  return NAME + LINE * ((isNarrow ? 0 : lines) + (hasStatus ? Math.min(STATUS_LINES.plain, needed) : 0));
+  return NAME + LINE * ((isNarrow ? 0 : lines) + (hasStatus ? Math.min(STATUS_LINES, needed) : 0));
 }
 
 /**

@@ -1,9 +1,8 @@
-// The captions that a scenario gives to the first events of its run, and which of them fit a changed run.
+// The captions of a short run: those of its scenario as far as they fit, and then the simulator's narration.
 
-import { narrated } from "./narration.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
-/** @import { Run } from "./run.js" */
+/** @import { Run, RunJson } from "./run.js" */
 
 /**
  * A caption as the page contains it. `src/core/page/mod.rs` describes it.
@@ -12,47 +11,50 @@ import { ROW } from "./recording.js";
 
 /**
  * @typedef {object} Caption
- * @property {number} from the first step that it tells
- * @property {number} step the last one, after which it is shown
+ * @property {number} step the last step that it tells, after which it is shown
  * @property {string} text
- * @property {{text: string, isNew: boolean}[]} states by node: the author's words, which replace its status
+ * @property {string[]} states by node, in the author's words
  * @property {string} question
  * @property {string[]} choices
- * @property {boolean} isNarrated whether the viewer has written it
+ * @property {boolean} isNarrated whether the simulator has written it
  */
 
 /**
- * @param {CaptionJson[]} captions
+ * @param {RunJson} json
  * @param {Recording} recording
  * @returns {Caption[]}
  */
-export function captionsOf(captions, recording) {
-  const steps = captions.map(({ rows }) => recording.step[Math.max(0, rows - 1)]);
-  let states = recording.nodes.map(() => ({ text: "", isNew: false }));
-  return captions.map((caption, place) => {
-    states = states.map(({ text: was }, node) => {
-      const text = caption.states.findLast((state) => state.node === node)?.text ?? was;
-      return { text, isNew: place > 0 && text !== was };
-    });
-    return { ...caption, from: place ? steps[place - 1] + 1 : 0, step: steps[place], states, isNarrated: false };
+export function captionsOf({ captions = [], sketch }, recording) {
+  const stepOf = (/** @type {number} */ rows) => recording.step[Math.max(0, rows - 1)];
+  let states = recording.nodes.map(() => "");
+  const written = captions.map((caption) => {
+    states = states.map((was, node) => caption.states.findLast((state) => state.node === node)?.text ?? was);
+    return { ...caption, step: stepOf(caption.rows), states, isNarrated: false };
   });
+  const plain = { states: [], question: "", choices: [], isNarrated: true };
+  return followedBy(written, (sketch?.narration ?? []).map(({ rows, text }) => ({ ...plain, step: stepOf(rows), text })));
 }
 
 /**
- * Marks a run as changed. It keeps the captions of the original up to the first step that differs, and the rest is narrated.
+ * @param {Caption[]} written
+ * @param {Caption[]} narrated
+ */
+const followedBy = (written, narrated) => [...written, ...narrated.filter(({ step }) => step > (written.at(-1)?.step ?? -1))];
+
+/**
+ * Marks a run as changed. It keeps the captions of the original up to the first step that differs.
  * @param {Run} run
  * @param {Run} original
  * @returns {Run}
  */
 export function withCaptions(run, original) {
-  if (!original.captions.length) return { ...run, isChanged: true };
-  const same = commonSteps(run.recording, original.recording);
-  const kept = original.captions.filter(({ step }) => step < same);
+  const same = original.captions.length && commonSteps(run.recording, original.recording);
+  const kept = original.captions.filter(({ step, isNarrated }) => step < same && !isNarrated);
 
   // The answer to the last question was in a caption that no longer fits.
   const last = kept.pop();
   if (last) kept.push({ ...last, question: "", choices: [] });
-  return { ...run, isChanged: true, captions: [...kept, ...narrated(run, last ? last.step + 1 : 0)] };
+  return { ...run, isChanged: true, captions: followedBy(kept, run.captions) };
 }
 
 /**
@@ -63,7 +65,7 @@ export function withCaptions(run, original) {
  */
 export function captionInPlaceOf({ captions, recording }, caption, at) {
   const latest = captions.findLast(({ step }) => recording.time[recording.first[step]] <= at) ?? captions[0];
-  const same = captions.find(({ from, text }) => from === caption.from && text === caption.text);
+  const same = captions.find(({ text }) => text === caption.text);
   return latest.isNarrated ? latest : (same ?? latest);
 }
 

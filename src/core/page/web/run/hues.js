@@ -17,11 +17,8 @@ import { ROW } from "./recording.js";
 /** The number of colours. They are used again after the last. */
 export const HUES = 4;
 
-/** With more values than this, colours would say nothing, unless they are ballots: few of them are alive at a time. */
+/** With more values than this, colours would say nothing. */
 const MOST_VALUES = 8;
-
-/** A ballot with its proposer, such as `3.4` in `Prepare(3.4)` or `in ballot 3.4`. */
-const BALLOT = /(?<=\(|ballot:? )\d+\.\d+(?=[,) ])/;
 
 /**
  * Colours messages like the status of their sender. In runs without statuses the first value in a message decides, if
@@ -69,11 +66,10 @@ function byValue({ texts }, { count, text }) {
   const byKey = new Map();
   const ofMessage = new Uint8Array(count);
   for (let message = 0; message < count; message++) {
-    const ballot = BALLOT.exec(texts[text[message]])?.[0];
-    const value = ballot ?? scalar(texts[text[message]]);
+    const value = scalar(texts[text[message]]);
     if (!value || value === texts[text[message]]) continue;
     if (!byKey.has(value)) byKey.set(value, 1 + (byKey.size % HUES));
-    if (byKey.size > MOST_VALUES && !ballot) return { byKey: new Map(), ofMessage: new Uint8Array(count) };
+    if (byKey.size > MOST_VALUES) return { byKey: new Map(), ofMessage: new Uint8Array(count) };
     ofMessage[message] = byKey.get(value) ?? 0;
   }
   return byKey.size > 1 ? { byKey, ofMessage } : { byKey: new Map(), ofMessage: new Uint8Array(count) };

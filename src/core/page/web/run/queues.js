@@ -13,6 +13,8 @@ import { ROW, upTo } from "./recording.js";
 const QUEUE_PARTS = new Map([
   ["line", "waiting"],
   ["handed out", "served"],
+  ["queue length", "waiting"],
+  ["busy servers", "served"],
 ]);
 
 /**

@@ -92,6 +92,8 @@ import { statesOf } from "./states.js";
  * @property {Point | null} [point]
  * @property {import("./excerpt.js").ExcerptJson} [excerpt] The page of a sweep adds it.
  * @property {CaptionJson[]} [captions]
+ * @property {import("../diagram/sketch.js").Sketch | null} [sketch]
+ * @property {import("../controls/slider.js").Stop | null} [stop]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
  * @property {Cause | null} [cause]
  * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`
@@ -161,7 +163,7 @@ export function readRun(json) {
     gauges: gaugesOf(recording, json.point?.gauge),
     queues: queuesOf(recording),
     prices: pricesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
-    captions: captionsOf(json.captions ?? [], recording),
+    captions: captionsOf(json, recording),
     isChanged: false,
     kinds,
     hues,

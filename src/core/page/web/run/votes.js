@@ -5,8 +5,8 @@ import { ROW } from "./recording.js";
 /** @import { Run } from "./run.js" */
 
 /**
- * A vote, with the step in which it is cast. `round` is that of its ballot.
- * @typedef {{step: number, node: number, slot: number, round: string, command: string}} Vote
+ * A vote, with the step in which it is cast.
+ * @typedef {{step: number, node: number, slot: number, ballot: string, command: string}} Vote
  */
 
 /**
@@ -14,7 +14,7 @@ import { ROW } from "./recording.js";
  * @typedef {{votes: Vote[], chosen: Map<number, {step: number, command: string}>}} Votes
  */
 
-const ACCEPT = /^Accept \{ slot: (\d+), vote: Vote \{ ballot: ((\d+)\.[^,]+), command: (.*) \} \}$/;
+const ACCEPT = /^Accept \{ slot: (\d+), vote: Vote \{ ballot: (\d+), command: (.*) \} \}$/;
 const ACCEPTED = /^Accepted \{ ballot: (\S+), slot: (\d+) \}$/;
 
 /** @type {WeakMap<Run, Votes>} */
@@ -32,14 +32,14 @@ export function votesOf(run) {
   const replicas = nodes.filter(({ client }) => !client).length;
   /** @type {Votes} */
   const found = { votes: [], chosen: new Map() };
-  /** @type {Map<string, {slot: number, round: string, command: string, voters: Set<number>}>} by slot and ballot */
+  /** @type {Map<string, {slot: number, ballot: string, command: string, voters: Set<number>}>} by slot and ballot */
   const proposals = new Map();
   for (let row = 0; row < count; row++) {
     if (kind[row] !== ROW.sent) continue;
-    const [, slot, ballot, round, command] = ACCEPT.exec(texts[text[row]]) ?? [];
+    const [, slot, ballot, command] = ACCEPT.exec(texts[text[row]]) ?? [];
     const [, acceptedBallot, acceptedSlot] = ACCEPTED.exec(texts[text[row]]) ?? [];
     const key = `${slot ?? acceptedSlot} ${ballot ?? acceptedBallot}`;
-    if (slot && !proposals.has(key)) proposals.set(key, { slot: Number(slot), round, command, voters: new Set() });
+    if (slot && !proposals.has(key)) proposals.set(key, { slot: Number(slot), ballot, command, voters: new Set() });
     const proposal = proposals.get(key);
     if (!proposal || proposal.voters.has(node[row])) continue;
     const { voters, ...vote } = proposal;

@@ -19,7 +19,7 @@ const REASONS = Object.freeze({
   loss: "the network drops it",
   partition: "a partition blocks it",
   crash: "% is down",
-  edit: "the case drops it",
+  edit: "an edit drops it",
 });
 
 /**
@@ -103,11 +103,10 @@ export function whatHappened(run, step) {
  * @param {Run} run
  * @param {number} message
  */
-export function whyLost({ recording, messages, isChanged }, message) {
+export function whyLost({ recording, messages }, message) {
   const { texts, text, nodes } = recording;
   const { end, to } = messages;
   const reason = texts[text[end[message]]];
-  if (reason === "edit" && isChanged) return "a change drops it";
   return (REASONS[/** @type {keyof typeof REASONS} */ (reason)] ?? reason).replace("%", nodes[to[message]].name);
 }
 

@@ -11,7 +11,26 @@
  * @returns {HTMLElementTagNameMap[Tag]}
  */
 export function element(tag, attributes = {}, ...children) {
-  const created = document.createElement(tag);
+  return furnished(document.createElement(tag), attributes, children);
+}
+
+/**
+ * Like `element`, for SVG.
+ * @param {string} tag
+ * @param {Record<string, any>} attributes
+ * @param {...Child} children
+ */
+export function shape(tag, attributes, ...children) {
+  return furnished(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+}
+
+/**
+ * @template {Element} Kind
+ * @param {Kind} created
+ * @param {Record<string, any>} attributes
+ * @param {Child[]} children
+ */
+function furnished(created, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined || value === false) continue;
     if (name.startsWith("on")) created.addEventListener(name.slice(2), value);
@@ -91,11 +110,5 @@ const ICONS = Object.freeze({
 
 /** @param {keyof typeof ICONS} name */
 export function icon(name) {
-  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-  const path = document.createElementNS(svg.namespaceURI, "path");
-  svg.setAttribute("viewBox", "0 0 16 16");
-  svg.setAttribute("aria-hidden", "true");
-  path.setAttribute("d", ICONS[name]);
-  svg.append(path);
-  return svg;
+  return shape("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, shape("path", { d: ICONS[name] }));
 }

@@ -131,8 +131,6 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
   const involved = trace?.isAlone ? involvedIn(run, trace) : null;
   const lanes = nodes.map((_, index) => index).filter((index) => !hidden.has(index) && involved?.has(index) !== false);
   const hasClients = nodes.some(({ client }) => client);
-  // Captions can name any node.
-  if (run.captions.length && lanes.length <= MOST_ORDERED) return aroundServers(run, lanes);
   if (lanes.length <= most) {
     if (earlier?.length === lanes.length && lanes.every((lane) => earlier.includes(lane))) return earlier;
     return hasClients || lanes.length > MOST_ORDERED ? lanes : ordered(run, lanes);
@@ -163,16 +161,6 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
     for (const step of trace?.steps ?? run.violation?.causes ?? []) weight[node[first[step]]] += 1e9;
   const heaviest = [...lanes].sort(heavier).slice(0, Math.max(2, most));
   return heaviest.sort((a, b) => a - b);
-}
-
-/**
- * Orders lanes as in a textbook: the first node that invokes operations, then the servers, and then the other such nodes.
- * @param {Run} run
- * @param {number[]} lanes
- */
-function aroundServers({ operations }, lanes) {
-  const callers = lanes.filter((node) => operations.ofNode[node].index.length);
-  return [...callers.slice(0, 1), ...lanes.filter((node) => !callers.includes(node)), ...callers.slice(1)];
 }
 
 /**

@@ -14,7 +14,7 @@ import { messageLabel } from "../run/words.js";
 /**
  * @typedef {object} View
  * @property {Run} run
- * @property {"timeline" | "closeup"} layout
+ * @property {"timeline" | "closeup" | "sketch"} layout
  * @property {boolean} showsCause whether the cause of the violation covers the diagram
  * @property {number} step the last step that has happened
  * @property {number} now the time of the cursor, at or after that step
@@ -55,7 +55,7 @@ export function opened(run, page, earlier = null) {
   const { recording, violation, kinds, spells } = run;
   const { steps, time, first } = recording;
   const { point, moments } = run.json;
-  const isLesson = Boolean(point || moments?.length || run.captions.length);
+  const isLesson = Boolean(point || moments?.length || run.json.sketch || run.json.stop);
   // The last messages of programs rarely explain their failure, so the timeline shows the faults of the account.
   const hasAccount = Boolean(run.json.account?.length);
   const causes = isLesson || hasAccount ? null : causesTrace(run);
@@ -64,14 +64,15 @@ export function opened(run, page, earlier = null) {
   const filter = { folded, hidden, trace: causes ?? markExample(run), order: null, earlier };
   const isShort = steps <= SHORT || (causes !== null && run.json.name.endsWith("Shrunk"));
   const from = run.json.excerpt?.from ?? point?.window[0];
-  const step = from ? stepAt(recording, from) : isLesson ? 0 : violation ? violation.step : isShort ? steps - 1 : (spells[0]?.from ?? 0);
+  const opensWhole = run.json.stop || run.captions[0]?.isNarrated;
+  const step = from ? stepAt(recording, from) : opensWhole ? steps - 1 : isLesson ? 0 : violation ? violation.step : isShort ? steps - 1 : (spells[0]?.from ?? 0);
   return {
     ...page,
     ...filter,
     run,
     step,
     showsCause: !isLesson && Boolean(violation && run.json.cause),
-    layout: run.captions.length || (isShort && !point && !hasAccount) ? "closeup" : "timeline",
+    layout: run.captions.length ? "sketch" : isShort && !point && !hasAccount ? "closeup" : "timeline",
     now: from ?? time[first[step]],
     window: causes ? homeOf(run) : firstWindow(run),
     shown: shownOf(run, filter, page.most),
@@ -221,11 +222,11 @@ export function inWindow(view, window) {
 }
 
 /**
- * Returns the caption that tells the step at the cursor, if the view has room for one.
+ * Returns the caption that tells the step at the cursor, if the view has captions.
  * @param {View} view
  */
-export function captionOf({ run, step, layout, beside }) {
-  return (layout === "closeup" && !beside && run.captions.find((caption) => caption.step >= step)) || null;
+export function captionOf({ run: { captions }, step, layout }) {
+  return layout === "sketch" ? (captions.find((caption) => caption.step >= step) ?? captions[captions.length - 1]) : null;
 }
 
 /**
@@ -234,8 +235,7 @@ export function captionOf({ run, step, layout, beside }) {
  * @param {1 | -1} direction
  */
 export function stepped(view, direction) {
-  const told = captionOf({ ...view, step: view.step + Math.min(0, direction) }) ? view.run.captions.map(({ step }) => step) : [];
-  const steps = told.length ? [...told, ...view.shown.steps.filter((step) => step > told[told.length - 1])] : view.shown.steps;
+  const steps = captionOf(view) ? view.run.captions.map(({ step }) => step) : view.shown.steps;
   const place = upTo(steps, view.step) - 1;
   // Between two steps, going back leads to the step before.
   const isBetween =

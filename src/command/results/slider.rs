@@ -1,0 +1,226 @@
+//! The runs of a page with a slider. All are made in advance, so that moving the slider needs no simulator.
+
+use super::change::RunnerWith;
+use super::operations::QUEUED;
+use crate::commands::sweep::plan::vary;
+use anyhow::Result;
+use netsplit::check::experiment::Trial;
+use netsplit::metrics::Metrics;
+use netsplit::page::{Reading, Run, Stop};
+use netsplit::plot::Measure;
+use netsplit::plot::sweep::Runs;
+use netsplit::time::{Time, parse_span};
+use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::slider::SliderEntry;
+use netsplit_scenario::page::run;
+use netsplit_scenario::runner::{Finished, Observe, Runner};
+use std::ops::RangeInclusive;
+
+const STOPS: RangeInclusive<usize> = 2..=30;
+
+/// A page has about so many messages, and so only the beginnings of long runs. Their points measure the whole runs.
+const MAX_MESSAGES: u64 = 10_000;
+
+/// A value of the slider, with its whole run.
+struct Measured {
+    value: String,
+    runner: Runner,
+    finished: Finished,
+}
+
+/// The curves of a slider.
+struct Curves<'e> {
+    measures: Vec<Measure>,
+    /// The named duration that they measure.
+    of: Option<&'e str>,
+    y_label: Option<&'e str>,
+}
+
+/// A slider whose keys are valid.
+pub(crate) struct Slider<'s> {
+    scenario: &'s Scenario,
+    entry: &'s SliderEntry,
+    key: String,
+    runners: Vec<(String, Runner)>,
+    measures: Vec<Measure>,
+}
+
+impl<'s> Slider<'s> {
+    /// Checks the slider of a scenario, if it has one. Runs nothing.
+    pub(crate) fn of(scenario: &'s Scenario, runner_with: RunnerWith<'_>) -> Result<Option<Self>> {
+        let Some(entry) = &scenario.content.slider else { return Ok(None) };
+        let error = |problem: String| scenario.error(entry.vary.span(), format!("slider: {problem}"));
+        let key = vary(entry.vary.get_ref()).map_err(error)?;
+        let values = scenario.choice(&key.name).filter(|_| key.values.is_empty()).unwrap_or(&key.values);
+        if !STOPS.contains(&values.len()) {
+            let (min, max) = STOPS.into_inner();
+            return Err(error(format!(
+                "expected a key with {min} to {max} values, such as \"acceptors=1..7\""
+            )));
+        }
+        let measures = measures(entry).map_err(error)?;
+
+        let mut runners = Vec::new();
+        for value in values {
+            let runner = runner_with(&[format!("{}={value}", key.name)]);
+            let runner = runner.map_err(|problem| error(format!("{problem:#}").replace("--set ", "")))?;
+            runners.push((value.trim_matches('"').to_string(), runner));
+        }
+        Ok(Some(Slider { scenario, entry, key: key.name, runners, measures }))
+    }
+
+    /// Returns a run for each value.
+    pub(super) fn runs(self) -> Result<Vec<Run>> {
+        let Slider { scenario, entry, key, runners, measures } = self;
+        let mut all = Vec::new();
+        for (value, runner) in runners {
+            let observe = Observe { drain: true, ..Observe::STORY };
+            let finished = runner.run(&Trial::of(runner.scenario.content.seed), &observe)?;
+            all.push(Measured { value, runner, finished });
+        }
+
+        // As in a sweep, the latency of a queue is the time to processing.
+        let is_queue = measures[0].quantity() == "latency" && pooled(&all[0]).durations().contains(&QUEUED);
+        let of = entry.of.as_deref().or(is_queue.then_some(QUEUED));
+        let curves = Curves { measures, of, y_label: entry.y_label.as_deref() };
+        let stop = |(measured, x): (&Measured, f64)| Stop {
+            x_label: entry.x_label.clone().unwrap_or(key.replace('_', " ")),
+            y_label: curves.axis(),
+            unit: unit(&curves.measures[0]).0,
+            value: measured.value.clone(),
+            x,
+            readings: curves.readings(measured),
+        };
+        let stops = Vec::from_iter(all.iter().zip(positions(&all)).map(stop));
+        if stops.iter().flat_map(|stop| &stop.readings).all(|reading| reading.y.is_none()) {
+            return Err(scenario.error(entry.vary.span(), format!("slider: {}", why_empty(&all, entry))));
+        }
+
+        // All runs show the same time, so that they move at the same pace.
+        let busiest = all.iter().map(|it| messages(&it.finished.metrics)).max().unwrap_or_default();
+        let room = MAX_MESSAGES / all.len() as u64;
+        let fraction = (busiest > room).then(|| room as f64 / busiest as f64);
+        all.iter().zip(stops).map(|(measured, stop)| recorded(measured, stop, fraction)).collect()
+    }
+}
+
+/// Counts the messages between nodes, and a request and an answer for each operation.
+fn messages(metrics: &Metrics) -> u64 {
+    metrics.sent() + 2 * metrics.operations().len() as u64
+}
+
+fn measures(entry: &SliderEntry) -> Result<Vec<Measure>, String> {
+    let named = |name: &String| Measure::named(name).map_err(|problem| format!("y is \"{name}\": {problem}"));
+    let measures: Vec<Measure> = entry.y.iter().map(named).collect::<Result<_, _>>()?;
+    match &measures[..] {
+        [] => Ok(vec![Measure::Mean]),
+        [first, others @ ..] if others.iter().all(|other| unit(other) == unit(first)) => Ok(measures),
+        _ => Err("the measures of y have different units; keep those of one".to_string()),
+    }
+}
+
+/// Returns the unit of a measure, and how many billionths it has.
+fn unit(measure: &Measure) -> (&'static str, f64) {
+    match measure.quantity() {
+        "latency" | "downtime" => ("ms", 1e6),
+        "fraction" => ("%", 1e7),
+        "rate" | "conflicts" => ("per second", 1e9),
+        _ => ("", 1e9),
+    }
+}
+
+/// Returns the places of the values on the axis: their amounts if these are ascending numbers or durations, and else equal steps.
+fn positions(all: &[Measured]) -> Vec<f64> {
+    let amount = |it: &Measured| {
+        let number = it.value.trim_end_matches('%').parse().ok().filter(|it: &f64| it.is_finite());
+        number.or_else(|| Some(parse_span(&it.value).ok()?.as_secs_f64()))
+    };
+    let amounts: Option<Vec<f64>> = all.iter().map(amount).collect();
+    let ascending = amounts.filter(|amounts| amounts.is_sorted_by(|a, b| a < b));
+    ascending.unwrap_or_else(|| (0..all.len()).map(|place| place as f64).collect())
+}
+
+fn pooled(Measured { runner, finished, .. }: &Measured) -> Runs {
+    let counts = finished.counts.iter().map(|(name, count)| (name.to_string(), *count));
+    let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
+    match runner.scenario.shown_types() {
+        [] => runs.add(&finished.metrics, None),
+        types => runs.add(&finished.metrics.of_types(types), None),
+    }
+    runs.with_counted(counts.collect())
+}
+
+impl Curves<'_> {
+    /// Returns the name of the duration that is measured.
+    fn duration(&self) -> &str {
+        self.of.map_or("latency", |name| if name == QUEUED { "time to processing" } else { name })
+    }
+
+    fn axis(&self) -> String {
+        match (self.y_label, &self.measures[..]) {
+            (Some(label), _) => label.to_string(),
+            (None, [only]) => self.label(only),
+            (None, all) if all[0].quantity() == "latency" => self.duration().to_string(),
+            (None, all) => all[0].quantity().to_string(),
+        }
+    }
+
+    fn label(&self, measure: &Measure) -> String {
+        match (self.y_label, measure) {
+            (Some(label), _) if self.measures.len() == 1 => label.to_string(),
+            (_, Measure::Mean | Measure::Percentile(_)) => format!("{measure} {}", self.duration()),
+            _ => measure.label(),
+        }
+    }
+
+    fn readings(&self, measured: &Measured) -> Vec<Reading> {
+        let runs = pooled(measured);
+        let predictions = measured.runner.model.theory(&measured.runner.scenario);
+        let reading = |measure: &Measure| {
+            let (_, size) = unit(measure);
+            let value = self.of.map_or_else(|| runs.value(measure), |name| runs.value_of(name, measure));
+            let theory = predictions
+                .iter()
+                .find(|it| it.measure == measure.to_string() && it.of.as_deref() == self.of);
+            Reading {
+                label: self.label(measure),
+                y: value.map(|value| value.median as f64 / size),
+                theory: theory.map(|theory| theory.value * 1e9 / size).filter(|theory| theory.is_finite()),
+            }
+        };
+        self.measures.iter().map(reading).collect()
+    }
+}
+
+fn why_empty(all: &[Measured], entry: &SliderEntry) -> String {
+    let runs = pooled(&all[0]);
+    match &entry.of {
+        Some(name) if !runs.durations().contains(&name.as_str()) => {
+            unknown("duration", name, &runs.durations())
+        }
+        _ => "no run has a value for y; choose another measure, or a longer duration".to_string(),
+    }
+}
+
+/// Repeats a run with a recording, or only a `fraction` of it.
+fn recorded(
+    Measured { value, runner, finished }: &Measured,
+    stop: Stop,
+    fraction: Option<f64>,
+) -> Result<Run> {
+    let seed = runner.scenario.content.seed;
+    let limit =
+        fraction.map_or(Time::MAX, |fraction| Time::ZERO + (finished.end - Time::ZERO).mul_f64(fraction));
+    let observe = if fraction.is_some() { Observe::OVERVIEW } else { Observe::PAGE };
+    let mut recording = runner.run(&Trial { limit, ..Trial::of(seed) }, &observe)?.recording;
+
+    // Beside the beginning of a run, its outcome would seem to contradict the picture.
+    let is_told = fraction.is_none() || finished.violated().is_some();
+    recording.set_outcome(finished.end, if is_told { finished.outcome.clone() } else { Vec::new() });
+    recording.set_stop(stop);
+    if fraction.is_none() && recording.is_short() {
+        recording.add_sketch();
+    }
+    Ok(Run { recording, ..run(value, &finished.case(seed), finished) })
+}

@@ -1,0 +1,56 @@
+//! The slider of a page. Each of the page's runs is one of its stops, and one point of its curves.
+
+use super::json::Json;
+use super::recording::Recording;
+
+/// The place of a run on a slider.
+#[derive(Clone, Debug)]
+pub struct Stop {
+    /// The label of the slider, and of the horizontal axis.
+    pub x_label: String,
+    pub y_label: String,
+    /// The unit of the vertical axis, such as `ms`.
+    pub unit: &'static str,
+    /// The value of the key that the slider sets.
+    pub value: String,
+    pub x: f64,
+    /// One for each curve.
+    pub readings: Vec<Reading>,
+}
+
+/// The value of a measure in a run.
+#[derive(Clone, Debug)]
+pub struct Reading {
+    pub label: String,
+    /// `None` if the run has no such value, like a latency if nothing succeeds.
+    pub y: Option<f64>,
+    pub theory: Option<f64>,
+}
+
+impl Recording {
+    /// Makes the run a stop of the slider of its page.
+    #[doc(hidden)]
+    pub fn set_stop(&mut self, stop: Stop) {
+        self.stop = Some(stop);
+    }
+
+    pub(super) fn write_stop(&self, json: &mut Json) {
+        let Some(stop) = &self.stop else { return json.plain("null") };
+        json.object(&[
+            ("xLabel", &|json| json.text(&stop.x_label)),
+            ("yLabel", &|json| json.text(&stop.y_label)),
+            ("unit", &|json| json.text(stop.unit)),
+            ("value", &|json| json.text(&stop.value)),
+            ("x", &|json| json.plain(stop.x)),
+            ("readings", &|json| json.list(&stop.readings, write_reading)),
+        ]);
+    }
+}
+
+fn write_reading(json: &mut Json, reading: &Reading) {
+    json.object(&[
+        ("label", &|json| json.text(&reading.label)),
+        ("y", &|json| json.or_null(reading.y)),
+        ("theory", &|json| json.or_null(reading.theory)),
+    ]);
+}

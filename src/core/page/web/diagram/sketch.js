@@ -1,0 +1,96 @@
+// The space-time diagram of a short run. `src/core/plot/spacetime` has laid it out, as for a PDF. Steps only reveal its shapes.
+
+import { button, element, fill, shape } from "../view/dom.js";
+import { captionOf } from "../view/view.js";
+/** @import { Menu } from "../controls/menu.js" */
+/** @import { View } from "../view/view.js" */
+
+/**
+ * A layout. `lanes` has nodes with their x, and `depths` rows with their y. A shape appears with its row, and a bar has none.
+ * @typedef {object} Sheet
+ * @property {number[]} box
+ * @property {number[][]} lanes
+ * @property {number[][]} depths
+ * @property {{row: number, label: string, points: string}[]} arrows
+ * @property {{row: number | null, tag: string, attributes: Record<string, string>, text: string}[]} shapes
+ */
+
+/** @typedef {{narration: {rows: number, text: string}[], footnote: string, sheets: Sheet[]}} Sketch The widest sheet is first. */
+
+/** In pixels for each unit, with normal type. A sheet that would be smaller gives way to the next. */
+const SCALES = { min: 0.55, max: 0.72 };
+
+/**
+ * Returns the function that draws the diagram.
+ * @param {HTMLElement} parent
+ * @param {HTMLElement} names is above it
+ * @param {Menu} menu
+ */
+export function createSketch(parent, names, menu) {
+  /** @type {View} */
+  let view;
+  let shown = /** @type {ReturnType<typeof build> | null} */ (null);
+
+  /**
+   * @param {Sheet} sheet
+   * @param {string} footnote
+   */
+  function build(sheet, footnote) {
+    const { recording, messages } = view.run;
+    const [, , width] = sheet.box;
+    const parts = sheet.shapes.map(({ row, tag, attributes, text }) => ({ row, part: shape(tag, attributes, text) }));
+    const targets = sheet.arrows.map(({ row, label, points }) => {
+      const message = messages.ofRow[row];
+      const onclick = (/** @type {MouseEvent} */ { x, y }) => menu.message(view, message, x, y + 8);
+      const part = shape("polyline", { points, class: "target", onclick }, shape("title", {}, label));
+      return { row: messages.end[message] < 0 ? Infinity : messages.end[message], part };
+    });
+    const events = [...parts, ...targets];
+
+    // An inner drawing clips the bars at the cursor.
+    const bars = shape("svg", {}, ...parts.filter(({ row }) => row === null).map(({ part }) => part));
+    const cursor = shape("line", { class: "cursor", x2: width });
+    const label = "Diagram of the run. The captions describe it.";
+    const all = events.map(({ row, part }) => (row === null ? bars : part));
+    const drawing = shape("svg", { viewBox: sheet.box.join(" "), role: "img", "aria-label": label }, ...all, cursor);
+    fill(parent, drawing, element("small", {}, footnote));
+
+    const heads = sheet.lanes.map(([node, x]) => {
+      const name = button(recording.nodes[node].name, () => menu.node(view, node, name), { class: "name" });
+      const state = element("small");
+      return { node, state, head: element("div", { style: `--x: ${(100 * x) / width}%` }, name, state) };
+    });
+    fill(names, ...heads.map(({ head }) => head));
+    return { sheet, events, bars, cursor, drawing, heads, step: view.step };
+  }
+
+  return (/** @type {View} */ next) => {
+    view = next;
+    const { run, step, zoom, isVeiled } = view;
+    const { sketch } = run.json;
+    parent.hidden = names.hidden = view.layout !== "sketch";
+    if (parent.hidden || !sketch) return;
+
+    const narrow = sketch.sheets[sketch.sheets.length - 1];
+    const sheet = sketch.sheets.find(({ box }) => parent.clientWidth / box[2] >= SCALES.min * zoom) ?? narrow;
+    if (shown?.sheet !== sheet) shown = build(sheet, sketch.footnote);
+    const { events, bars, cursor, drawing, heads } = shown;
+    const [, top, width, height] = sheet.box;
+    drawing.style.maxWidth = names.style.maxWidth = `${width * SCALES.max * zoom}px`;
+    names.classList.toggle("narrow", sheet === narrow);
+
+    const caption = captionOf(view);
+    const isOver = caption === run.captions.at(-1);
+    const rows = isOver ? Infinity : run.recording.first[step + 1];
+    const depth = sheet.depths.findLast(([row]) => row < rows)?.[1] ?? top + 8;
+    for (const { row, part } of events) part.classList.toggle("later", !isOver && row !== null && row >= rows);
+    bars.setAttribute("height", String(isVeiled ? depth : top + height));
+    cursor.setAttribute("transform", `translate(0 ${depth})`);
+    cursor.classList.toggle("over", isOver);
+    for (const { node, state } of heads) state.textContent = caption?.states[node] ?? "";
+
+    const isStepping = shown.step !== step && !run.json.stop && document.hasFocus();
+    if (isStepping) cursor.scrollIntoView({ block: "nearest" });
+    shown.step = step;
+  };
+}

@@ -1,0 +1,159 @@
+//! The space-time diagram on the page of a run, as the JSON of its `sketch`. `web/diagram/sketch.js` only reveals the shapes.
+
+use super::labels::Label;
+use super::lanes::{self, Lanes, MAX_LANES};
+use super::layout::{Layout, TOP};
+use super::paint::{self, OPERATION, STATUS};
+use super::{MAX_INSTANTS, MAX_MESSAGES, fit, narration};
+use crate::base::time::Time;
+use crate::page::Recording;
+use crate::page::json::Json;
+use crate::page::sequence::{Sequence, When};
+use crate::plot::canvas::{Anchor, Position, Shape, position, unit};
+use crate::plot::colour::{BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
+
+/// The widths that the diagram is laid out for: a page, the room beside a slider, and a phone.
+const WIDTHS: [i32; 3] = [1860, 1320, 660];
+
+/// A screen scrolls, so it has room for more than a sheet of paper.
+const MAX_SCROLLED: usize = 2 * MAX_MESSAGES;
+
+const WHOLE: Time = Time::from_nanoseconds(u64::MAX);
+
+impl Recording {
+    /// Returns whether the whole run makes a small space-time diagram.
+    #[doc(hidden)]
+    pub fn is_short(&self) -> bool {
+        let whole = Time::ZERO..=WHOLE;
+        (1..=MAX_INSTANTS).contains(&self.times(&whole).len()) && {
+            let sequence = self.sequence(&whole);
+            sequence.messages.len() <= MAX_MESSAGES && lanes::shown(&sequence).len() <= MAX_LANES
+        }
+    }
+
+    /// Lets the page of the run open with its space-time diagram. That of a long run ends early, and says so.
+    #[doc(hidden)]
+    pub fn add_sketch(&mut self) {
+        let end = self.end_of_sketch();
+        let mut sequence = self.sequence(&(Time::ZERO..=end.unwrap_or(WHOLE)));
+        sequence.hide_names_of_timers();
+
+        let sheets = WIDTHS.map(|width| {
+            let lanes = |_: &[_], _| Some(Lanes::across(&sequence, width));
+            let sheet =
+                |layout: &Layout<'_>, labels: &[Label<'_>]| (sheet(layout, labels), paint::legend(layout));
+            fit(&sequence, &lanes, i32::MAX, sheet).expect("a screen has no limits")
+        });
+        let cut = if end.is_some() { " · the run goes on; Details has all of it" } else { "" };
+
+        let mut json = Json::default();
+        json.object(&[
+            ("narration", &|json| write_narration(json, &sequence)),
+            ("footnote", &|json| json.text(&format!("{}{cut}", sheets[0].1))),
+            ("sheets", &|json| json.list(&sheets, |json, (sheet, _)| json.plain(sheet))),
+        ]);
+        self.sketch = Some(json.0);
+    }
+
+    /// Returns the last time that the diagram has room for, unless it has room for all.
+    fn end_of_sketch(&self) -> Option<Time> {
+        let by_instants = self.times(&(Time::ZERO..=WHOLE)).get(MAX_SCROLLED).copied();
+        let sequence = self.sequence(&(Time::ZERO..=by_instants.unwrap_or(WHOLE)));
+        match sequence.messages.get(MAX_SCROLLED).map(|message| message.times.0) {
+            Some(When::At(time)) => Some(Time::from_nanoseconds(time.as_nanoseconds().saturating_sub(1))),
+            _ => by_instants,
+        }
+    }
+}
+
+fn write_narration(json: &mut Json, sequence: &Sequence<'_>) {
+    json.list(narration::narrate(sequence), |json, (row, text)| {
+        json.object(&[("rows", &|json| json.plain(row + 1)), ("text", &|json| json.text(&text))]);
+    });
+}
+
+/// Returns the JSON of a layout. The page has the names of the lanes above it.
+fn sheet(layout: &Layout<'_>, labels: &[Label<'_>]) -> String {
+    let painted = paint::paint(layout, labels);
+    let shapes = || painted.canvas.shapes.iter().zip(&painted.rows);
+    let arrow = |json: &mut Json, message: usize| {
+        // A click on the label counts as one on its arrow.
+        let label = labels.iter().filter(|label| label.message == message).flat_map(|label| label.quad.0);
+        let path = Vec::from_iter(layout.path(message).into_iter().chain(label).map(position));
+        json.object(&[
+            ("row", &|json| json.plain(layout.sequence.messages[message].rows.0)),
+            ("label", &|json| json.text(&super::words::wording(&layout.sequence.messages[message]).long)),
+            ("points", &|json| json.text(&points(&path))),
+        ]);
+    };
+
+    let mut json = Json::default();
+    json.object(&[
+        ("box", &|json| json.list([0, TOP, layout.lanes.right, layout.bottom - TOP], Json::plain)),
+        ("lanes", &|json| {
+            json.list(&layout.lanes.all, |json, lane| {
+                json.list([lane.node.index() as i32, lane.x], Json::plain)
+            });
+        }),
+        ("depths", &|json| {
+            json.list(&layout.depths, |json, (row, y)| json.list([*row, *y as usize], Json::plain))
+        }),
+        ("arrows", &|json| json.list(0..layout.arrows.len(), arrow)),
+        ("shapes", &|json| json.list(shapes(), |json, (shape, row)| write_shape(json, shape, *row))),
+    ]);
+    json.0
+}
+
+/// Writes an element of SVG: `{ row, tag, attributes, text }`.
+fn write_shape(json: &mut Json, (shape, colour, opacity): &(Shape, Colour, f32), row: Option<usize>) {
+    let ink = format!("var(--{})", variable(*colour));
+    let mut attributes = vec![(if matches!(shape, Shape::Line(..)) { "stroke" } else { "fill" }, ink)];
+    attributes.extend((*opacity < 1.0).then(|| ("fill-opacity", opacity.to_string())));
+
+    let lettering = |size: &i32, (x, y): (i32, i32), [cos, sin]: [f32; 2], anchor: &str| {
+        let place = format!("matrix({cos:.4} {sin:.4} {:.4} {cos:.4} {x} {y})", -sin);
+        vec![("font-size", size.to_string()), ("transform", place), ("text-anchor", anchor.to_string())]
+    };
+    let (tag, text, own) = match shape {
+        Shape::Line(path, width) => {
+            ("polyline", "", vec![("points", points(path)), ("stroke-width", width.to_string())])
+        }
+        Shape::Polygon(corners) => ("polygon", "", vec![("points", points(corners))]),
+        Shape::Disc((x, y), radius) => {
+            ("circle", "", vec![("cx", x.to_string()), ("cy", y.to_string()), ("r", radius.to_string())])
+        }
+        Shape::Text(text, size, at, anchor) => {
+            let anchor = if *anchor == Anchor::End { "end" } else { "middle" };
+            ("text", &**text, lettering(size, *at, [1.0, 0.0], anchor))
+        }
+        Shape::Slanted(text, size, at, direction) => {
+            ("text", &**text, lettering(size, *at, unit(*direction), "middle"))
+        }
+    };
+    attributes.extend(own);
+
+    json.object(&[
+        ("row", &|json| json.or_null(row)),
+        ("tag", &|json| json.text(tag)),
+        ("attributes", &|json| json.texts(&attributes)),
+        ("text", &|json| json.text(text)),
+    ]);
+}
+
+fn points(path: &[Position]) -> String {
+    Vec::from_iter(path.iter().map(|(x, y)| format!("{x},{y}"))).join(" ")
+}
+
+/// Returns the variable of `web/base.css` that stands for a colour, so that the diagram follows the reader's theme.
+fn variable(colour: Colour) -> &'static str {
+    match colour {
+        BLUE => "hue-1",
+        GREY => "faint",
+        PALE => "rule",
+        VERMILLION => "fault",
+        WHITE => "ground",
+        STATUS => "new",
+        OPERATION => "line",
+        _ => "ink",
+    }
+}
