@@ -1,8 +1,12 @@
 //! Each task of a scenario is open at first, and its solution solves it. Pages make the same changes.
 
 mod actions;
+mod claims;
 mod extremes;
+mod slider;
 mod steps;
+#[path = "../support/mod.rs"]
+mod support;
 
 use netsplit::page::{Run, Task};
 use netsplit_command::Portable;
@@ -25,14 +29,15 @@ fn run(scenario: &Portable, change: &Json) -> Json {
 fn solved(scenario: &Portable, seed: u64, solution: &[String]) -> Json {
     let is_setting = |change: &&String| change.split_once('=').is_some_and(|(key, _)| !key.contains(' '));
     let (settings, lines): (Vec<&String>, Vec<&String>) = solution.iter().partition(is_setting);
-    let first = run(scenario, &json!({"settings": settings, "seed": seed.to_string()}));
+    let sketch = scenario.text.contains("[[steps]]");
+    let first = run(scenario, &json!({"settings": settings, "seed": seed.to_string(), "sketch": sketch}));
     if lines.is_empty() {
         return first;
     }
     let case = lines
         .iter()
         .fold(first["case"].as_str().expect("a case").to_string(), |case, line| case + "\n" + line);
-    run(scenario, &json!({"settings": settings, "case": case}))
+    run(scenario, &json!({"settings": settings, "case": case, "sketch": sketch}))
 }
 
 /// Returns what is wrong with the tasks of a scenario.
@@ -121,6 +126,7 @@ fn a_cut_has_the_same_grade_from_both_ends() {
         ("seed", ["n0", "n3"], Some("faults of acceptors, faults of proposers")),
     ] {
         let mut lesson = shipped("paxos_ballot");
+        lesson.text.truncate(lesson.text.find("[[tasks]]").expect("a task"));
         lesson.text +=
             &format!("[[tasks]]\ntext = 'Cut.'\ngoal = ['longest latency >= 1']\ncontrols = ['{control}']");
         let own = lesson.page(&netsplit_models::all()).expect("a page").runs[0].to_json();
@@ -170,7 +176,7 @@ fn a_task_is_solved_only_with_its_controls() {
 #[test]
 fn clients_also_wait_for_operations_that_time_out_or_never_end() {
     let task = "[[tasks]]\ntext = \"Wait.\"\ngoal = [\"longest latency >= 200\"]\n";
-    for (name, wait) in [("store_no_answer", 200), ("two_phase_commit_crash", 10_000)] {
+    for (name, wait) in [("store_no_answer", 200), ("two_phase_commit_crash", 500)] {
         let scenario = Portable { text: shipped(name).text + task, ..shipped(name) };
         let task = scenario.page(&netsplit_models::all()).expect("a valid scenario").runs[0].tasks[0].clone();
         assert!(task.reached && task.now == format!("longest latency: {wait} ms"), "{task:?}");
