@@ -44,7 +44,7 @@ until = "8s"
     });
 }
 
-/// op4.1 is applied again, at 0.671s.
+/// request 2 is applied again, at 0.671s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn log_applies_retries_seed_7() {
@@ -93,7 +93,7 @@ until = "8s"
     });
 }
 
-/// client-2 read key 0 as op5.2 at 3.06s, but op5.3 had overwritten that by 2.64s.
+/// client-2 read x as 6 at 3.06s, but x = 9 had overwritten that by 2.64s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
@@ -148,7 +148,7 @@ until = "8s"
     });
 }
 
-/// op4.6: Commit at coordinator, Abort at participant-2, at 0.96s.
+/// T6: Commit at coordinator, Abort at participant-2, at 0.96s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {
@@ -190,7 +190,7 @@ until = "8s"
     });
 }
 
-/// item op3.2 is outstanding; waited from 16s to 141s.
+/// item m2 is outstanding; waited from 16s to 141s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {
