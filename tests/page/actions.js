@@ -57,9 +57,11 @@ async function act(page, node, ...items) {
  */
 async function reopen(page, text) {
   await page.waitForURL(text);
-  const listed = await page.locator("#changes").textContent();
+  const listed = () => page.locator("#changes .trace").allTextContents();
+  const before = await listed();
   await page.reload();
-  await page.waitForFunction((listed) => document.getElementById("changes")?.textContent === listed, listed);
+  await shows(page, "#changes", "Changed:");
+  assert.deepEqual(await listed(), before);
 }
 
 /**

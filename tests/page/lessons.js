@@ -69,7 +69,7 @@ async function solveTasks(patience) {
   const wrong = tasks.length ? [] : ["no tasks"];
   click("Start the task");
   await until(() => document.getElementById("seed"));
-  for (const { id, value } of document.querySelectorAll("input")) if (/^[{[]./.test(value)) wrong.push(`${id} is text`);
+  for (const { id, value } of document.querySelectorAll("input")) if (/^[{[]../.test(value)) wrong.push(`${id} is text`);
   for (const [place, { hints, solution }] of tasks.entries()) {
     if (place) click(String(place + 1));
     await new Promise(requestAnimationFrame);

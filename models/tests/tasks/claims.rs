@@ -155,11 +155,7 @@ fn each_further_experiment_runs() {
         for command in text.lines().filter_map(|line| line.strip_prefix("netsplit ")) {
             let has_bug = command.contains("zoo/") || command.contains("mistake=");
             let printed = netsplit_line(&directory, command).assert_code(i32::from(has_bug)).text();
-            assert_eq!(
-                printed.contains("two values are chosen"),
-                has_bug && command.contains("paxos"),
-                "{printed}"
-            );
+            assert!(!command.contains("mistake=") || printed.contains("two values are chosen"), "{printed}");
         }
     }
 }

@@ -127,7 +127,7 @@ fn of_paxos() {
             Promise(it, Some(vote)) if vote.ballot < *it => {
                 ("has ", format!("{}, promised {}", named(vote.value), ballot(it)))
             }
-            Accept(vote) => ("proposes ", format!("{}, needs 2 more", named(vote.value))),
+            Accept(vote) => ("proposes ", format!("{}, waits for 2 acceptors", named(vote.value))),
             Accepted(it) | Promise(it, _) => (" in ", ballot(it)),
             Rejected(..) => return None,
         })
