@@ -20,6 +20,7 @@ mod results;
 mod settings;
 mod system;
 mod usage;
+mod varied;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
 pub use commands::explore::{Looked, look_for};

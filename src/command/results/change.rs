@@ -1,7 +1,7 @@
 //! Changing a run from its page, in `netsplit lab` and in the browser.
 
 use super::offers::Question;
-use super::slider::Slider;
+use super::slider::{RunnerWith, Slider};
 use crate::programs::with_programs;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
@@ -16,9 +16,6 @@ use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::page::{add_task_controls, changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde::Deserialize;
-
-/// Returns the runner of a page's scenario with these settings.
-pub(crate) type RunnerWith<'a> = &'a dyn Fn(&[String]) -> Result<Runner>;
 
 /// A request that never ends is shown for this long, which outlasts the first retries in the runs of lessons.
 const RETRIES: Duration = Duration::from_millis(500);

@@ -1,8 +1,7 @@
 //! The runs of a page with a slider. All are made in advance, so that moving the slider needs no simulator.
 
-use super::change::RunnerWith;
 use super::operations::QUEUED;
-use crate::commands::sweep::plan::vary;
+use crate::varied::vary;
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::metrics::Metrics;
@@ -16,6 +15,9 @@ use netsplit_scenario::file::slider::SliderEntry;
 use netsplit_scenario::page::run;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use std::ops::RangeInclusive;
+
+/// Returns the runner of a page's scenario with these settings.
+pub(crate) type RunnerWith<'a> = &'a dyn Fn(&[String]) -> Result<Runner>;
 
 const STOPS: RangeInclusive<usize> = 2..=30;
 

@@ -3,7 +3,6 @@
 //! Ids are deep inside users' messages, states and errors, which only their `Debug` and `Display` can print. So a report formats
 //! them in a scope in which an id prints its name. Handlers never run in such a scope, and no verdict comes from one.
 
-use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -156,9 +155,9 @@ pub fn prints_names() -> bool {
     SCOPE.try_with(|scope| scope.borrow().names.0.is_some()).unwrap_or(false)
 }
 
-/// Returns the place of a node while [`prints_names`]. A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
-pub fn place_of(node: NodeId) -> Option<Place> {
-    SCOPE.try_with(|scope| scope.borrow().names.0.as_ref()?.place_at(node.index())).ok().flatten()
+/// Returns the place of the node with this index, inside a [scope](Names::scope).
+pub(crate) fn place_at(index: usize) -> Option<Place> {
+    SCOPE.try_with(|scope| scope.borrow().names.0.as_ref()?.place_at(index)).ok().flatten()
 }
 
 /// Passes the name of the node with this index to `print`, inside a [scope](Names::scope).

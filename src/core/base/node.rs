@@ -12,7 +12,13 @@ use std::str::FromStr;
 
 pub use names::prints_names;
 #[doc(hidden)]
-pub use names::{Names, Place, place_of};
+pub use names::{Names, Place};
+
+/// Returns the place of a node while [`prints_names`]. A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
+#[doc(hidden)]
+pub fn place_of(node: NodeId) -> Option<Place> {
+    names::place_at(node.index())
+}
 
 /// The id of a node: its index in the order in which nodes were added. Displayed as `n3`, and in failure reports
 /// as the name of the node.

@@ -211,7 +211,7 @@ impl Run {
             ("outcomeAt", &|json| json.plain(self.recording.outcome_at.as_nanoseconds())),
             ("captions", &|json| self.recording.write_captions(json)),
             ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
-            ("stop", &|json| self.recording.write_stop(json)),
+            ("stop", &|json| slider::write_stop(json, self.recording.stop.as_ref())),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),

@@ -206,6 +206,12 @@ impl Recording {
         self.naming.get_or_init(|| Names::new(Arc::new(Listed::new(&self.names(), &self.prefixes)))).clone()
     }
 
+    /// Makes the run a stop of the slider of its page.
+    #[doc(hidden)]
+    pub fn set_stop(&mut self, stop: Stop) {
+        self.stop = Some(stop);
+    }
+
     /// Lets space-time diagrams have these labels.
     #[doc(hidden)]
     #[must_use]

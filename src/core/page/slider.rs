@@ -1,7 +1,6 @@
 //! The slider of a page. Each of the page's runs is one of its stops, and one point of its curves.
 
 use super::json::Json;
-use super::recording::Recording;
 
 /// The place of a run on a slider.
 #[derive(Clone, Debug)]
@@ -27,24 +26,16 @@ pub struct Reading {
     pub theory: Option<f64>,
 }
 
-impl Recording {
-    /// Makes the run a stop of the slider of its page.
-    #[doc(hidden)]
-    pub fn set_stop(&mut self, stop: Stop) {
-        self.stop = Some(stop);
-    }
-
-    pub(super) fn write_stop(&self, json: &mut Json) {
-        let Some(stop) = &self.stop else { return json.plain("null") };
-        json.object(&[
-            ("xLabel", &|json| json.text(&stop.x_label)),
-            ("yLabel", &|json| json.text(&stop.y_label)),
-            ("unit", &|json| json.text(stop.unit)),
-            ("value", &|json| json.text(&stop.value)),
-            ("x", &|json| json.plain(stop.x)),
-            ("readings", &|json| json.list(&stop.readings, write_reading)),
-        ]);
-    }
+pub(super) fn write_stop(json: &mut Json, stop: Option<&Stop>) {
+    let Some(stop) = stop else { return json.plain("null") };
+    json.object(&[
+        ("xLabel", &|json| json.text(&stop.x_label)),
+        ("yLabel", &|json| json.text(&stop.y_label)),
+        ("unit", &|json| json.text(stop.unit)),
+        ("value", &|json| json.text(&stop.value)),
+        ("x", &|json| json.plain(stop.x)),
+        ("readings", &|json| json.list(&stop.readings, write_reading)),
+    ]);
 }
 
 fn write_reading(json: &mut Json, reading: &Reading) {
