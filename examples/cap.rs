@@ -1,10 +1,19 @@
-//! A replicated register stays consistent, and is unavailable in a partition. With `BUG=1`, it stays available instead.
+//! A register on three replicas chooses consistency: in a partition, only the majority answers. With `BUG=1`, it chooses
+//! availability, and a read is stale.
 #![cfg(test)]
 
 use netsplit::{nemesis, prelude::*, service::*};
 
+const REPLICAS: usize = 3;
+const MAJORITY: usize = REPLICAS / 2 + 1;
+
+/// There is one writer, so a counter serves as both value and timestamp.
+type Version = u64;
+
 #[derive(Clone, Debug, Hash)]
-struct Write(u64);
+struct Write {
+    version: Version,
+}
 impl Request for Write {
     type Response = Result<(), TimedOut>;
 }
@@ -12,39 +21,89 @@ impl Request for Write {
 #[derive(Clone, Debug, Hash)]
 struct Read;
 impl Request for Read {
-    type Response = u64;
+    type Response = Result<Version, TimedOut>;
 }
 
-async fn replica(node: Node<u64>, backup: Option<NodeId>) {
-    node.spawn(node.server(async move |Read| node.state(|latest| *latest)));
-    node.server(async move |Write(version)| {
-        node.state(|latest| *latest = version.max(*latest));
-        let Some(backup) = backup else { return Ok(()) };
+/// Offers a version to another replica, which answers with the latest that it has.
+#[derive(Clone, Debug, Hash)]
+struct Replicate {
+    version: Version,
+}
+impl Request for Replicate {
+    type Response = Version;
+}
 
-        let copied = node.call(backup, Write(version)).timeout(milliseconds(100)).await;
-        if std::env::var("BUG").is_ok() { Ok(()) } else { copied? }
+#[derive(Clone, Debug, Hash)]
+struct Replica {
+    peers: Vec<NodeId>,
+    latest: Version,
+}
+
+impl Replica {
+    fn merge(&mut self, version: Version) -> Version {
+        self.latest = self.latest.max(version);
+        self.latest
+    }
+}
+
+async fn replica(node: Node<Replica>) {
+    node.spawn(node.server(async move |Replicate { version }| node.state(|replica| replica.merge(version))));
+    node.spawn(node.server(async move |Read| reach_majority(node).await));
+    node.server(async move |Write { version }| {
+        node.state(|replica| replica.merge(version));
+        reach_majority(node).await?;
+        Ok(())
     })
     .await
 }
 
-async fn user(node: Node, primary: NodeId, backup: NodeId) {
-    for version in 1..=40 {
-        node.sleep(milliseconds(200)).await;
-        if node.call(primary, Write(version)).await == Ok(Ok(())) {
-            assert_eq!(node.call(backup, Read).attempts(u32::MAX).await, Ok(version), "a stale read");
+/// Exchanges versions with a majority, and returns the latest. Any two majorities share a replica, so no write is missed.
+async fn reach_majority(node: Node<Replica>) -> Result<Version, TimedOut> {
+    let mut version = node.state(|replica| replica.latest);
+    let mut reached = 1;
+
+    for peer in node.state(|replica| replica.peers.clone()) {
+        if let Ok(theirs) = node.call(peer, Replicate { version }).timeout(milliseconds(100)).await {
+            version = node.state(|replica| replica.merge(theirs));
+            reached += 1;
+        }
+        if reached == MAJORITY {
+            return Ok(version);
         }
     }
+
+    // This replica is in the minority, and has the choice of the CAP theorem.
+    if std::env::var("BUG").is_ok() { Ok(version) } else { Err(TimedOut) }
+}
+
+async fn user(node: Node) {
+    let mut version = 0;
+    while !node.is_draining() {
+        node.sleep(milliseconds(200)).await;
+        version += 1;
+
+        let Ok(Ok(())) = node.call(any_replica(node), Write { version }).await else { continue };
+        let Ok(Ok(read)) = node.call(any_replica(node), Read).await else { continue };
+        assert!(read == version, "a stale read: version {read} after the write of version {version}");
+    }
+}
+
+fn any_replica(node: Node) -> NodeId {
+    node.find(&format!("replica-{}", node.choose(REPLICAS as u32)))
+}
+
+fn cluster(seed: u64) -> Simulation {
+    let mut sim = Simulation::new(seed);
+    let replicas = sim.add_group("replica", REPLICAS, |id, all| {
+        let peers = all.iter().copied().filter(|peer| *peer != id).collect();
+        Async::with_state(Replica { peers, latest: 0 }, replica)
+    });
+    sim.add_quorum(&replicas, MAJORITY);
+    sim.add_client_running("user", Async::new(user));
+    sim
 }
 
 #[test]
 fn a_read_sees_the_latest_write() {
-    netsplit::check(|seed| {
-        let mut sim = Simulation::new(seed);
-        let backup = sim.add("backup", Async::with_state(0, |node| replica(node, None))).id();
-        let primary = sim.add("primary", Async::with_state(0, move |node| replica(node, Some(backup)))).id();
-        sim.add_client_running("user", Async::new(move |node| user(node, primary, backup)));
-        sim
-    })
-    .faults(nemesis::partitions())
-    .run();
+    netsplit::check(cluster).faults(nemesis::partitions()).progress("the majority stays available").run();
 }

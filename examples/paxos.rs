@@ -1,59 +1,166 @@
-//! Paxos chooses one value. With `BUG=1`, an acceptor answers before its vote is durable.
+//! Single-decree Paxos (Lamport, "Paxos Made Simple") chooses one value. With `BUG=1`, an acceptor answers before its state
+//! is durable. It needs serde with the feature `derive`.
 #![cfg(test)]
 
-use netsplit::{nemesis, prelude::*, service::*};
+use netsplit::check::{Phase, Property};
+use netsplit::{nemesis, prelude::*};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Prepares a ballot, or with a value asks to accept it. The response is the acceptor's promise and its latest vote.
-#[derive(Clone, Copy, Debug, Hash)]
-struct Ballot(u32, Option<u32>);
-impl Request for Ballot {
-    type Response = (u32, Option<(u32, u32)>);
+const ACCEPTORS: usize = 3;
+const MAJORITY: usize = ACCEPTORS / 2 + 1;
+/// The value of each proposer.
+const VALUES: [char; 2] = ['A', 'B'];
+
+type Ballot = usize;
+
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+struct Proposal {
+    ballot: Ballot,
+    value: char,
 }
 
-async fn acceptor(node: Node) {
-    node.server(async move |Ballot(ballot, value)| {
-        let (mut promised, mut voted) = node.read("state").unwrap().unwrap_or((0, None));
-        if ballot >= promised {
-            (promised, voted) = (ballot, value.map(|value| (ballot, value)).or(voted));
-            node.write("state", &(promised, voted));
-        }
+#[derive(Clone, Debug, Hash)]
+enum Message {
+    Prepare { ballot: Ballot },
+    Promise { ballot: Ballot, accepted: Option<Proposal> },
+    Accept(Proposal),
+    Accepted(Proposal),
+}
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+struct Acceptor {
+    promised: Ballot,
+    accepted: Option<Proposal>,
+}
+
+impl Process for Acceptor {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_message(&mut self, proposer: NodeId, message: Message, ctx: &mut Context<Self>) {
+        let answer = match message {
+            // Phase 1b: promise to ignore lower ballots.
+            Message::Prepare { ballot } if ballot > self.promised => {
+                self.promised = ballot;
+                Message::Promise { ballot, accepted: self.accepted }
+            }
+            // Phase 2b: accept, unless that breaks a promise.
+            Message::Accept(proposal) if proposal.ballot >= self.promised => {
+                self.promised = proposal.ballot;
+                self.accepted = Some(proposal);
+                Message::Accepted(proposal)
+            }
+            _ => return,
+        };
+
+        ctx.write("acceptor", self);
         if std::env::var("BUG").is_err() {
-            node.sync().await;
+            ctx.sync();
         }
-        (promised, voted)
-    })
-    .await
+        ctx.send(proposer, answer);
+    }
+
+    fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        *self = ctx.read("acceptor").expect("an acceptor was written").unwrap_or_default();
+    }
 }
 
-async fn proposer(node: Node<Option<u32>>, own: u32) {
-    for ballot in (own..).step_by(2) {
-        node.sleep(milliseconds(node.choose(3000).into())).await;
-        let [a, b] = [ballot, ballot + 1].map(|n| node.find(&format!("acceptor-{}", n % 3)));
-        let ask_majority =
-            async |request: Ballot| match join(node.call(a, request), node.call(b, request)).await {
-                (Ok(a), Ok(b)) if a.0 == ballot && b.0 == ballot => Some(a.1.max(b.1)),
-                _ => None,
-            };
+#[derive(Clone, Debug, Default, Hash)]
+struct Proposer {
+    acceptors: Vec<NodeId>,
+    value: char,
+    ballot: Ballot,
+    promises: BTreeMap<NodeId, Option<Proposal>>,
+    votes: BTreeSet<NodeId>,
+    chosen: Option<char>,
+}
 
-        let Some(latest) = ask_majority(Ballot(ballot, None)).await else { continue };
-        let value = latest.map_or(own, |(_, value)| value);
-        if ask_majority(Ballot(ballot, Some(value))).await.is_some() {
-            return node.state(|chosen| *chosen = Some(value));
+#[derive(Clone, Debug, Hash, PartialEq, Eq)]
+struct NextBallot;
+
+impl Proposer {
+    /// The pause is random, or two proposers could preempt each other for ever.
+    fn back_off(ctx: &mut Context<Self>) {
+        let pause = ctx.span_between(milliseconds(10), seconds(3));
+        ctx.set_timer(NextBallot, pause);
+    }
+}
+
+impl Process for Proposer {
+    type Message = Message;
+    type Timer = NextBallot;
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        Self::back_off(ctx);
+    }
+
+    /// Phase 1a: begins a higher ballot, which no other proposer uses.
+    fn on_timer(&mut self, _: NextBallot, ctx: &mut Context<Self>) {
+        self.ballot += VALUES.len();
+        self.promises.clear();
+        self.votes.clear();
+
+        ctx.broadcast(&self.acceptors, Message::Prepare { ballot: self.ballot });
+        Self::back_off(ctx);
+    }
+
+    fn on_message(&mut self, acceptor: NodeId, message: Message, ctx: &mut Context<Self>) {
+        match message {
+            // Phase 2a: propose the value of the highest ballot that a majority reports, since it may be chosen.
+            Message::Promise { ballot, accepted } if ballot == self.ballot => {
+                let is_new = self.promises.insert(acceptor, accepted).is_none();
+                if is_new && self.promises.len() == MAJORITY {
+                    let highest = self.promises.values().flatten().max_by_key(|proposal| proposal.ballot);
+                    let value = highest.map_or(self.value, |proposal| proposal.value);
+                    ctx.broadcast(&self.acceptors, Message::Accept(Proposal { ballot, value }));
+                }
+            }
+            Message::Accepted(proposal) if proposal.ballot == self.ballot => {
+                self.votes.insert(acceptor);
+                if self.votes.len() == MAJORITY {
+                    self.chosen = Some(proposal.value);
+                    ctx.cancel_timer(&NextBallot);
+                }
+            }
+            _ => {}
         }
     }
 }
 
+fn cluster(seed: u64) -> Simulation<Message> {
+    let mut sim = Simulation::new(seed);
+    let acceptors = sim.add_group("acceptor", ACCEPTORS, |_, _| Acceptor::default());
+    sim.add_quorum(&acceptors, MAJORITY);
+
+    // Clients do not crash, so the proposers need not store their ballots.
+    for (ballot, value) in VALUES.into_iter().enumerate() {
+        let acceptors = acceptors.iter().map(|acceptor| acceptor.id()).collect();
+        sim.add_client_running("proposer", Proposer { acceptors, value, ballot, ..Proposer::default() });
+    }
+    sim
+}
+
+fn agreement(world: &World) -> Result<(), String> {
+    let chosen = BTreeSet::from_iter(world.each::<Proposer>().filter_map(|proposer| proposer.chosen));
+    if chosen.len() > 1 {
+        return Err(format!("the proposers have learned {chosen:?}"));
+    }
+    Ok(())
+}
+
+fn termination(world: &World) -> bool {
+    world.each::<Proposer>().all(|proposer| proposer.chosen.is_some())
+}
+
 #[test]
-fn proposers_agree() {
-    let chose = |world: &World, value| world.each::<Async<Option<u32>>>().any(|it| **it == Some(value));
-    netsplit::check(|seed| {
-        let mut sim = Simulation::new(seed);
-        sim.add_group("acceptor", 3, |_, _| Async::new(acceptor));
-        sim.add_client_running("ann", Async::with_state(None, |node| proposer(node, 1)));
-        sim.add_client_running("bob", Async::with_state(None, |node| proposer(node, 2)));
-        sim
-    })
-    .faults(nemesis::all())
-    .always("one value is chosen", move |world| !(chose(world, 1) && chose(world, 2)))
-    .run();
+fn one_value_is_chosen() {
+    // `Phase::Faults` demands this also while a minority of the acceptors stays down.
+    let liveness = Property::converges("all proposers learn a value", termination).during(Phase::Faults);
+
+    netsplit::check(cluster)
+        .faults(nemesis::all())
+        .always("at most one value is chosen", agreement)
+        .properties([liveness])
+        .run();
 }

@@ -1,52 +1,92 @@
-//! A work queue does every job. With `BUG=1`, the worker acknowledges a job before it is done.
+//! A work queue delivers each job at least once, and an idempotent worker does it exactly once. With `BUG=1`, the worker
+//! acknowledges a job before it is done.
 #![cfg(test)]
 
 use netsplit::{nemesis, prelude::*, service::*};
+use std::collections::BTreeSet;
 
-type Done = std::collections::BTreeSet<u64>;
+type Job = u64;
 
-/// Acknowledges the jobs below this number, and asks for the first one that is not acknowledged.
+const JOBS: std::ops::Range<Job> = 0..20;
+
+/// Asks for the oldest job that is not acknowledged.
 #[derive(Clone, Debug, Hash)]
-struct Ack(u64);
+struct Fetch;
+impl Request for Fetch {
+    type Response = Option<Job>;
+}
+
+/// Removes a job from the queue.
+#[derive(Clone, Debug, Hash)]
+struct Ack {
+    job: Job,
+}
 impl Request for Ack {
-    type Response = u64;
+    type Response = ();
 }
 
-async fn broker(node: Node<u64>) {
-    node.server(async move |Ack(done)| {
-        node.state(|next| *next = done.max(*next));
-        node.state(|next| *next)
-    })
-    .await
+#[derive(Clone, Debug, Hash)]
+struct Broker {
+    queue: BTreeSet<Job>,
 }
 
-async fn worker(node: Node<Done>) -> Result<(), TimedOut> {
-    let ack = |done| node.call(node.find("broker"), Ack(done)).attempts(u32::MAX);
-    node.state(|done| done.extend(node.log::<u64>().flatten()));
+/// Acknowledgements are not durable, so a broker that restarts delivers all jobs again.
+async fn broker(node: Node<Broker>) {
+    node.spawn(node.server(async move |Fetch| node.state(|broker| broker.queue.first().copied())));
+    node.server(async move |Ack { job }| node.state(|broker| _ = broker.queue.remove(&job))).await
+}
 
-    let mut job = ack(0).await?;
-    while job < 20 {
+#[derive(Clone, Debug, Default, Hash)]
+struct Worker {
+    done: Vec<Job>,
+}
+
+async fn worker(node: Node<Worker>) -> Result<(), TimedOut> {
+    let broker = node.find("broker");
+
+    // After a kill, the log can end with a job that is not durable yet.
+    node.sync().await;
+    node.state(|worker| worker.done = node.log().flatten().collect());
+
+    while let Some(job) = node.call(broker, Fetch).attempts(u32::MAX).await? {
         if std::env::var("BUG").is_ok() {
-            ack(job + 1).await?;
+            node.call(broker, Ack { job }).attempts(u32::MAX).await?;
         }
-        node.sleep(milliseconds(200)).await;
-        node.append(&job);
-        node.sync().await;
-        node.state(|done| done.insert(job));
-        job = ack(job + 1).await?;
+        do_once(node, job).await;
+        node.call(broker, Ack { job }).attempts(u32::MAX).await?;
     }
     Ok(())
 }
 
+async fn do_once(node: Node<Worker>, job: Job) {
+    if node.state(|worker| worker.done.contains(&job)) {
+        return;
+    }
+
+    node.sleep(milliseconds(200)).await;
+    node.append(&job);
+    node.sync().await;
+    node.state(|worker| worker.done.push(job));
+}
+
+fn cluster(seed: u64) -> Simulation {
+    let mut sim = Simulation::new(seed);
+    sim.add("broker", Async::with_state(Broker { queue: JOBS.collect() }, broker));
+    sim.add("worker", Async::fallible_with_state(Worker::default(), worker));
+    sim
+}
+
 #[test]
-fn no_job_is_lost() {
-    netsplit::check(|seed| {
-        let mut sim = Simulation::new(seed);
-        sim.add("broker", Async::with_state(0, broker));
-        sim.add("worker", Async::fallible_with_state(Done::new(), worker));
-        sim
-    })
-    .faults(nemesis::all())
-    .converges_to("all jobs are done", |world| world.each::<Async<Done>>().any(|done| done.len() == 20))
-    .run();
+fn each_job_is_done_once() {
+    netsplit::check(cluster)
+        .faults(nemesis::all())
+        .always_of_each("no job is done twice", |worker: &Async<Worker>| {
+            BTreeSet::from_iter(&worker.done).len() == worker.done.len()
+        })
+        .leads_to(
+            "each job is done",
+            |_| JOBS.collect(),
+            |world, job| world.each::<Async<Worker>>().any(|worker| worker.done.contains(job)),
+        )
+        .run();
 }

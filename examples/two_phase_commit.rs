@@ -1,55 +1,161 @@
-//! Two-phase commit is atomic. With `BUG=1`, the coordinator sends a decision before it is durable.
+//! Two-phase commit is atomic, and ends once all nodes are back. With `BUG=1`, the coordinator sends its decision before that
+//! is durable. It needs serde with the feature `derive`.
 #![cfg(test)]
 
-use netsplit::{nemesis, prelude::*, service::*};
+use netsplit::{nemesis, prelude::*};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
-#[derive(Clone, Copy, Debug, Hash, PartialEq)]
-enum Phase {
+#[derive(Clone, Debug, Hash)]
+enum Message {
     Prepare,
+    VoteYes,
+    VoteNo,
+    Commit,
+    Abort,
+    Ack,
+}
+
+#[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Serialize, Deserialize)]
+enum State {
+    #[default]
+    Working,
+    /// The participant has voted yes, and must wait for the decision, however long the coordinator is down.
+    Prepared,
+    Committed,
+    Aborted,
+}
+
+#[derive(Clone, Debug, Default, Hash)]
+struct Participant {
+    state: State,
+}
+
+impl Process for Participant {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_message(&mut self, coordinator: NodeId, message: Message, ctx: &mut Context<Self>) {
+        let (state, answer) = match (self.state, message) {
+            (State::Working, Message::Prepare) if ctx.chance(9, 10) => (State::Prepared, Message::VoteYes),
+            (State::Working, Message::Prepare) => (State::Aborted, Message::VoteNo),
+            (_, Message::Commit) => (State::Committed, Message::Ack),
+            (_, Message::Abort) => (State::Aborted, Message::Ack),
+            _ => return,
+        };
+
+        self.state = state;
+        ctx.write("state", &state);
+        ctx.sync();
+        ctx.send(coordinator, answer);
+    }
+
+    fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        self.state = ctx.read("state").expect("a state was written").unwrap_or_default();
+    }
+}
+
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+enum Decision {
     Commit,
     Abort,
 }
-impl Request for Phase {
-    type Response = bool;
+
+#[derive(Clone, Debug, Default, Hash)]
+struct Coordinator {
+    participants: BTreeSet<NodeId>,
+    voted_yes: BTreeSet<NodeId>,
+    decision: Option<Decision>,
+    acknowledged: BTreeSet<NodeId>,
 }
 
-async fn participant(node: Node<Vec<Phase>>) {
-    node.server(async move |phase| {
-        node.state(|heard| heard.push(phase));
-        phase != Phase::Prepare || node.chance(9, 10)
-    })
-    .await
+#[derive(Clone, Debug, Hash, PartialEq, Eq)]
+struct Timeout;
+
+impl Coordinator {
+    /// Phase 2: logs the decision, and then announces it.
+    fn decide(&mut self, decision: Decision, ctx: &mut Context<Self>) {
+        self.decision = Some(decision);
+        ctx.write("decision", &decision);
+        if std::env::var("BUG").is_err() {
+            ctx.sync();
+        }
+        self.announce(decision, ctx);
+    }
+
+    fn announce(&self, decision: Decision, ctx: &mut Context<Self>) {
+        let message = match decision {
+            Decision::Commit => Message::Commit,
+            Decision::Abort => Message::Abort,
+        };
+        for participant in self.participants.difference(&self.acknowledged) {
+            ctx.send(*participant, message.clone());
+            ctx.set_timer(Timeout, seconds(1));
+        }
+    }
 }
 
-async fn coordinator(node: Node) {
-    let [a, b] = ["participant-0", "participant-1"].map(|name| node.find(name));
+impl Process for Coordinator {
+    type Message = Message;
+    type Timer = Timeout;
 
-    // A coordinator that restarts without a decision aborts.
-    if node.read::<bool>("commits").unwrap().is_none() {
-        node.write("commits", &false);
-        node.sync().await;
-        let votes = join(node.call(a, Phase::Prepare), node.call(b, Phase::Prepare)).await;
-        node.write("commits", &(votes == (Ok(true), Ok(true))));
-    }
-    if std::env::var("BUG").is_err() {
-        node.sync().await;
+    /// Phase 1: asks for votes.
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        for participant in &self.participants {
+            ctx.send(*participant, Message::Prepare);
+        }
+        ctx.set_timer(Timeout, seconds(1));
     }
 
-    let decision = if node.read("commits").unwrap() == Some(true) { Phase::Commit } else { Phase::Abort };
-    _ = join(node.call(a, decision).attempts(u32::MAX), node.call(b, decision).attempts(u32::MAX)).await;
+    fn on_message(&mut self, participant: NodeId, message: Message, ctx: &mut Context<Self>) {
+        match (self.decision, message) {
+            (None, Message::VoteYes) => {
+                self.voted_yes.insert(participant);
+                if self.voted_yes == self.participants {
+                    self.decide(Decision::Commit, ctx);
+                }
+            }
+            (None, Message::VoteNo) => self.decide(Decision::Abort, ctx),
+            (_, Message::Ack) => _ = self.acknowledged.insert(participant),
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, _: Timeout, ctx: &mut Context<Self>) {
+        match self.decision {
+            Some(decision) => self.announce(decision, ctx),
+            None => self.decide(Decision::Abort, ctx),
+        }
+    }
+
+    /// Without a logged decision, nobody can have committed, so it is safe to abort.
+    fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        let logged = ctx.read("decision").expect("a decision was written");
+        self.decide(logged.unwrap_or(Decision::Abort), ctx);
+    }
+}
+
+fn cluster(seed: u64) -> Simulation<Message> {
+    let mut sim = Simulation::new(seed);
+    let participants = sim.add_group("participant", 2, |_, _| Participant::default());
+    let participants = participants.into_iter().map(NodeId::from).collect();
+    sim.add("coordinator", Coordinator { participants, ..Coordinator::default() });
+    sim
+}
+
+fn any_is(world: &World, state: State) -> bool {
+    world.each::<Participant>().any(|participant| participant.state == state)
 }
 
 #[test]
-fn no_transaction_is_both_committed_and_aborted() {
-    let any = |world: &World, phase| world.each::<Async<Vec<Phase>>>().any(|heard| heard.contains(&phase));
-    netsplit::check(|seed| {
-        let mut sim = Simulation::new(seed);
-        sim.add("coordinator", Async::new(coordinator));
-        sim.add_group("participant", 2, |_, _| Async::with_state(Vec::new(), participant));
-        sim
-    })
-    .faults(nemesis::all())
-    .always("all decide alike", move |world| !(any(world, Phase::Commit) && any(world, Phase::Abort)))
-    .reachable("a commit", move |world| any(world, Phase::Commit))
-    .run();
+fn all_commit_or_all_abort() {
+    netsplit::check(cluster)
+        .faults(nemesis::all())
+        .always("all decide alike", |world| {
+            !(any_is(world, State::Committed) && any_is(world, State::Aborted))
+        })
+        .converges_to("all decide", |world| !any_is(world, State::Working) && !any_is(world, State::Prepared))
+        // A coordinator that always aborts would pass the other two checks.
+        .reachable("a commit", |world| any_is(world, State::Committed))
+        .run();
 }
