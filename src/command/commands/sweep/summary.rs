@@ -110,7 +110,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
                 "p99_ms": over_seeds(p99, nanoseconds_as_milliseconds),
             },
             "deadline_ms": row.runner.scenario.content.deadline.map(milliseconds),
-            "availability_per_seed": over_seeds(runs.availability(), billionths_as_share),
+            "availability_per_seed": over_seeds(availability_per_seed(runs), billionths_as_share),
             "smaller_side_availability_per_seed": over_seeds(runs.sides()[0], billionths_as_share),
             "larger_side_availability_per_seed": over_seeds(runs.sides()[1], billionths_as_share),
             "stale_share_per_seed": over_seeds(runs.stale(), billionths_as_share),
@@ -230,7 +230,8 @@ pub(crate) fn csv(rows: &[Row]) -> String {
         cells.extend([p50, p99].map(|value| estimate_cells(value, 1e6)));
         let [smaller, larger] = runs.sides();
         cells.extend(
-            [runs.availability(), smaller, larger, runs.stale()].map(|value| estimate_cells(value, 1e9)),
+            [availability_per_seed(runs), smaller, larger, runs.stale()]
+                .map(|value| estimate_cells(value, 1e9)),
         );
         cells.extend([measured.sent, measured.dropped].map(|count| count.to_string()));
         cells.extend(has_unjudged.then(|| tally.unjudged().to_string()));
@@ -410,4 +411,9 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
         Some(format!("{} {text}", stated.label))
     };
     Stated::for_readers(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
+}
+
+#[allow(deprecated, reason = "a released key and a released column have this definition")]
+fn availability_per_seed(runs: &Runs) -> Option<OverSeeds> {
+    runs.availability()
 }

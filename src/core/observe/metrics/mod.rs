@@ -381,6 +381,9 @@ impl Metrics {
     ///
     /// # Panics
     /// Panics if `window` is zero.
+    #[deprecated(
+        note = "misses the outages of closed-loop clients; use `measures_during(interval).availability()`"
+    )]
     pub fn availability(&self, window: Duration) -> Vec<(Time, f64)> {
         let share = |outcomes: Outcomes| Some((outcomes.from, outcomes.availability()?));
         self.outcomes(window).into_iter().filter_map(share).collect()
@@ -622,6 +625,7 @@ mod tests {
     }
 
     #[test]
+    #[allow(deprecated)]
     fn availability_counts_unknown_operations_as_not_available() {
         let ended = |time, outcome| Some((time, outcome));
         let operations =
@@ -659,6 +663,7 @@ mod tests {
     ];
 
     #[test]
+    #[allow(deprecated)]
     fn unknown_outcomes_stand_apart_and_a_window_without_operations_is_left_out() {
         let metrics = metrics(&OPERATIONS, 49);
         assert_eq!(

@@ -94,7 +94,8 @@ fn single(sweep: &SweepData, measure: &Measure, place: usize) -> Result<(Measure
 }
 
 fn lacks_latencies(runs: &Runs) -> bool {
-    runs.value(&Measure::Availability).or(runs.availability()).is_some_and(|it| it.median < RELIABLE_FROM)
+    let availability = runs.value(&Measure::Availability).or(runs.availability.over_seeds());
+    availability.is_some_and(|it| it.median < RELIABLE_FROM)
 }
 
 /// Returns the settings in the order of the key `along`, in the direction in which `x` rises. If `x` is a measure, a line can turn back.

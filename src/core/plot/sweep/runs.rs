@@ -48,7 +48,7 @@ pub struct Runs {
     percentiles: [Counts; 3],
     pub(super) load: Counts,
     pub(super) throughput: Counts,
-    availability: Counts,
+    pub(super) availability: Counts,
     /// Availability during the first partition, for the clients of its smaller and of its larger side.
     sides: [Counts; 2],
     stale: Counts,
@@ -255,12 +255,13 @@ impl Runs {
 
     /// Returns the share of the operations of a run that succeeded, within their deadline if they have one.
     /// Operations that are still open at the end do not count.
+    #[deprecated(note = "misses the outages of closed-loop clients; use `value(&Measure::Availability)`")]
     pub fn availability(&self) -> Option<OverSeeds> {
         self.availability.over_seeds()
     }
 
-    /// Returns the same for a run's first partition, for the clients of its smaller and of its larger side, or `None`
-    /// unless every run has the same partition.
+    /// Returns the fraction of operations that succeeded in a run's first partition, for the clients of its smaller and of
+    /// its larger side, or `None` unless every run has the same partition.
     pub fn sides(&self) -> [Option<OverSeeds>; 2] {
         [0, 1].map(|side| self.sides[side].over_seeds().filter(|_| self.has_same_partition()))
     }
@@ -393,7 +394,7 @@ impl Runs {
 
     /// Returns whether any operation has an outcome or is overdue.
     pub(super) fn has_outcomes(&self) -> bool {
-        self.availability().or_else(|| self.value(&Measure::OperationsServed)).is_some()
+        self.availability.over_seeds().or_else(|| self.value(&Measure::OperationsServed)).is_some()
     }
 
     /// Explains why no operation has a latency.
