@@ -2,6 +2,7 @@
 
 use super::operations::{Operations, three_digits};
 use netsplit::metrics::Metrics;
+use netsplit::node::role_of;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -22,11 +23,11 @@ impl Received {
     pub(crate) fn add_run(&mut self, metrics: &Metrics) {
         let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
         if metrics.received().count() > MOST_LISTED {
-            metrics.received().for_each(|(node, _)| *sizes.entry(role(node)).or_default() += 1);
+            metrics.received().for_each(|(node, _)| *sizes.entry(role_of(node)).or_default() += 1);
         }
         for (node, kinds) in metrics.received() {
-            let is_large = !sizes.is_empty() && sizes[role(node)] > MOST_LISTED;
-            self.add(if is_large { format!("{}-*", role(node)) } else { node.to_string() }, kinds);
+            let is_large = !sizes.is_empty() && sizes[role_of(node)] > MOST_LISTED;
+            self.add(if is_large { format!("{}-*", role_of(node)) } else { node.to_string() }, kinds);
         }
     }
 
@@ -62,14 +63,6 @@ impl Received {
         };
         let heading = received().next().map(|_| format!("messages per {}", per.name()));
         heading.into_iter().chain(received().map(line)).collect()
-    }
-}
-
-/// Returns `replica` for `replica-3`.
-fn role(node: &str) -> &str {
-    match node.rsplit_once('-') {
-        Some((role, number)) if number.parse::<usize>().is_ok() => role,
-        _ => node,
     }
 }
 

@@ -37,15 +37,23 @@ impl Place {
 #[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Prefixes(pub Map<String, &'static str>);
 
+/// Returns `replica` for the name `replica-3`. A name without a number is its own role.
+pub fn role_of(name: &str) -> &str {
+    match name.rsplit_once('-') {
+        Some((role, number)) if number.parse::<u64>().is_ok() => role,
+        _ => name,
+    }
+}
+
 /// A copy of the names, for an observer, which does not see the world.
 pub(crate) struct Listed(Vec<(String, Place)>);
 
 impl Listed {
     pub(crate) fn new(names: &[&str], prefixes: &Prefixes) -> Listed {
-        let numbered = |name| str::rsplit_once(name, '-').filter(|(_, index)| index.parse::<u64>().is_ok());
-        let roles = Vec::from_iter(names.iter().map(|name| numbered(name).map_or(*name, |(role, _)| role)));
+        let roles = Vec::from_iter(names.iter().map(|name| role_of(name)));
 
-        let (mut counts, mut indices) = (Map::<&str, u64>::new(), Vec::new());
+        let mut counts = Map::<&str, u64>::new();
+        let mut indices = Vec::new();
         for role in &roles {
             let count = counts.entry(role).or_default();
             indices.push(*count);

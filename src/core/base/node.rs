@@ -12,7 +12,7 @@ use std::str::FromStr;
 
 pub use names::prints_names;
 #[doc(hidden)]
-pub use names::{Names, Place};
+pub use names::{Names, Place, role_of};
 
 /// Returns the place of a node while [`prints_names`]. A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
 #[doc(hidden)]

@@ -232,7 +232,7 @@ impl Recording {
     /// Like [`text_of_event`](Self::text_of_event), and keeps the label of the message.
     fn text_of_message(&mut self, message: &dyn AnyValue) -> u32 {
         let text = self.text_of_event(message);
-        let label = self.label.filter(|_| !self.has_no_states);
+        let label = self.label.filter(|_| !self.has_no_states && !self.labels.contains_key(&text));
         let label = label.and_then(|label| self.naming().scope(|| label(message)));
         self.labels.extend(label.map(|label| (text, label)));
         text

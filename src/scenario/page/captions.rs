@@ -1,10 +1,10 @@
 //! Ties the steps of a scenario to the events of its run.
 
-use super::lesson::role_of;
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use anyhow::{Result, ensure};
 use netsplit::node::NodeId;
+use netsplit::node::role_of;
 use netsplit::page::{Caption, Recording};
 use std::cmp::Reverse;
 

@@ -1,6 +1,5 @@
 //! The controls of a page, and whether a reader has used only those that a task allows.
 
-use super::lesson::role_of;
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
@@ -9,6 +8,7 @@ use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
+use netsplit::node::role_of;
 use netsplit::page::{Recording, Task, TaskControls};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;

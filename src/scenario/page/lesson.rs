@@ -6,7 +6,7 @@ use crate::file::tasks::{Condition, TaskEntry};
 use crate::runner::{Finished, reason};
 use anyhow::Result;
 use netsplit::metrics::{Gauge, percentile};
-use netsplit::node::NodeId;
+use netsplit::node::{NodeId, role_of};
 use netsplit::page::{Point, Price, Task};
 use netsplit::time::{Time, format_span};
 use std::collections::BTreeMap;
@@ -45,11 +45,6 @@ pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> 
         slow: span(&entry.slow)?,
         gauge: entry.gauge.as_ref().map(|name| known("gauge", name, &gauges)).transpose()?,
     }))
-}
-
-/// Returns the name of a node without its number.
-pub(super) fn role_of(node: &str) -> &str {
-    node.rsplit_once('-').filter(|(_, number)| number.parse::<usize>().is_ok()).map_or(node, |(role, _)| role)
 }
 
 /// Returns what a run costs although it breaks no promise. For a run that violates a check, this is only what the scenario does not

@@ -11,7 +11,7 @@ use std::ops::RangeInclusive;
 
 pub(super) type Interval = RangeInclusive<Time>;
 
-const WHOLE: Interval = Time::ZERO..=Time::from_nanoseconds(u64::MAX);
+const WHOLE: Interval = Time::ZERO..=Time::MAX;
 
 /// Parses `FROM..TO`, where either end may be missing.
 pub(super) fn interval(text: &str) -> Result<Interval> {

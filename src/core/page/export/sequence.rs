@@ -353,7 +353,10 @@ fn in_words(fault: &Fault) -> String {
         Fault::Restart(node) => format!("{node} restarts"),
         Fault::Pause(node) => format!("{node} pauses"),
         Fault::Resume(node) => format!("{node} resumes"),
-        Fault::Request { node, request } => format!("{node} is asked to {}", request.replace("key 0", "x")),
+        Fault::Request { node, request } => match request.strip_suffix(" key 0") {
+            Some(verb @ ("read" | "write")) => format!("{node} is asked to {verb} x"),
+            _ => format!("{node} is asked to {request}"),
+        },
         Fault::FireEarly { node, .. } => format!("a timer of {node} runs out early"),
         Fault::Partition(Links { from, to, one_way: false }) => {
             format!("a partition separates {} from {}", listed(from), listed(to))

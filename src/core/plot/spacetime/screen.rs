@@ -18,13 +18,11 @@ const WIDTHS: [i32; 3] = [1860, 1320, 660];
 /// A screen scrolls, so it has room for more than a sheet of paper.
 const MAX_SCROLLED: usize = 2 * MAX_MESSAGES;
 
-const WHOLE: Time = Time::from_nanoseconds(u64::MAX);
-
 impl Recording {
     /// Returns whether the whole run makes a small space-time diagram.
     #[doc(hidden)]
     pub fn is_short(&self) -> bool {
-        let whole = Time::ZERO..=WHOLE;
+        let whole = Time::ZERO..=Time::MAX;
         (1..=MAX_INSTANTS).contains(&self.times(&whole).len()) && {
             let sequence = self.sequence(&whole);
             sequence.messages.len() <= MAX_MESSAGES && lanes::shown(&sequence).len() <= MAX_LANES
@@ -35,7 +33,7 @@ impl Recording {
     #[doc(hidden)]
     pub fn add_sketch(&mut self) {
         let end = self.end_of_sketch();
-        let mut sequence = self.sequence(&(Time::ZERO..=end.unwrap_or(WHOLE)));
+        let mut sequence = self.sequence(&(Time::ZERO..=end.unwrap_or(Time::MAX)));
         sequence.hide_names_of_timers();
 
         let sheets = WIDTHS.map(|width| {
@@ -57,8 +55,8 @@ impl Recording {
 
     /// Returns the last time that the diagram has room for, unless it has room for all.
     fn end_of_sketch(&self) -> Option<Time> {
-        let by_instants = self.times(&(Time::ZERO..=WHOLE)).get(MAX_SCROLLED).copied();
-        let sequence = self.sequence(&(Time::ZERO..=by_instants.unwrap_or(WHOLE)));
+        let by_instants = self.times(&(Time::ZERO..=Time::MAX)).get(MAX_SCROLLED).copied();
+        let sequence = self.sequence(&(Time::ZERO..=by_instants.unwrap_or(Time::MAX)));
         match sequence.messages.get(MAX_SCROLLED).map(|message| message.times.0) {
             Some(When::At(time)) => Some(Time::from_nanoseconds(time.as_nanoseconds().saturating_sub(1))),
             _ => by_instants,
