@@ -199,6 +199,7 @@ fn a_seed_runs_once_whether_it_fails_or_passes_and_shrinks_only_on_request() {
 
     let (passed, output) = run(&format!("NETSPLIT_SHRINK=1 NETSPLIT_SEED={failing}"), "subject");
     assert!(!passed && output.contains("shrunk to") && rows(&output) == rows(&report), "{output}");
+    assert!(!output.contains("the lowest that fails"), "{output}");
 }
 
 #[test]

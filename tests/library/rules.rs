@@ -376,6 +376,9 @@ fn sweeps_pass_with_gaps() {
     let pauses_or_clocks = nemesis::pauses().and(nemesis::clock_jumps()).until(milliseconds(100));
     sweep.faults(pauses_or_clocks).seeds(1..2).progress("served").allow_inconclusive().run();
 
+    let sweep = netsplit::check(lossy).seeds(0..1).faults(nemesis::crashes().until(seconds(2)));
+    sweep.search_states(0).converges_to("it rests", |_| true).allow_inconclusive().run();
+
     let scenario = |seed| replicas(seed, true, false);
     let sweep = netsplit::check(scenario).seeds(0..5).faults(nemesis::crashes().until(seconds(2)));
     sweep.search_states(0).progress("served").allow_inconclusive().run();
@@ -407,6 +410,7 @@ fn a_test_that_passes_says_what_it_has_not_tested() {
         "seeds 1..2 do not test clock_jumps",
         "no fault lasts, so `served` is only checked after all repairs; five seeds",
         "no fault lasts, so `served` is only checked after all repairs; `sim.add_quorum`",
+        "`add_quorum` has no effect, since `it rests` is only checked after all repairs",
         "the network loses 100 % of messages",
         "leaves out `it closes`",
         "seed 0 ends with a series of `Err`",

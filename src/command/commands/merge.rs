@@ -113,6 +113,14 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     figures::draw(plan, &rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
     say_written(&out.finish()?);
 
+    if options.verbose {
+        let table = directory.join("sweep.csv");
+        say_aside(&format!(
+            "note: --verbose has no effect on a finished sweep; {} has its measures",
+            table.display()
+        ));
+    }
+
     let page = target.join("index.html");
     if page.exists() {
         say_aside(&format!(

@@ -40,7 +40,7 @@ pub(crate) struct ReportOptions {
     logs: bool,
     /// Print everything that was measured, with confidence intervals, each check that holds, and each shrunk failure with whole states
     #[arg(short, long)]
-    verbose: bool,
+    pub(crate) verbose: bool,
     /// Maximum number of states of the first exhaustive search; 0 runs the seeds alone, without any search
     #[arg(long, value_name = "N", default_value_t = 20_000)]
     pub(crate) search_states: usize,

@@ -42,8 +42,9 @@ impl Sweep<'_> {
         }
 
         let (caveats, engine) = (&finding.caveats, crate::ENGINE);
+        let lowest = if Replay::of_environment().is_none() { ", the lowest that fails" } else { "" };
         report.prose(match finding.seed() {
-            Some(seed) => format!("\n{caveats}  seed    {seed}, the lowest that fails (engine {engine})"),
+            Some(seed) => format!("\n{caveats}  seed    {seed}{lowest} (engine {engine})"),
             None => format!("\n{caveats}  found   {} (engine {engine})", finding.origin()),
         });
         if let Some(page) = self.write_page(&finding, test) {

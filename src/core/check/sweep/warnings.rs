@@ -31,6 +31,7 @@ impl Sweep<'_> {
             && let Ok(sim) = caught(|| (self.experiment.scenario)(self.seeds.start))
         {
             warnings.extend(self.no_lasting_faults(&sim, tally));
+            warnings.extend(self.untested_quorum(&sim));
             let total_loss = sim.describe_total_loss();
             warnings.extend(total_loss.map(|loss| format!("{loss}, also while liveness is checked")));
         }
@@ -123,6 +124,21 @@ impl Sweep<'_> {
             return None;
         };
         Some(format!("no fault lasts, so `{check}` is only checked after all repairs; {why}"))
+    }
+
+    /// Names a liveness check, if the simulation has a quorum and no check requires it to suffice.
+    fn untested_quorum(&self, sim: &Engine) -> Option<String> {
+        self.experiment.faults.nemesis.as_ref()?;
+        let properties = &self.experiment.properties;
+        if sim.quorums.is_empty() || properties.iter().any(|it| it.phase() == Some(Phase::Faults)) {
+            return None;
+        }
+
+        let check = &properties.iter().find(|it| it.phase().is_some() && !it.is_optional)?.name;
+        let advice = "add `progress`, or a `Property` with during(Phase::Faults)";
+        Some(format!(
+            "`add_quorum` has no effect, since `{check}` is only checked after all repairs; {advice}"
+        ))
     }
 }
 
