@@ -88,8 +88,8 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
         "reconfiguration_skips_installation",
         "1000115",
         &[
-            "server-0 timer Change  => configuration.members",
-            "server-2 timer Change  => configuration.members: removed server-0",
+            "server-2 timer Change  => configuration.members: added server-1",
+            "server-2 timer Change  => configuration.members: removed server-3",
         ],
     ),
     (
