@@ -6,6 +6,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// The page with which a newcomer begins, for each of the three uses.
+const FIRST_PAGES: [&str; 3] = ["test", "replay", "figures"];
+
+const GENERATED_PAGES: [&str; 4] = ["commands", "models", "scenarios", "syscalls"];
+
 fn read(path: impl AsRef<Path>) -> String {
     let path = root().join(path);
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
@@ -84,6 +89,22 @@ fn each_page_has_one_title_and_is_listed() {
 }
 
 #[test]
+fn the_manual_is_short() {
+    let mut total = 0;
+    for (name, text) in pages() {
+        let words = text.split_whitespace().count();
+        if FIRST_PAGES.contains(&name.as_str()) {
+            assert!(words <= 1_500, "docs/{name}.md has {words} words");
+            assert!(!text.contains("program"), "docs/{name}.md mentions real programs");
+        }
+        if !GENERATED_PAGES.contains(&name.as_str()) {
+            total += words;
+        }
+    }
+    assert!(total <= 38_000, "the written pages have {total} words");
+}
+
+#[test]
 fn code_blocks_have_a_language_and_no_hidden_lines() {
     for (name, text) in pages() {
         for (language, line) in lines(&text) {
@@ -111,7 +132,9 @@ fn references_to_pages_are_defined() {
 
 #[test]
 fn relative_links_resolve() {
-    let mut files = vec!["README.md".to_string()];
+    let mut files = vec!["README.md".to_string(), "CHANGELOG.md".to_string()];
+    let lessons = entries("reports").into_iter().map(|path| path.display().to_string());
+    files.extend(lessons.filter(|file| file.ends_with(".md")));
     files.extend(pages().iter().map(|(name, _)| format!("docs/{name}.md")));
     files.extend(["benches", "examples", "models", "reports", "src", "tests"].into_iter().flat_map(readmes));
     let mut broken = Vec::new();
@@ -130,9 +153,8 @@ fn relative_links_resolve() {
 
 #[test]
 fn pages_contain_the_files_that_other_tests_run() {
-    let jobs = entries("docs/clusters").into_iter().map(|file| ("clusters", file));
-    let others = [("crates", "docs/crates/connection.rs"), ("programs", "examples/programs/redis_client.py")];
-    for (page, file) in jobs.chain(others.map(|(page, file)| (page, file.into()))) {
+    let jobs = entries("docs/clusters").into_iter().map(|file| ("output", file));
+    for (page, file) in jobs.chain([("programs", "examples/programs/redis_client.py".into())]) {
         let is_current = read(format!("docs/{page}.md")).contains(&read(&file));
         assert!(is_current, "docs/{page}.md does not contain the current {}", file.display());
     }

@@ -56,6 +56,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
         .replace("-p netsplit-tests", "-p counter")
         .replace("nextest run", "test");
     for line in blocks("text")[0].lines().filter(|line| *line != "  ...") {
+        assert!(include_str!("../docs/replay.md").contains(line), "docs/replay.md lacks this line:\n{line}");
         assert!(printed.contains(line), "this line is not printed any more:\n{line}\n{printed}");
     }
 }

@@ -135,7 +135,7 @@ impl<T: clap::Args> WithImages<T> {
 #[derive(Clone, clap::Args)]
 pub(crate) struct PlotOptions {
     /// Draw this figure instead of the scenario's: a preset, or keys such as x=replicas,y=p99. Keys without x and y, such as
-    /// size=slide, apply to all figures. `netsplit guide figures` has all keys
+    /// size=slide, apply to all figures. `netsplit guide scenarios` has all keys
     #[arg(long, value_name = "KEY=VALUE,...")]
     pub(crate) plot: Vec<String>,
     /// The same flags of the sweep whose figures are drawn again.

@@ -1,7 +1,6 @@
-//! The manual, with a module for each page. Begin with [`services`] or [`protocol`], or with [`start`] for the command.
+//! The manual, with a module for each page. Begin with [`test`](mod@test), [`replay`] or [`figures`].
 //!
-//! `netsplit guide` prints the same pages, and also those on platforms, commands and their output, scenario keys, models and
-//! environment variables.
+//! `netsplit guide` prints the same pages, and also those on commands, scenario keys and models.
 
 /// Declares a module for each page of `docs/`. Only rustdoc reads the files, so editing a page rebuilds nothing.
 macro_rules! pages {
@@ -11,7 +10,7 @@ macro_rules! pages {
             () => {
                 concat!(
                     $("[", $page, "]: ../", stringify!($module), "/index.html\n",)*
-                    "[output]: ../index.html\n[platforms]: ../index.html\n[scenarios]: ../index.html\n\n"
+                    "[commands]: ../index.html\n[model]: ../model/index.html\n[models]: ../index.html\n[scenarios]: ../index.html\n\n"
                 )
             };
         }
@@ -25,42 +24,65 @@ macro_rules! pages {
 }
 
 pages! {
-    binaries "binaries",
-    clusters "clusters",
+    compose "compose",
     course "course",
-    crashes "crashes",
     crates "crates",
     debug "debug",
-    explain "explain",
     faults "faults",
-    #[cfg(feature = "plot")]
     figures "figures",
+    gallery "gallery",
     glossary "glossary",
-    history "history",
-    liveness "liveness",
-    images "images",
     install "install",
     lessons "lessons",
     limits "limits",
-    maelstrom "maelstrom",
+    liveness "liveness",
     measures "measures",
-    parts "parts",
+    output "output",
+    #[cfg(any(feature = "plot", not(doctest)))]
+    plots "plots",
+    program_checks "program-checks",
+    program_faults "program-faults",
     programs "programs",
+    #[cfg(any(feature = "checker", not(doctest)))]
     protocol "protocol",
     replay "replay",
-    #[cfg(feature = "explorer")]
+    #[cfg(any(feature = "explorer", not(doctest)))]
     search "search",
-    #[cfg(any(feature = "checker", not(doctest)))]
     security "SECURITY",
+    #[cfg(any(feature = "checker", not(doctest)))]
     services "services",
+    shrinking "shrinking",
     start "start",
     sweep "sweep",
     syscalls "syscalls",
-    traffic "traffic",
     test "test",
-    threads "threads",
+    tuning "tuning",
     watch "watch",
     writing_scenarios "writing-scenarios",
+}
+
+/// Keeps the released modules of pages that are sections of others.
+macro_rules! merged {
+    ($($old:ident => $new:ident,)*) => {
+        $(
+            #[doc = concat!("See [`", stringify!($new), "`].")]
+            #[deprecated = "this page is a section of another one"]
+            pub mod $old {}
+        )*
+    };
+}
+
+merged! {
+    binaries => programs,
+    clusters => output,
+    crashes => program_faults,
+    explain => search,
+    history => program_checks,
+    images => compose,
+    maelstrom => course,
+    parts => services,
+    threads => program_faults,
+    traffic => program_checks,
 }
 
 pub mod model {

@@ -167,7 +167,7 @@ impl AnyModel for Maelstrom {
         NAME
     }
     fn about(&self) -> &'static str {
-        "programs that speak Maelstrom's protocol; see `netsplit guide maelstrom`"
+        "programs that speak Maelstrom's protocol; see `netsplit guide course`"
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(Parameters::read(scenario)?.fields().into_iter().map(Field::describe).collect())

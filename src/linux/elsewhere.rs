@@ -99,9 +99,9 @@ fn unsupported() -> io::Error {
     let needed = match std::env::consts::OS {
         "linux" => "Linux on x86-64 or ARM64",
         "windows" => {
-            "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide platforms` shows"
+            "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide install` shows"
         }
-        _ => "Linux: run netsplit in its container image, as `netsplit guide platforms` shows",
+        _ => "Linux: run netsplit in its container image, as `netsplit guide install` shows",
     };
     io::Error::new(io::ErrorKind::Unsupported, format!("programs as nodes need {needed}"))
 }

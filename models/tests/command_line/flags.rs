@@ -292,7 +292,7 @@ fn any_other_error_lists_what_exists() {
         ("run queue --set lambda=80", "\"arrivals\""),
         ("run paxos --fault 'crash 3 acceptors at 0s'", "\"acceptor-2\""),
         ("run paxos --fault 'crash acceptor-3'", "\"acceptor-2\""),
-        ("guide plots", "\"figures\""),
+        ("guide nemesis", "\"faults\""),
     ] {
         let printed = expect(&directory, typed, 2);
         assert!(printed.contains(listed) && !printed.contains("did you mean"), "{typed}: {printed}");
@@ -325,6 +325,14 @@ fn a_line_with_one_reading_is_accepted() {
         fs::read_to_string(directory.join("out/sweep.csv")).expect("a table").replacen(key, "", 1)
     };
     assert_eq!(table("loss"), table("network.loss_probability"));
+}
+
+#[test]
+fn a_finished_sweep_says_where_its_measures_are() {
+    let directory = empty_directory("verbose-merge");
+    expect(&directory, "sweep paxos --seeds 1 --search-states 0 --out out", 0);
+    let printed = expect(&directory, "merge out --verbose", 0);
+    assert!(printed.contains("sweep.csv has its measures"), "{printed}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The gallery of `docs/figures.md`: its commands draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
+//! The commands of `docs/gallery.md` draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
 
 use crate::support::{Capture, Output, command, empty_directory};
 use netsplit_tests::root;
@@ -12,15 +12,14 @@ fn docs() -> PathBuf {
 
 /// Returns the gallery, and a new directory with its scenarios.
 fn gallery(name: &str) -> (String, PathBuf) {
-    let page = fs::read_to_string(docs().join("figures.md")).expect("the page");
-    let gallery = page.split("\n## ").find(|section| section.starts_with("Gallery")).expect("a gallery");
+    let gallery = fs::read_to_string(docs().join("gallery.md")).expect("the page");
     let directory = empty_directory(name);
     for (name, text) in
         gallery.split("```").filter_map(|block| block.strip_prefix("toml\n# ")?.split_once('\n'))
     {
         fs::write(directory.join(name), text).expect("a file");
     }
-    (gallery.to_string(), directory)
+    (gallery, directory)
 }
 
 /// Runs a command whose arguments may be in single quotes, without the searches that no figure depends on.

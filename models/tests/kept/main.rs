@@ -1,4 +1,4 @@
-//! Measures how many kept failures of the zoo and of services still fail after an edit of their model. See `docs/replay.md`.
+//! Measures how many kept failures of the zoo and of services still fail after an edit of their model. See `tests/README.md`.
 
 mod services;
 

@@ -411,7 +411,7 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics) {
     if metrics.is_estimated() {
         say_under(
             "available",
-            ["not measured: the traffic is not decoded; see `netsplit guide traffic`".to_string()],
+            ["not measured: the traffic is not decoded; see `netsplit guide program-checks`".to_string()],
         );
         let estimates =
             availability(scenario, &measures).into_iter().map(|line| format!("{line} (estimate)"));

@@ -356,7 +356,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. Zero disables shrinking. By default, it ends
-    /// after a thousand, or after a [budget of events](crate::guide::replay#shrinking).
+    /// after a thousand, or after a [budget of events](crate::guide::tuning).
     #[must_use]
     pub fn shrink_runs(mut self, runs: u64) -> Self {
         (self.shrinking.runs, self.has_shrink_runs) = (runs, true);
@@ -364,7 +364,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Sets how many events [`run`](Self::run) may spend on the neighbours of each
-    /// [kept failure](crate::guide::replay#regression-tests). 500,000 by default; with zero, it only runs the recorded case.
+    /// [kept failure](crate::guide::shrinking#regression-tests). 500,000 by default; with zero, it only runs the recorded case.
     #[must_use]
     pub fn regression_events(mut self, events: u64) -> Self {
         self.regression_events = events;

@@ -1,7 +1,7 @@
 //! Figures of runs and sweeps as SVG, PNG and PDF, with their data as CSV. (Feature `plot`.)
 //!
 //! A [`Plot`] describes a figure, and [`Sweep`] runs a model with several settings to draw one. The page
-//! [`figures`](crate::guide::figures) of the manual has examples.
+//! [`plots`](crate::guide::plots) of the manual has examples.
 //!
 //! The same data gives the same bytes on every machine. Only scripts that the embedded font lacks, such as Chinese, take their glyphs
 //! from the system. Figures stay small, however long the run: they leave out the points that change no pixel. [`Drawing::csv`] has

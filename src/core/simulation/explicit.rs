@@ -10,7 +10,7 @@ use crate::network::{Address, Block, Fate, drawn};
 use std::time::Duration;
 
 impl Engine {
-    /// Keeps [shrinking](crate::guide::replay) from leaving out these nodes, or their restarts. Use it for servers without which a
+    /// Keeps [shrinking](crate::guide::shrinking) from leaving out these nodes, or their restarts. Use it for servers without which a
     /// correct system would fail in the same way. Scenarios with async nodes keep all their servers.
     ///
     /// `sim.keep_in_shrinking(&replicas)`

@@ -1,4 +1,4 @@
-//! Assertions and test commands in the formats of Antithesis. `docs/assertions.md` describes them for users.
+//! Assertions and test commands in the formats of Antithesis. `docs/program-checks.md` describes them for users.
 //!
 //! The keys `load` and `final_check` are test commands, too. They need no template, since their own nodes know when they are due.
 

@@ -1,4 +1,4 @@
-//! The code of the guide's page `binaries`, as the page shows it.
+//! The code of the guide's page `programs`, as the page shows it.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use netsplit_tests::skip;
@@ -43,7 +43,7 @@ fn client() -> std::io::Result<()> {
 #[test]
 fn the_page_shows_this_code_and_it_finds_an_addition_that_counts_twice() {
     let blocks: Vec<&str> =
-        include_str!("../../../docs/binaries.md").split("```rust,ignore\n").skip(1).collect();
+        include_str!("../../../docs/programs.md").split("```rust,ignore\n").skip(1).collect();
     for (block, end) in [(blocks[0], "\n#[test]"), (blocks[1], "```")] {
         assert!(include_str!("guide.rs").contains(block.split(end).next().expect("it has a beginning")));
     }

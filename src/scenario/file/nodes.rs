@@ -105,7 +105,7 @@ section! {
         pub after: BTreeMap<String, Awaited>,
         /// A check: each node still makes progress after the faults. `true`, or the text of a line that shows progress.
         pub recovers: Option<Progress>,
-        /// A check: `true` reads the assertions of Antithesis' SDKs; see `netsplit guide assertions`.
+        /// A check: `true` reads the assertions of Antithesis' SDKs; see `netsplit guide program-checks`.
         #[serde(default)]
         pub assertions: bool,
         /// A directory of test templates to run: one beside the scenario, or an absolute path in the node. Implies `assertions`.

@@ -203,11 +203,8 @@ fn each_setting_shows_its_own_fault() {
 }
 
 #[test]
-fn the_manual_has_each_key_and_the_description_of_each_preset() {
-    let manual = include_str!("../../../docs/figures.md");
-    for (key, meaning) in Plot::KEYS {
-        assert!(manual.contains(&format!("| `{key}` | {meaning} |")), "{key}");
-    }
+fn the_manual_has_the_description_of_each_preset() {
+    let manual = include_str!("../../../docs/plots.md");
     for name in sweep::names() {
         let row = manual.split(&format!("\n| `{name}` | `")).nth(1).expect(name);
         let described: Plot = row.split('`').next().and_then(|text| text.parse().ok()).expect(name);

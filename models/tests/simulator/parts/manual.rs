@@ -1,4 +1,4 @@
-//! The example of `docs/parts.md`, which the core crate cannot compile.
+//! The example of `docs/services.md`, which the core crate cannot compile.
 
 use netsplit::prelude::*;
 use netsplit_models::{kafka::Topic, queue::MessageQueue, raft::Store};
@@ -40,7 +40,7 @@ assert!(has_one_user(sim.world()));
 
 #[test]
 fn the_page_has_this_example() {
-    let page = include_str!("../../../../docs/parts.md");
-    let example = page[page.find("let mut sim").expect("an example")..].split("```").next();
+    let page = include_str!("../../../../docs/services.md");
+    let example = page[page.find("let db = Store").expect("an example")..].split("```").next();
     assert!(example.is_some_and(|example| include_str!("manual.rs").contains(example)));
 }

@@ -1,4 +1,4 @@
-//! How long checks are watched: a finite run must stand for "always" and for "never". `docs/liveness.md` lists these thresholds.
+//! How long checks are watched: a finite run must stand for "always" and for "never". `docs/tuning.md` lists these thresholds.
 
 use crate::base::time::{Duration, Time};
 use crate::judging::judge::{Haste, Judge};

@@ -27,7 +27,7 @@ const SECOND_BREAKS: usize = 3;
 /// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](super::stalls).
 /// In half of the seeds, a killed or crashed node has [no name](super::missing_names) until it restarts.
 ///
-/// Some faults are [aimed](crate::guide::faults#aimed-faults-of-programs) at reconnects, requests, renames and syncs, and a kind that
+/// Some faults are [aimed](crate::guide::program_faults#aimed-faults) at reconnects, requests, renames and syncs, and a kind that
 /// cannot affect a node yields to another.
 pub fn programs() -> Nemesis {
     Nemesis::of_group(table::PROGRAMS.map(|(kind, weight, _)| (kind, Group::Programs { weight })))

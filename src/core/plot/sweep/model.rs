@@ -13,7 +13,7 @@ use std::fmt::Debug;
 use std::ops::Range;
 use std::sync::Mutex;
 
-/// The runs of a model for each combination of the values of its parameters. See [`figures`](crate::guide::figures).
+/// The runs of a model for each combination of the values of its parameters. See [`plots`](crate::guide::plots).
 #[derive(Clone, Debug)]
 pub struct Sweep {
     keys: Vec<Key>,
