@@ -183,6 +183,13 @@ export const OF_THE_SUBJECTS = {
     await assertPlain(page);
   },
 
+  async "a message shows from the step at which it is sent"(page) {
+    await visit(page, "/two_phase_commit_window/");
+    await click(page, "Next");
+    await shows(page, "#sketch text.later", "Prepare(T1)");
+    assert.ok(await page.locator("#sketch text", { hasText: "Prepared(T1)" }).first().isHidden());
+  },
+
   async "each slider moves its point in the next frame, also on a phone"(page) {
     for (const size of [{ width: 1280, height: 720 }, PHONE]) {
       await page.setViewportSize(size);

@@ -3,7 +3,7 @@
 use super::labels::Label;
 use super::lanes::{self, Lanes, MAX_LANES};
 use super::layout::{Layout, TOP};
-use super::paint::{self, OPERATION, STATUS};
+use super::paint::{self, OPERATION, Painted, STATUS};
 use super::{MAX_INSTANTS, MAX_MESSAGES, fit, narration};
 use crate::base::time::Time;
 use crate::page::Recording;
@@ -73,7 +73,6 @@ fn write_narration(json: &mut Json, sequence: &Sequence<'_>) {
 /// Returns the JSON of a layout. The page has the names of the lanes above it.
 fn sheet(layout: &Layout<'_>, labels: &[Label<'_>]) -> String {
     let painted = paint::paint(layout, labels);
-    let shapes = || painted.canvas.shapes.iter().zip(&painted.rows);
     let arrow = |json: &mut Json, message: usize| {
         // A click on the label counts as one on its arrow.
         let label = labels.iter().filter(|label| label.message == message).flat_map(|label| label.quad.0);
@@ -97,16 +96,20 @@ fn sheet(layout: &Layout<'_>, labels: &[Label<'_>]) -> String {
             json.list(&layout.depths, |json, (row, y)| json.list([*row, *y as usize], Json::plain))
         }),
         ("arrows", &|json| json.list(0..layout.arrows.len(), arrow)),
-        ("shapes", &|json| json.list(shapes(), |json, (shape, row)| write_shape(json, shape, *row))),
+        ("shapes", &|json| {
+            json.list(0..painted.rows.len(), |json, index| write_shape(json, &painted, index))
+        }),
     ]);
     json.0
 }
 
 /// Writes an element of SVG: `{ row, tag, attributes, text }`.
-fn write_shape(json: &mut Json, (shape, colour, opacity): &(Shape, Colour, f32), row: Option<usize>) {
+fn write_shape(json: &mut Json, painted: &Painted, index: usize) {
+    let (shape, colour, opacity) = &painted.canvas.shapes[index];
     let ink = format!("var(--{})", variable(*colour));
     let mut attributes = vec![(if matches!(shape, Shape::Line(..)) { "stroke" } else { "fill" }, ink)];
     attributes.extend((*opacity < 1.0).then(|| ("fill-opacity", opacity.to_string())));
+    attributes.extend(painted.sent[index].map(|row| ("data-sent", row.to_string())));
 
     let lettering = |size: &i32, (x, y): (i32, i32), [cos, sin]: [f32; 2], anchor: &str| {
         let place = format!("matrix({cos:.4} {sin:.4} {:.4} {cos:.4} {x} {y})", -sin);
@@ -131,7 +134,7 @@ fn write_shape(json: &mut Json, (shape, colour, opacity): &(Shape, Colour, f32),
     attributes.extend(own);
 
     json.object(&[
-        ("row", &|json| json.or_null(row)),
+        ("row", &|json| json.or_null(painted.rows[index])),
         ("tag", &|json| json.text(tag)),
         ("attributes", &|json| json.texts(&attributes)),
         ("text", &|json| json.text(text)),

@@ -40,10 +40,9 @@ export function createSketch(parent, names, menu) {
     const [, , width] = sheet.box;
     const parts = sheet.shapes.map(({ row, tag, attributes, text }) => ({ row, part: shape(tag, attributes, text) }));
     const targets = sheet.arrows.map(({ row, label, points }) => {
-      const message = messages.ofRow[row];
-      const onclick = (/** @type {MouseEvent} */ { x, y }) => menu.message(view, message, x, y + 8);
+      const onclick = (/** @type {MouseEvent} */ { x, y }) => menu.message(view, messages.ofRow[row], x, y + 8);
       const part = shape("polyline", { points, class: "target", onclick }, shape("title", {}, label));
-      return { row: messages.end[message] < 0 ? Infinity : messages.end[message], part };
+      return { row, part };
     });
     const events = [...parts, ...targets];
 
@@ -83,7 +82,10 @@ export function createSketch(parent, names, menu) {
     const isOver = caption === run.captions.at(-1);
     const rows = isOver ? Infinity : run.recording.first[step + 1];
     const depth = sheet.depths.findLast(([row]) => row < rows)?.[1] ?? top + 8;
-    for (const { row, part } of events) part.classList.toggle("later", !isOver && row !== null && row >= rows);
+    for (const { row, part } of events) {
+      part.classList.toggle("later", row !== null && row >= rows);
+      part.classList.toggle("sent", Number(part.dataset.sent) < rows);
+    }
     bars.setAttribute("height", String(isVeiled ? depth : top + height));
     cursor.setAttribute("transform", `translate(0 ${depth})`);
     cursor.classList.toggle("over", isOver);
