@@ -148,6 +148,31 @@ fn a_changed_run_goes_on_until_its_requests_have_ended() {
 }
 
 #[test]
+fn a_run_goes_on_after_a_lost_message() {
+    let change = json!({"case": "seed 1\ndrop n0>n2#2 (Decided)", "sketch": true});
+    let changed = run(&shipped("two_phase_commit_transaction"), &change);
+    assert!(changed["sketch"]["narration"].to_string().contains("Inquire(T1)"));
+    assert_eq!(changed["outcome"], json!(["1 transaction committed"]));
+}
+
+#[test]
+fn only_a_crash_in_the_window_solves_its_task() {
+    for (fault, solves) in [
+        ("crash n0 at 55ms", false),
+        ("crash n0 at 65ms", true),
+        ("crash n0 at 85ms", false),
+        ("partition {n0} | {n1 n2 n3} at 75ms", false),
+    ] {
+        let change = json!({"case": format!("seed 1\n{fault}"), "sketch": true});
+        assert_eq!(
+            run(&shipped("two_phase_commit_window"), &change)["tasks"][0]["reached"],
+            solves,
+            "{fault}"
+        );
+    }
+}
+
+#[test]
 #[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn each_further_experiment_runs() {
     let directory = empty_directory("experiments");

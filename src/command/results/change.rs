@@ -58,7 +58,7 @@ impl Change {
 
         let (mut finished, case) = self.first_run(&runner)?;
         let has_duration = self.settings.iter().any(|setting| setting.starts_with("duration="));
-        if let Some(end) = later_end(&finished).filter(|_| self.sketch && !has_duration) {
+        if let Some(end) = later_end(&finished, &case).filter(|_| self.sketch && !has_duration) {
             runner = lasting(end)?;
             finished = runner.run(&Trial::case(&case), &Observe::PAGE)?;
         }
@@ -103,15 +103,18 @@ impl Change {
     }
 }
 
-/// Returns the end that a run needs to show the effects of its faults, and the ends of its requests. The last of these gets as much
-/// time as the whole scenario has.
-fn later_end(finished: &Finished) -> Option<Time> {
+/// Returns the end that a run needs to show the effects of its faults and edits, and the ends of its requests. The last of these
+/// gets as much time as the whole scenario has.
+fn later_end(finished: &Finished, case: &Case) -> Option<Time> {
     let last_fault = finished.plan.iter().map(|planned| planned.at).max();
     let begun = finished.metrics.operations().iter().filter(|operation| operation.invoked <= finished.end);
     let never = last_fault.unwrap_or_default() + RETRIES;
     let ends = begun.map(|operation| operation.responded.map_or(never, |(at, _)| at));
 
-    let last = ends.filter(|end| *end > finished.end).chain(last_fault).max()?;
+    // An edit has no time, and may have hit the last message.
+    let last_edit = (!case.edits.is_empty()).then_some(finished.end);
+
+    let last = ends.filter(|end| *end > finished.end).chain(last_fault).chain(last_edit).max()?;
     Some(last + (finished.end - Time::ZERO))
 }
 
