@@ -84,7 +84,7 @@ Simulate a scenario of your own
 
 Test your own system
   netsplit guide programs            unchanged programs, in any language
-  netsplit guide test            a protocol in Rust
+  netsplit guide test                a protocol in Rust
 
 `netsplit guide` lists the pages of the manual, and `netsplit --help` all commands.";
 

@@ -113,6 +113,6 @@ mod tests {
 
     #[test]
     fn the_role_is_the_name_without_its_number() {
-        assert_eq!(["replica-12", "monitor", "service-b"].map(role), ["replica", "monitor", "service-b"]);
+        assert_eq!(["replica-12", "monitor", "service-b"].map(role_of), ["replica", "monitor", "service-b"]);
     }
 }
