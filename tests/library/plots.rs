@@ -12,6 +12,7 @@ use netsplit::fault::Fault;
 use netsplit::links::Links;
 use netsplit::metrics::{Limit, Metrics};
 use netsplit::node::NodeId;
+use netsplit::plot::sweep::{Runs, SweepData};
 use netsplit::plot::{Drawing, NAMES, Plot, PlotError};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -291,6 +292,32 @@ fn a_hundred_thousand_operations_and_ten_thousand_faults_make_a_figure_below_fiv
     let narrow = preset("availability").draw(&run.metrics, "Title", seconds(100), window).expect("a figure");
     assert!(narrow.svg().len() < 500_000, "{} bytes", narrow.svg().len());
     assert_eq!(run.figures(seconds(100))[1].csv.lines().count(), 100_001);
+}
+
+#[test]
+fn more_than_a_million_windows_are_widened_with_a_warning() {
+    let mut run = Run::new();
+    run.operation(Duration::ZERO, Some((milliseconds(1), Outcome::Ok)));
+    let (plot, duration, window) = (preset("availability"), seconds(1_002), milliseconds(1));
+    let mut runs = Runs::new(&[], duration, Some(window));
+    runs.add(&run.metrics, None);
+
+    let of_run = plot.draw(&run.metrics, "Title", duration, window);
+    let of_sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] }.draw(&plot);
+    for figure in [of_run, of_sweep] {
+        assert!(figure.expect("a figure").svg().contains("Windows are widened to 2"));
+    }
+}
+
+#[test]
+fn a_figure_says_if_it_has_only_one_window() {
+    let mut run = Run::new();
+    run.operation(Duration::ZERO, Some((milliseconds(1), Outcome::Ok)));
+    let says_so = |window| {
+        let figure = preset("availability").draw(&run.metrics, "Title", seconds(9), window);
+        figure.expect("a figure").svg().contains("covers the whole run")
+    };
+    assert_eq!([seconds(1), seconds(20)].map(says_so), [false, true]);
 }
 
 #[test]

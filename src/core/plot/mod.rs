@@ -42,6 +42,7 @@ pub mod sweep;
 mod text;
 mod values;
 mod variables;
+mod windows;
 
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};

@@ -1,6 +1,6 @@
 //! The charts of a single run.
 
-use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
+use super::chart::{Caption, Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError, csv_cell};
@@ -11,6 +11,7 @@ use super::presets::complete;
 use super::sweep::{Runs, SweepData};
 use super::values::Kind;
 use super::variables::Variables;
+use super::windows::{widened, widening};
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::protocol::process::Outcome;
@@ -23,6 +24,7 @@ impl Plot {
     }
 
     /// Draws a run that lasted `duration`, with the default `title`. Measures over time have a value for each `window`.
+    /// More than a million windows are widened, and the figure says so.
     ///
     /// [`Metrics::of_types`] selects the operations, and [`Metrics::with_limit`] adds a line.
     ///
@@ -172,6 +174,9 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
 
 /// Returns a line for each measure. Availability alone has one for each side of a partition.
 fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> Chart {
+    let wider = widened(window, end - Time::ZERO);
+    let window = wider.unwrap_or(window);
+
     let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };
     let named = |measure: &Measure| if y.len() > 1 { measure.label() } else { String::new() };
     let (first, lines): (_, Vec<_>) = match sides.is_empty() {
@@ -195,7 +200,16 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> C
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
     }
     series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
-    Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(y, metrics.deadline()), series, csv)
+
+    let time = Quantity::time("time", end.as_seconds());
+    let mut chart = Chart::new(time, Quantity::of(y, metrics.deadline()), series, csv);
+    chart.captions.extend(wider.map(widening));
+    if window >= end - Time::ZERO {
+        chart
+            .captions
+            .push(Caption::Note(format!("One window of {} covers the whole run.", format_span(window))));
+    }
+    chart
 }
 
 /// Returns a line for each gauge, with a step for each change.

@@ -6,6 +6,7 @@ use crate::base::time::format_span;
 use crate::plot::chart::Caption;
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
+use crate::plot::windows::widening;
 
 /// With more settings than this, a warning counts them instead of naming them.
 const MAX_NAMED: usize = 4;
@@ -101,6 +102,11 @@ impl SweepData<'_> {
     pub(in crate::plot) fn cautions(&self, it: &Complete) -> impl Iterator<Item = Caption> {
         let warnings = self.warnings().into_iter();
         let relevant = warnings.filter(|(warning, _)| *warning != Warning::StartBias || !it.is_over_time());
-        relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}.")))
+
+        // Gauges have windows of their own.
+        let has_windows = it.is_over_time() && it.y.iter().any(|measure| measure.quantity() != "gauge");
+        let widened = self.settings.iter().filter(|runs| has_windows && runs.is_window_widened);
+        let widest = widened.filter_map(|runs| runs.window).max();
+        relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}."))).chain(widest.map(widening))
     }
 }

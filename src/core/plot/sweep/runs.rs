@@ -17,6 +17,7 @@ use crate::plot::drawing::csv_cell;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 use crate::plot::variables::Variables;
+use crate::plot::windows::widened;
 use std::ops::Range;
 
 const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
@@ -33,6 +34,8 @@ pub struct Runs {
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
     pub(super) longest: Option<Duration>,
     pub(super) window: Option<Duration>,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub(super) is_window_widened: bool,
     count: u64,
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) pooled: Pooled,
@@ -89,13 +92,20 @@ pub(super) struct Step {
 
 impl Runs {
     /// Creates an empty summary for the setting with these `values` of the varied parameters. Each run lasts
-    /// `duration`. Values over time are kept only if there is a `window`.
+    /// `duration`. Values over time are kept only if there is a `window`. More than a million windows are widened, and figures say so.
     ///
     /// # Panics
     /// If `window` is zero.
     pub fn new(values: &[String], duration: Duration, window: Option<Duration>) -> Runs {
         assert!(window.is_none_or(|window| !window.is_zero()), "the window of time is 0");
-        Runs { values: values.to_vec(), duration, window, ..Runs::default() }
+        let wider = window.and_then(|window| widened(window, duration));
+        Runs {
+            values: values.to_vec(),
+            duration,
+            window: wider.or(window),
+            is_window_widened: wider.is_some(),
+            ..Runs::default()
+        }
     }
 
     /// Says whom the faults at these times hit, such as `leader`. Figures use these names for faults that hit different
@@ -386,6 +396,7 @@ impl Runs {
                 } else {
                     self.theory.of(name)
                 },
+                is_window_widened: self.is_window_widened,
                 ..Runs::new(&[], self.duration, self.window)
             }
         };
