@@ -183,3 +183,64 @@ fn a_scenario_that_is_a_function_of_its_seed_passes_twice() {
     };
     netsplit::check(scenario).seeds(0..3).twice().run();
 }
+
+/// Asks its voters every second, and commits with the second vote.
+#[derive(Clone, Debug, Default, Hash)]
+struct Candidate {
+    voters: Vec<NodeId>,
+    votes: u32,
+    is_committed: bool,
+}
+
+impl Process for Candidate {
+    type Message = &'static str;
+    type Timer = ();
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.on_timer((), ctx);
+    }
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        self.votes = 0;
+        ctx.broadcast(&self.voters, "ask");
+        ctx.set_timer((), seconds(1));
+    }
+    fn on_message(&mut self, _: NodeId, _: &'static str, _: &mut Context<Self>) {
+        self.votes += 1;
+        self.is_committed |= self.votes == 2;
+    }
+}
+
+#[derive(Clone, Debug, Hash)]
+struct Voter;
+
+impl Process for Voter {
+    type Message = &'static str;
+    type Timer = ();
+    fn on_message(&mut self, from: NodeId, _: &'static str, ctx: &mut Context<Self>) {
+        ctx.send(from, "yes");
+    }
+}
+
+fn election(seed: u64) -> Simulation<&'static str> {
+    let mut sim = Simulation::new(seed);
+    sim.set_delay(netsplit::distribution::uniform(milliseconds(5)..=milliseconds(5)));
+    let voters = sim.add_group("voter", 3, |_, _| Voter).into_iter().map(NodeId::from).collect();
+    sim.add("candidate", Candidate { voters, ..Candidate::default() });
+    sim
+}
+
+#[test]
+fn a_row_of_several_messages_has_the_changes_of_all() {
+    let check =
+        netsplit::check(election).seeds(0..1).always_of_each("one abstains", |it: &Candidate| it.votes < 3);
+    let Scene { story, .. } = scene(&check);
+
+    let row = story.lines().find(|row| row.contains("from voter-0, voter-1, voter-2  =>")).expect(&story);
+    assert!(row.contains("is_committed: false -> true") && row.contains("votes: 0 -> 3"), "{story}");
+}
+
+#[test]
+fn a_row_of_several_senders_counts_those_that_it_leaves_out() {
+    let is_done = |world: &World| world.each::<Candidate>().all(|it| it.votes != 3);
+    let Scene { story, .. } = scene(&netsplit::check(election).seeds(0..1).converges_to("it ends", is_done));
+    assert!(story.contains("from voter-0, voter-1 (1 more not shown)"), "{story}");
+}

@@ -67,7 +67,7 @@ impl Ending<'_> {
         // The events. A property of the user may read the state of a part.
         let is_opaque =
             |node| world.is_workload(node) || parts.contains_key(&node) && !shown.contains_key(&node);
-        let changes = |node, line| if is_opaque(node) { Vec::new() } else { follower.changes(node, line) };
+        let changes = |node, lines| if is_opaque(node) { Vec::new() } else { follower.changes(node, lines) };
         let moment = Moment {
             topic: &topic,
             named,

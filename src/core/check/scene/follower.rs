@@ -10,6 +10,7 @@ use crate::observe::record::{Observer, Record, What};
 use crate::observe::state::{self, Change};
 use crate::observe::story::Story;
 use crate::simulation::{Engine, Observed};
+use std::ops::RangeInclusive;
 
 /// Stands for the line of a node's start, which no line shows.
 const START: usize = usize::MAX;
@@ -125,12 +126,10 @@ impl Follower {
         changed
     }
 
-    /// Returns how the event in `line` changed a node.
-    pub(super) fn changes(&self, node: NodeId, line: usize) -> Vec<Change> {
-        match self.seen(node, line) {
-            Seen { before: Some(before), after: Some(after), .. } if before != after => {
-                state::changes(before, after)
-            }
+    /// Returns how the events in `lines` changed a node.
+    pub(super) fn changes(&self, node: NodeId, lines: RangeInclusive<usize>) -> Vec<Change> {
+        match (self.seen(node, *lines.start()).before, self.seen(node, *lines.end()).after) {
+            (Some(before), Some(after)) if before != after => state::changes(before, after),
             _ => Vec::new(),
         }
     }

@@ -97,19 +97,18 @@ impl<'c> Decisive<'c> {
         lines
     }
 
-    /// Describes the changes of a line: those of named values and fields first, and then the rare ones.
-    pub(super) fn describe(&self, line: usize) -> Vec<String> {
-        let mut changes: Vec<&Change> = self.changes.get(&line).copied().unwrap_or_default().iter().collect();
+    /// Describes changes: those of named values and fields first, and then the rare ones.
+    pub(super) fn describe(&self, mut changes: Vec<Change>) -> Vec<String> {
         changes.cold_sort_by_key(|change| {
             let is_named = self.mentions.iter().any(|(value, _)| mentions(&change.text, value));
             (
                 change.text.len() > LONG_CHANGE,
                 !is_named,
                 !self.topic.has_field(&change.field),
-                self.kinds[&(&*change.field, change.trend)].len(),
+                self.kinds.get(&(&*change.field, change.trend)).map_or(usize::MAX, Vec::len),
             )
         });
-        changes.iter().map(|change| change.text.clone()).collect()
+        changes.into_iter().map(|change| change.text).collect()
     }
 
     /// Returns the lines that change a field, for each node.

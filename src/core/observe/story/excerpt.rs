@@ -23,30 +23,32 @@ const MAX_SPACING: usize = 16;
 /// A message is late if it takes this many times the median delay.
 const LATE: u32 = 4;
 
+/// Describes what has changed at a node from its first to its last line in a row, the most important change first.
+type Effects<'e> = &'e dyn Fn(usize, usize) -> Vec<String>;
+
 impl Story {
     /// Draws all lines that are kept, without their effects.
     pub(crate) fn last_events(&self) -> Diagram {
-        self.excerpt(&(0..self.len()).collect(), &Set::new(), &|_| Vec::new())
+        self.excerpt(&(0..self.len()).collect(), &Set::new(), &|_, _| Vec::new())
     }
 
     /// Draws all lines but the minor ones, without their effects.
     pub(crate) fn major_events(&self) -> Diagram {
         let major = (0..self.len()).filter(|place| !self.lines[*place].is_minor);
-        self.excerpt(&major.collect(), &Set::new(), &|_| Vec::new())
+        self.excerpt(&major.collect(), &Set::new(), &|_, _| Vec::new())
     }
 
-    /// Draws these lines, with a lane for each `named` node. `effects` describes what the event of a line changed, the most important change first.
-    pub(super) fn excerpt(
-        &self,
-        drawn: &Set<usize>,
-        named: &Set<NodeId>,
-        effects: &dyn Fn(usize) -> Vec<String>,
-    ) -> Diagram {
+    /// Draws these lines, with a lane for each `named` node.
+    pub(super) fn excerpt(&self, drawn: &Set<usize>, named: &Set<NodeId>, effects: Effects<'_>) -> Diagram {
         let mut lanes = lanes(drawn.iter().map(|place| &self.lines[*place]), named);
         let names = self.merge_lanes(&mut lanes);
         let late = self.median_delay() * LATE;
         let row = |places: &Vec<usize>| {
-            let row = self.row(places, &lanes, late);
+            let mut row = self.row(places, &lanes, late);
+            if let more @ 1.. = self.senders_left_out(places, drawn) {
+                row.text += &format!(" ({more} more not shown)");
+            }
+
             let room = MAX_TEXT.saturating_sub(row.text.chars().count()).max(MIN_CHANGES);
             let events = places.iter().map(|place| self.lines[*place].number).collect();
             Row { events, changes: self.effects(places, effects, room), ..row }
@@ -97,23 +99,38 @@ impl Story {
         Row::new(time, Shape::Arrows { ends, label: String::new(), is_lost: lost.is_some() }, text)
     }
 
-    /// Describes the effects of a row in about `room` characters. Receivers are named if they react differently.
-    fn effects(&self, places: &[usize], effects: &dyn Fn(usize) -> Vec<String>, room: usize) -> String {
-        let mut of_nodes: Map<Option<NodeId>, String> = Map::new();
-        for &place in places {
-            let (known, text) =
-                (of_nodes.entry(self.lines[place].handler()).or_default(), fitting(&effects(place), room));
-            if !text.is_empty() {
-                *known = text;
-            }
+    /// Counts the messages that are missing from a row with several senders, which a reader would take for a whole quorum.
+    fn senders_left_out(&self, places: &[usize], drawn: &Set<usize>) -> usize {
+        let first = &self.lines[places[0]];
+        let receiver = |place: &usize| self.lines[*place].address().map(|address| address.to);
+        if places.get(1).is_none_or(|second| receiver(second) != receiver(&places[0])) {
+            return 0;
         }
+
+        let instant =
+            (0..self.lines_until(first.time)).rev().take_while(|place| self.lines[*place].time == first.time);
+        instant.filter(|place| !drawn.contains(place) && self.fits_row(*place, places)).count()
+    }
+
+    /// Describes the effects of a row in about `room` characters. Receivers are named if they react differently.
+    fn effects(&self, places: &[usize], effects: Effects<'_>, room: usize) -> String {
+        let mut spans: Map<Option<NodeId>, (usize, usize)> = Map::new();
+        for &place in places {
+            let (_, last) = spans.entry(self.lines[place].handler()).or_insert((place, place));
+            *last = place;
+        }
+        let describe = |(node, (first, last))| (node, fitting(&effects(first, last), room));
+        let of_nodes: Map<Option<NodeId>, String> = spans.into_iter().map(describe).collect();
 
         let distinct: Set<&String> = of_nodes.values().collect();
         if distinct.len() == 1 {
             return distinct.into_iter().cloned().collect();
         }
         let changed = of_nodes.iter().filter(|(_, text)| !text.is_empty());
-        let named = changed.filter_map(|(node, text)| Some(format!("at {} {text}", (*node)?)));
+        let named = changed.filter_map(|(node, text)| {
+            let name = format!("{} ", (*node)?);
+            Some(if text.starts_with(&name) { text.clone() } else { format!("at {name}{text}") })
+        });
         cut(&named.collect::<Vec<_>>().join("; "), MAX_TEXT)
     }
 
@@ -130,13 +147,16 @@ impl Story {
     pub(super) fn rows(&self, places: &Set<usize>) -> Vec<Vec<usize>> {
         let mut rows: Vec<Vec<usize>> = Vec::new();
         for &place in places {
-            let goes_with = |other: &usize| go_together(&self.lines[*other], &self.lines[place]);
             match rows.last_mut() {
-                Some(row) if row.iter().all(goes_with) => row.push(place),
+                Some(row) if self.fits_row(place, row) => row.push(place),
                 _ => rows.push(vec![place]),
             }
         }
         rows
+    }
+
+    fn fits_row(&self, place: usize, row: &[usize]) -> bool {
+        row.iter().all(|other| go_together(&self.lines[*other], &self.lines[place]))
     }
 }
 

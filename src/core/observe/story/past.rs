@@ -12,6 +12,7 @@ use crate::network::Address;
 use crate::observe::diagram::Diagram;
 use crate::observe::record::{DropReason, text_up_to};
 use crate::observe::state::Change;
+use std::ops::RangeInclusive;
 
 /// So many rows of faults count towards the rows of a diagram. Further ones make it longer.
 pub(super) const FAULTS: usize = 4;
@@ -61,8 +62,8 @@ pub(crate) struct Moment<'m> {
     pub(crate) changed: Map<usize, String>,
     /// The async nodes. Their states lack their local variables, so their notes count more.
     pub(crate) services: Set<NodeId>,
-    /// Returns how the event of a line changed a node.
-    pub(crate) changes: &'m dyn Fn(NodeId, usize) -> Vec<Change>,
+    /// Returns how the events of some lines changed a node.
+    pub(crate) changes: &'m dyn Fn(NodeId, RangeInclusive<usize>) -> Vec<Change>,
 }
 
 impl Moment<'_> {
@@ -94,13 +95,17 @@ impl Story {
             latest.iter().take(COMPARED).chain(&first).chain(&topical).copied().collect();
         let changes = compared.iter().filter_map(|&place| {
             let node = self.lines[place].handler()?;
-            Some((place, node, (moment.changes)(node, place)))
+            Some((place, node, (moment.changes)(node, place..=place)))
         });
         let changes: Vec<_> = changes.collect();
         let changes: Vec<_> =
             changes.iter().map(|(place, node, changes)| (*place, *node, &changes[..])).collect();
         let decisive = Decisive::new(&changes, moment.topic);
-        let effects = |place| moment.lost(place).into_iter().chain(decisive.describe(place)).collect();
+        let effects = |first: usize, last: usize| {
+            let node = self.lines[last].handler().filter(|_| compared.range(first..=last).next().is_some());
+            let changes = node.map(|node| (moment.changes)(node, first..=last)).unwrap_or_default();
+            moment.lost(last).into_iter().chain(decisive.describe(changes)).collect()
+        };
 
         let drawn = self.fitting(&[&needed[..], &lost].concat(), rows);
         if needed.iter().all(|place| drawn.contains(place)) {

@@ -54,17 +54,22 @@ impl Story {
         drawn.extend(self.faults(moment, &faults, focus));
         drawn.extend(repeated.iter().copied());
 
-        let describe = |line: usize| {
-            let mut changes =
-                self.lines[line].handler().map(|node| (moment.changes)(node, line)).unwrap_or_default();
+        let describe = |first: usize, last: usize| {
+            let handler = self.lines[last].handler();
+            let mut changes = handler.map(|node| (moment.changes)(node, first..=last)).unwrap_or_default();
             changes.cold_sort_by_key(|change| {
                 let is_named =
                     moment.topic.subjects.iter().any(|subject| subject.is_changed_by(change, true));
                 (!is_named, !moment.topic.has_field(&change.field), change.text.len())
             });
-            let last =
-                silent.iter().find(|(_, last)| *last == line).map(|(node, _)| format!("{node} falls silent"));
-            last.into_iter().chain(moment.lost(line)).chain(changes.into_iter().map(|it| it.text)).collect()
+            let ending =
+                silent.iter().find(|(node, line)| Some(*node) == handler && (first..=last).contains(line));
+            let silence = ending.map(|(node, _)| format!("{node} falls silent"));
+            silence
+                .into_iter()
+                .chain(moment.lost(last))
+                .chain(changes.into_iter().map(|it| it.text))
+                .collect()
         };
         let mut diagram = self.excerpt(&drawn, &moment.named, &describe);
 
@@ -98,7 +103,7 @@ impl<'s> Stall<'s> {
         let (mut early, late): (Vec<usize>, Vec<usize>) = changed.partition(|line| *line < idle);
         early.sort_by_cached_key(|line| (stall.repeats(*line), *line > healed, line.abs_diff(healed)));
         let compared = early.into_iter().take(COMPARED).chain(late.into_iter().rev().take(COMPARED / 4));
-        let changes = |line: usize| Some((line, (moment.changes)(story.lines[line].handler()?, line)));
+        let changes = |line: usize| Some((line, (moment.changes)(story.lines[line].handler()?, line..=line)));
         stall.changes = compared.filter_map(changes).collect();
         stall
     }
