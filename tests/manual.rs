@@ -90,17 +90,15 @@ fn each_page_has_one_title_and_is_listed() {
 
 #[test]
 fn the_manual_is_short() {
-    let mut total = 0;
-    for (name, text) in pages() {
+    for name in FIRST_PAGES {
+        let text = read(format!("docs/{name}.md"));
         let words = text.split_whitespace().count();
-        if FIRST_PAGES.contains(&name.as_str()) {
-            assert!(words <= 1_500, "docs/{name}.md has {words} words");
-            assert!(!text.contains("program"), "docs/{name}.md mentions real programs");
-        }
-        if !GENERATED_PAGES.contains(&name.as_str()) {
-            total += words;
-        }
+        assert!(words <= 1_500, "docs/{name}.md has {words} words");
+        assert!(!text.contains("program"), "docs/{name}.md mentions real programs");
     }
+
+    let written = pages().into_iter().filter(|(name, _)| !GENERATED_PAGES.contains(&name.as_str()));
+    let total: usize = written.map(|(_, text)| text.split_whitespace().count()).sum();
     assert!(total <= 38_000, "the written pages have {total} words");
 }
 

@@ -187,7 +187,9 @@ export const OF_THE_SUBJECTS = {
     await visit(page, "/two_phase_commit_window/");
     await click(page, "Next");
     await shows(page, "#sketch text.later", "Prepare(T1)");
-    assert.ok(await page.locator("#sketch text", { hasText: "Prepared(T1)" }).first().isHidden());
+    const answer = page.locator("#sketch text", { hasText: "Prepared(T1)" }).first();
+    await answer.waitFor({ state: "attached" });
+    assert.ok(await answer.isHidden());
   },
 
   async "each slider moves its point in the next frame, also on a phone"(page) {
