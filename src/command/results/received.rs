@@ -110,9 +110,4 @@ mod tests {
         let per = Per::of(Operations { open: 1, ..Operations::default() }, 2);
         assert_eq!((per.name(), per.divide(3)), ("run", "1.50".to_string()));
     }
-
-    #[test]
-    fn the_role_is_the_name_without_its_number() {
-        assert_eq!(["replica-12", "monitor", "service-b"].map(role_of), ["replica", "monitor", "service-b"]);
-    }
 }

@@ -189,3 +189,13 @@ pub(crate) fn quoted<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
     let names: Set<&str> = names.into_iter().collect();
     names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::role_of;
+
+    #[test]
+    fn the_role_is_the_name_without_its_number() {
+        assert_eq!(["replica-12", "monitor", "service-b"].map(role_of), ["replica", "monitor", "service-b"]);
+    }
+}

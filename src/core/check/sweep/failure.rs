@@ -42,7 +42,8 @@ impl Sweep<'_> {
         }
 
         let (caveats, engine) = (&finding.caveats, crate::ENGINE);
-        let lowest = if Replay::of_environment().is_none() { ", the lowest that fails" } else { "" };
+        let lowest =
+            if self.seeds.end.abs_diff(self.seeds.start) > 1 { ", the lowest that fails" } else { "" };
         report.prose(match finding.seed() {
             Some(seed) => format!("\n{caveats}  seed    {seed}{lowest} (engine {engine})"),
             None => format!("\n{caveats}  found   {} (engine {engine})", finding.origin()),

@@ -4,7 +4,7 @@ use super::geometry::{Quad, Segment};
 use super::labels::Label;
 use super::layout::{Card, Layout, TOP};
 use super::words::{self, LARGE, LINE, SMALL};
-use crate::page::sequence::{Condition, Fate, Mark, Message, Topic};
+use crate::page::sequence::{Condition, Fate, Mark, Topic};
 use crate::plot::canvas::{Anchor, Canvas, Pixel, Shape};
 use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
 use crate::plot::text::EM;
@@ -20,25 +20,27 @@ const NEVER: Option<usize> = Some(u32::MAX as usize);
 /// The shapes of a diagram.
 pub(super) struct Painted {
     pub canvas: Canvas,
-    /// For each shape, the row of its event. The bars have none.
-    pub rows: Vec<Option<usize>>,
-    /// For the shafts and labels among the shapes, the row at which their message is sent.
-    pub sent: Vec<Option<usize>>,
+    /// One for each shape.
+    pub appearances: Vec<Appearance>,
+}
+
+/// When a page shows a shape.
+#[derive(Clone, Copy)]
+pub(super) struct Appearance {
+    /// The row of its event. The bars have none.
+    pub row: Option<usize>,
+    /// For a shaft or a label, the row at which its message is sent. It shows faintly from there.
+    pub sent: Option<usize>,
 }
 
 impl Painted {
     fn add(&mut self, row: Option<usize>, draw: impl FnOnce(&mut Canvas)) {
-        draw(&mut self.canvas);
-        self.rows.resize(self.canvas.shapes.len(), row);
-        self.sent.resize(self.canvas.shapes.len(), None);
+        self.add_with(Appearance { row, sent: None }, draw);
     }
 
-    /// Adds shapes that a page shows faintly while their message is in flight.
-    fn add_in_flight(&mut self, message: &Message<'_>, draw: impl FnOnce(&mut Canvas)) {
-        let (sent, ended) = message.rows;
-        let first = self.canvas.shapes.len();
-        self.add(ended.or(NEVER), draw);
-        self.sent[first..].fill(Some(sent));
+    fn add_with(&mut self, appearance: Appearance, draw: impl FnOnce(&mut Canvas)) {
+        draw(&mut self.canvas);
+        self.appearances.resize(self.canvas.shapes.len(), appearance);
     }
 }
 
@@ -60,7 +62,7 @@ pub(super) fn on_paper(layout: &Layout<'_>, labels: &[Label<'_>]) -> Canvas {
 }
 
 pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
-    let mut painted = Painted { canvas: Canvas::new((0, 0), (0.0, 0.0)), rows: Vec::new(), sent: Vec::new() };
+    let mut painted = Painted { canvas: Canvas::new((0, 0), (0.0, 0.0)), appearances: Vec::new() };
     grid(&mut painted, layout);
     for lane in &layout.lanes.all {
         let line = Shape::line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2);
@@ -71,6 +73,8 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
     // Arrows stay faintly visible behind texts, so that they can be followed. Lanes do not.
     let messages = &layout.sequence.messages;
     let row_of = |message: usize| messages[message].rows.1.or(NEVER);
+    let in_flight =
+        |message: usize| Appearance { row: row_of(message), sent: Some(messages[message].rows.0) };
     let mut grounds = Vec::from_iter(labels.iter().map(|label| (row_of(label.message), label.quad, WHITE)));
     for card in &layout.cards {
         grounds.push((
@@ -82,8 +86,8 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
     for (row, quad, colour) in &grounds {
         painted.add(*row, |canvas| fill(canvas, *quad, *colour));
     }
-    for (index, message) in messages.iter().enumerate() {
-        painted.add_in_flight(message, |canvas| shaft(canvas, layout, index));
+    for message in 0..messages.len() {
+        painted.add_with(in_flight(message), |canvas| shaft(canvas, layout, message));
     }
     for (row, quad, colour) in &grounds {
         painted.add(*row, |canvas| canvas.shapes.push((Shape::polygon(quad.0.into()), *colour, 0.7)));
@@ -100,7 +104,7 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
     }
     for label in labels {
         let text = Shape::Slanted(label.text.to_string(), EM, label.at, label.direction);
-        painted.add_in_flight(&messages[label.message], |canvas| canvas.draw(text, BLACK));
+        painted.add_with(in_flight(label.message), |canvas| canvas.draw(text, BLACK));
     }
     painted
 }

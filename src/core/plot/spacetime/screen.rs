@@ -3,7 +3,7 @@
 use super::labels::Label;
 use super::lanes::{self, Lanes, MAX_LANES};
 use super::layout::{Layout, TOP};
-use super::paint::{self, OPERATION, Painted, STATUS};
+use super::paint::{self, Appearance, OPERATION, Painted, STATUS};
 use super::{MAX_INSTANTS, MAX_MESSAGES, fit, narration};
 use crate::base::time::Time;
 use crate::page::Recording;
@@ -97,7 +97,7 @@ fn sheet(layout: &Layout<'_>, labels: &[Label<'_>]) -> String {
         }),
         ("arrows", &|json| json.list(0..layout.arrows.len(), arrow)),
         ("shapes", &|json| {
-            json.list(0..painted.rows.len(), |json, index| write_shape(json, &painted, index))
+            json.list(0..painted.appearances.len(), |json, index| write_shape(json, &painted, index))
         }),
     ]);
     json.0
@@ -106,10 +106,11 @@ fn sheet(layout: &Layout<'_>, labels: &[Label<'_>]) -> String {
 /// Writes an element of SVG: `{ row, tag, attributes, text }`.
 fn write_shape(json: &mut Json, painted: &Painted, index: usize) {
     let (shape, colour, opacity) = &painted.canvas.shapes[index];
+    let Appearance { row, sent } = painted.appearances[index];
     let ink = format!("var(--{})", variable(*colour));
     let mut attributes = vec![(if matches!(shape, Shape::Line(..)) { "stroke" } else { "fill" }, ink)];
     attributes.extend((*opacity < 1.0).then(|| ("fill-opacity", opacity.to_string())));
-    attributes.extend(painted.sent[index].map(|row| ("data-sent", row.to_string())));
+    attributes.extend(sent.map(|row| ("data-sent", row.to_string())));
 
     let lettering = |size: &i32, (x, y): (i32, i32), [cos, sin]: [f32; 2], anchor: &str| {
         let place = format!("matrix({cos:.4} {sin:.4} {:.4} {cos:.4} {x} {y})", -sin);
@@ -134,7 +135,7 @@ fn write_shape(json: &mut Json, painted: &Painted, index: usize) {
     attributes.extend(own);
 
     json.object(&[
-        ("row", &|json| json.or_null(painted.rows[index])),
+        ("row", &|json| json.or_null(row)),
         ("tag", &|json| json.text(tag)),
         ("attributes", &|json| json.texts(&attributes)),
         ("text", &|json| json.text(text)),
