@@ -89,7 +89,8 @@ fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs").join(name);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).expect("a folder for the test");
-    folder
+    // A node has its own /tmp, and does not see a symlink in the real one.
+    folder.canonicalize().expect("the folder exists")
 }
 
 #[track_caller]
