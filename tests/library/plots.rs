@@ -294,30 +294,33 @@ fn a_hundred_thousand_operations_and_ten_thousand_faults_make_a_figure_below_fiv
     assert_eq!(run.figures(seconds(100))[1].csv.lines().count(), 100_001);
 }
 
-#[test]
-fn more_than_a_million_windows_are_widened_with_a_warning() {
+/// Returns the availability of one operation at 3 ms, as the figure of a run and as that of a sweep.
+fn of_run_and_sweep(duration: Duration, window: Duration) -> [Drawing; 2] {
     let mut run = Run::new();
-    run.operation(Duration::ZERO, Some((milliseconds(1), Outcome::Ok)));
-    let (plot, duration, window) = (preset("availability"), seconds(1_002), milliseconds(1));
+    run.operation(milliseconds(3), Some((microseconds(1), Outcome::Ok)));
     let mut runs = Runs::new(&[], duration, Some(window));
     runs.add(&run.metrics, None);
 
+    let plot = preset("availability");
     let of_run = plot.draw(&run.metrics, "Title", duration, window);
     let of_sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] }.draw(&plot);
-    for figure in [of_run, of_sweep] {
-        assert!(figure.expect("a figure").svg().contains("Windows are widened to 2"));
+    [of_run, of_sweep].map(|figure| figure.expect("a figure"))
+}
+
+#[test]
+fn more_than_a_million_windows_are_widened_with_a_warning() {
+    for figure in of_run_and_sweep(seconds(1_002), milliseconds(1)) {
+        assert!(figure.svg().contains("Windows are widened to 2"));
+        let starts_at = |time| figure.csv.lines().any(|row| row.starts_with(time));
+        assert_eq!(["0.002,", "0.003,"].map(starts_at), [true, false]);
     }
 }
 
 #[test]
 fn a_figure_says_if_it_has_only_one_window() {
-    let mut run = Run::new();
-    run.operation(Duration::ZERO, Some((milliseconds(1), Outcome::Ok)));
-    let says_so = |window| {
-        let figure = preset("availability").draw(&run.metrics, "Title", seconds(9), window);
-        figure.expect("a figure").svg().contains("covers the whole run")
-    };
-    assert_eq!([seconds(1), seconds(20)].map(says_so), [false, true]);
+    let says_so = |figure: Drawing| figure.svg().contains("covers the whole run");
+    assert_eq!(of_run_and_sweep(seconds(9), seconds(1)).map(says_so), [false, false]);
+    assert_eq!(of_run_and_sweep(seconds(9), seconds(20)).map(says_so), [true, true]);
 }
 
 #[test]

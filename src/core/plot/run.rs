@@ -1,6 +1,6 @@
 //! The charts of a single run.
 
-use super::chart::{Caption, Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
+use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError, csv_cell};
@@ -11,7 +11,7 @@ use super::presets::complete;
 use super::sweep::{Runs, SweepData};
 use super::values::Kind;
 use super::variables::Variables;
-use super::windows::{widened, widening};
+use super::windows;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::protocol::process::Outcome;
@@ -174,7 +174,7 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
 
 /// Returns a line for each measure. Availability alone has one for each side of a partition.
 fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> Chart {
-    let wider = widened(window, end - Time::ZERO);
+    let wider = windows::widened(window, end - Time::ZERO);
     let window = wider.unwrap_or(window);
 
     let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };
@@ -203,12 +203,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> C
 
     let time = Quantity::time("time", end.as_seconds());
     let mut chart = Chart::new(time, Quantity::of(y, metrics.deadline()), series, csv);
-    chart.captions.extend(wider.map(widening));
-    if window >= end - Time::ZERO {
-        chart
-            .captions
-            .push(Caption::Note(format!("One window of {} covers the whole run.", format_span(window))));
-    }
+    chart.captions.extend(windows::caption(window, wider.is_some(), end - Time::ZERO));
     chart
 }
 

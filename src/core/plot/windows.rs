@@ -1,8 +1,9 @@
-//! The limit on the windows of a figure over time. Each takes memory and a row of the CSV file, also if nothing happens in it.
+//! Figures over time with too many windows, or with only one.
 
 use super::chart::Caption;
 use crate::base::time::{Duration, format_span, nanoseconds_of};
 
+/// Each window takes memory and a row of the CSV file, also if nothing happens in it.
 const MAX_WINDOWS: u64 = 1_000_000;
 
 /// Returns the multiple of `window` that replaces it, if `duration` has too many of them.
@@ -12,6 +13,14 @@ pub(super) fn widened(window: Duration, duration: Duration) -> Option<Duration> 
     (joined > 1).then(|| Duration::from_nanos(width * joined))
 }
 
-pub(super) fn widening(to: Duration) -> Caption {
-    Caption::Warning(format!("Windows are widened to {}: a figure has at most a million.", format_span(to)))
+/// Tells the reader if `window` is not the one that was asked for, or if a flat line is only one value.
+pub(super) fn caption(window: Duration, is_widened: bool, duration: Duration) -> Option<Caption> {
+    let width = format_span(window);
+    if is_widened {
+        Some(Caption::Warning(format!("Windows are widened to {width}: a figure has at most a million.")))
+    } else if window >= duration {
+        Some(Caption::Note(format!("One window of {width} covers the whole run.")))
+    } else {
+        None
+    }
 }

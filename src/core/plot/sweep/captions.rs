@@ -6,7 +6,7 @@ use crate::base::time::format_span;
 use crate::plot::chart::Caption;
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
-use crate::plot::windows::widening;
+use crate::plot::windows;
 
 /// With more settings than this, a warning counts them instead of naming them.
 const MAX_NAMED: usize = 4;
@@ -102,11 +102,16 @@ impl SweepData<'_> {
     pub(in crate::plot) fn cautions(&self, it: &Complete) -> impl Iterator<Item = Caption> {
         let warnings = self.warnings().into_iter();
         let relevant = warnings.filter(|(warning, _)| *warning != Warning::StartBias || !it.is_over_time());
+        relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}.")))
+    }
 
+    /// Describes the windows of a figure over time: those that are widened, or else those of the longest setting.
+    pub(super) fn windows(&self, it: &Complete) -> Option<Caption> {
         // Gauges have windows of their own.
-        let has_windows = it.is_over_time() && it.y.iter().any(|measure| measure.quantity() != "gauge");
-        let widened = self.settings.iter().filter(|runs| has_windows && runs.is_window_widened);
-        let widest = widened.filter_map(|runs| runs.window).max();
-        relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}."))).chain(widest.map(widening))
+        if !it.is_over_time() || it.y.iter().all(|measure| measure.quantity() == "gauge") {
+            return None;
+        }
+        let runs = self.settings.iter().max_by_key(|runs| (runs.is_window_widened, runs.length()))?;
+        windows::caption(runs.window?, runs.is_window_widened, runs.length())
     }
 }

@@ -28,7 +28,7 @@ impl SweepData<'_> {
             let values = steps.iter().map(|step| step.value.median);
             let value = if measure.is_good() { values.min() } else { values.max() }?;
             let from = Time::from_nanoseconds(index(&steps[0]) * length);
-            let to = from.after(length).min(Time::ZERO + runs.longest.unwrap_or(runs.duration));
+            let to = from.after(length).min(Time::ZERO + runs.length());
 
             let ends = [from.as_seconds(), to.as_seconds()];
             let point = Point::new(Value { middle: ends[0].midpoint(ends[1]), ends }, value as f64 / 1e9);

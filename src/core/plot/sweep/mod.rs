@@ -112,6 +112,7 @@ impl SweepData<'_> {
             }
         }
         chart.captions.extend(self.cautions(&it));
+        chart.captions.extend(self.windows(&it));
         draw(chart, &it.plot, &it.name, self.title)
     }
 

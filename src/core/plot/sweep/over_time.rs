@@ -98,8 +98,7 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     series.extend(has_gap.then(|| Series::note(gap(&it.y[0]))));
 
     let panels = if has_panels { panels } else { vec![Panel { shaded: common, ..Panel::default() }] };
-    let end =
-        sweep.settings.iter().map(|runs| runs.longest.unwrap_or(runs.duration)).max().unwrap_or_default();
+    let end = sweep.settings.iter().map(|runs| runs.length()).max().unwrap_or_default();
     Ok(Chart { panels, lanes, ..Chart::new(Quantity::time("time", end.as_secs_f64()), axis, series, csv) })
 }
 

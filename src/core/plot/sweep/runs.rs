@@ -413,6 +413,11 @@ impl Runs {
         if self.has_outcomes() { "nothing succeeded" } else { "nothing finished" }
     }
 
+    /// Returns the length of the longest run, with its start-up.
+    pub(super) fn length(&self) -> Duration {
+        self.longest.unwrap_or(self.duration)
+    }
+
     /// Returns the values of the varied parameters as the first cells of a CSV row.
     pub(super) fn csv_values(&self) -> String {
         self.values.iter().map(|value| csv_cell(value) + ",").collect()
@@ -444,7 +449,7 @@ impl Runs {
 
         let step = |(index, value, seeds): (u64, OverSeeds, u64)| {
             let from = Time::from_nanoseconds(index * nanoseconds_of(window));
-            let to = (from + window).min(Time::ZERO + self.longest.unwrap_or(self.duration)).max(from);
+            let to = (from + window).min(Time::ZERO + self.length()).max(from);
             Step { from, to, value, seeds }
         };
         values.into_iter().map(step).collect()
