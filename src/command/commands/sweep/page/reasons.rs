@@ -5,14 +5,23 @@ use netsplit::node::NodeId;
 use netsplit::plot::sweep::Example;
 use netsplit::record::{Observer, Record, What};
 use netsplit::time::Time;
+use std::cmp::Reverse;
 use std::ops::Range;
 
 /// An observer that follows some operations until half of their time is over. By then a server has the request, and has not given up.
-pub(super) struct Reasons(Vec<Option<Followed>>);
+pub(super) struct Reasons {
+    /// One entry for each example.
+    followed: Vec<Option<Followed>>,
+    /// The start and the index of the operations that have not begun. The next one is last.
+    waiting: Vec<(Time, usize)>,
+    /// The indices of those that see each record. They are few, while a run can have hundreds of examples.
+    open: Vec<usize>,
+}
 
 struct Followed {
     client: NodeId,
     during: Range<Time>,
+    halfway: Time,
     stage: Stage,
 }
 
@@ -27,15 +36,23 @@ enum Stage {
 impl Reasons {
     /// Follows those of the examples that are operations.
     pub(super) fn new<'e>(examples: impl Iterator<Item = &'e Example>) -> Reasons {
-        let followed = |example: &Example| {
-            Some(Followed { client: example.client?, during: example.during.clone(), stage: Stage::Unsent })
+        let follow = |example: &Example| {
+            let Range { start, end } = example.during;
+            let halfway = start + (end - start) / 2;
+            Some(Followed { client: example.client?, during: start..end, halfway, stage: Stage::Unsent })
         };
-        Reasons(examples.map(followed).collect())
+        let followed = Vec::from_iter(examples.map(follow));
+
+        let starts =
+            followed.iter().zip(0..).filter_map(|(it, index)| Some((it.as_ref()?.during.start, index)));
+        let mut waiting = Vec::from_iter(starts);
+        waiting.sort_by_key(|(start, _)| Reverse(*start));
+        Reasons { followed, waiting, open: Vec::new() }
     }
 
     /// Returns a statement for each example, if there is one. It begins with a node.
     pub(super) fn all(&self) -> impl Iterator<Item = Option<String>> {
-        self.0.iter().map(|followed| match &followed.as_ref()?.stage {
+        self.followed.iter().map(|followed| match &followed.as_ref()?.stage {
             Stage::Unsent | Stage::Sent(_) => None,
             Stage::Lost { server } => Some(format!("{server} never got the request")),
             Stage::Received { server, status } => Some(format!("{server} {}", status.as_ref()?)),
@@ -62,26 +79,32 @@ impl Followed {
         };
     }
 
-    fn is_following(&self, time: Time) -> bool {
-        let Range { start, end } = self.during;
-        let halfway = start + (end - start) / 2;
+    /// Returns the last time at which a record can change the reason.
+    fn until(&self) -> Time {
         // The request of a quick operation can take more than half of its time.
         let is_unexplained = matches!(self.stage, Stage::Sent(_) | Stage::Received { status: None, .. });
-        (start..=if is_unexplained { end } else { halfway }).contains(&time)
+        if is_unexplained { self.during.end } else { self.halfway }
     }
 }
 
 impl Observer for Reasons {
     fn observe(&mut self, Record { time, what }: Record<'_>) {
-        for followed in self.0.iter_mut().flatten() {
-            match what {
-                What::Added { node, client: false, .. } if node == followed.client => {
-                    followed.stage = Stage::Received { server: node, status: None }
-                }
-                _ if followed.is_following(time) => followed.observe(what),
-                _ => {}
+        if let What::Added { node, client: false, .. } = what {
+            for followed in self.followed.iter_mut().flatten().filter(|it| it.client == node) {
+                followed.stage = Stage::Received { server: node, status: None };
             }
         }
+
+        while let Some((_, index)) = self.waiting.pop_if(|(start, _)| *start <= time) {
+            self.open.push(index);
+        }
+        self.open.retain(|index| match &mut self.followed[*index] {
+            Some(followed) if time <= followed.until() => {
+                followed.observe(what);
+                true
+            }
+            _ => false,
+        });
     }
 
     fn wants_states(&self) -> bool {
