@@ -113,6 +113,17 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).as_ref().is_some_and(is_command) {
         return netsplit_command::main(Models::default().with(Blink));
     }
+
+    // Nextest asks for the tests of a program, and then for those that are ignored.
+    let has = |flag| std::env::args().any(|argument| argument == flag);
+    if has("--ignored") {
+        return ExitCode::SUCCESS;
+    }
+    if has("--list") {
+        println!("one_judge: test");
+        return ExitCode::SUCCESS;
+    }
+
     the_library_calls_it_a_violation();
     the_commands_call_it_a_violation();
     a_violation_that_does_not_repeat_loses_no_results();
