@@ -48,6 +48,7 @@ pub(crate) fn has(tool: &str) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_test_of_the_basics_passes_a_solution_and_fails_its_mistake() {
     let hidden = examples().join("course/hidden/basics").canonicalize().expect("the hidden tests");
     let hidden = ["--tests", hidden.to_str().expect("a path")];

@@ -43,6 +43,7 @@ fn numeric_parameters(model: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_numeric_parameter_of_the_four_subjects_gets_figures_against_it() {
     let mut cases = Vec::new();
     for (subject, model) in [("queue", "queue"), ("2pc", "2pc"), ("paxos", "paxos"), ("cap", "dynamo")] {
@@ -67,6 +68,7 @@ fn each_numeric_parameter_of_the_four_subjects_gets_figures_against_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn load_is_an_axis_only_if_it_was_varied() {
     for (arguments, has_load) in [
         ("2pc --vary participants=2,10 --duration 2s", false),
@@ -94,6 +96,7 @@ fn a_second_key_gives_a_line_for_each_value_and_is_named_once() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
     let arguments = "queue --vary arrivals.exponential=200ms,15ms";
     let (output, out) = sweep("queue", arguments);
@@ -128,6 +131,7 @@ fn an_intended_overload_still_has_its_safety_checked() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_timeout_that_the_delay_exceeds_is_named() {
     let (output, _) = sweep("timeout", "paxos --vary network.delay=1ms,100ms");
     let warnings = Vec::from_iter(output.stderr.lines().filter(|line| line.contains("timeout = 200ms")));

@@ -19,6 +19,7 @@ fn the_commands_that_netsplit_alone_prints_lead_to_a_figure() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_list_fits_on_two_screens_and_begins_with_the_four_subjects() {
     let directory = empty_directory("overview");
     let listed = netsplit_line(&directory, "list").text();

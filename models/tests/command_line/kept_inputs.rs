@@ -77,6 +77,7 @@ fn write_inputs(directory: &Path) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_output_flag_replaces_an_input_by_any_path() {
     if crate::skip::lacks_namespaces() {
         return;

@@ -126,6 +126,7 @@ fn lazy_nodes_fail_each_workload_that_they_do_not_solve() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_single_node_without_a_disk_is_right_until_it_is_killed() {
     if !has("python3") {
         return;

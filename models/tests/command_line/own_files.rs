@@ -60,6 +60,7 @@ fn a_file_of_the_user_with_the_name_of_an_output_is_an_error_before_anything_run
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn commands_replace_and_remove_their_own_files_and_no_others() {
     let folder = folder("others");
     // No command but `sweep` writes the last one.

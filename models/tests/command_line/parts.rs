@@ -45,6 +45,7 @@ fn result(folder: &Path, output: &Output) -> (Option<i32>, String, BTreeMap<Path
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn merged_parts_are_the_same_bytes_as_a_sweep_on_one_machine() {
     let one = folder("merged", "one");
     let whole = result(&one, &netsplit(&one, &[&SWEEP[..], &RESULT].concat()));

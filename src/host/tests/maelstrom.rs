@@ -127,6 +127,7 @@ fn logs_with_one_leader_lose_and_repeat_nothing() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_store_is_as_strong_as_its_service() {
     need!("sh");
     let registers = test(Workload::LinKv);
@@ -136,6 +137,7 @@ fn a_store_is_as_strong_as_its_service() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn transactions_are_as_isolated_as_their_service_allows() {
     need!("sh");
     for workload in sample(1, [Workload::TxnListAppend, Workload::TxnRwRegister]) {
@@ -148,6 +150,7 @@ fn transactions_are_as_isolated_as_their_service_allows() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_seed_is_one_run() {
     need!("python3");
     let (test, host) = (test(Workload::Broadcast), program("broadcast.py", &[]));

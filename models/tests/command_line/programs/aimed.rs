@@ -43,6 +43,7 @@ fn finds(bug: &str, roles: &[&str], flags: &str, lines: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_crash_falls_between_a_rename_and_its_sync_and_shrinks_to_a_timed_fault() {
     finds("rename", &["writer"], "", &["the state is empty", "crash writer at"]);
 }

@@ -27,6 +27,7 @@ fn a_reset_of_the_client_is_no_timeout() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn addresses_and_options_that_are_not_simulated_are_reported() {
     let Some(place) = Place::new("not-simulated") else { return };
     let code = "from socket import *\nsocket(AF_INET, SOCK_DGRAM).sendto(b'?', ('192.0.2.1', 9))\n\
@@ -34,7 +35,8 @@ fn addresses_and_options_that_are_not_simulated_are_reported() {
                 print(len(getaddrinfo('web', 1, AF_INET, SOCK_STREAM)))";
     let web = "[nodes.web]\ncount = 32\ncommand = ['sleep', '9']\n";
     place.write("s.toml", &format!("duration = '1s'\n{web}{}", python("app", code, "")));
+    let output = place.netsplit("run s.toml --logs");
     for expected in ["192.0.2.1", "2001:db8::1", "TCP_INFO", "web resolves to only 30", "| 30"] {
-        expect(place.netsplit("run s.toml --logs"), 0, expected);
+        expect(output.clone(), 0, expected);
     }
 }

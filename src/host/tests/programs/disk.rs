@@ -61,6 +61,7 @@ fn msync_makes_stores_durable() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_rename_is_atomic_and_needs_a_sync_of_its_directory() {
     need_namespaces!();
     assert_eq!(outcomes("echo new > b; sync b; mv b a"), "a=new|a=old b=new");
@@ -111,6 +112,7 @@ fn outcomes_at_age(work: &str, age: u64) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn names_are_durable_after_5_seconds_and_data_after_35() {
     need_namespaces!();
     assert_eq!(outcomes_at_age("mv a b", 4), "a=old|b=old");

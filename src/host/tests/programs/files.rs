@@ -3,6 +3,7 @@
 use super::*;
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_crash_loses_what_was_not_synced_and_a_kill_loses_nothing() {
     need_namespaces!();
     let survives = |seed: u64, is_crash: bool| {

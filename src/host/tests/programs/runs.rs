@@ -15,6 +15,7 @@ fn a_client_counts_to_twenty() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_seed_is_one_run_whatever_happens() {
     need_namespaces!();
     let digest = |seed: u64, fault: &str| {
@@ -140,6 +141,7 @@ fn twice_names_the_first_call_that_differs() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_thread_that_waits_by_spinning_makes_way() {
     need_python!();
     // The C function spins without Python's lock, and without a system call.

@@ -50,6 +50,7 @@ print('result', *map(look, [2, 5, 9, 22]))";
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn lookups_count_in_the_operations_of_a_client() {
     let Some(place) = Place::new("measured-lookups") else { return };
     let run = |fault: &str, work: &str| {
@@ -106,6 +107,7 @@ fn a_slow_lookup_counts_only_in_a_connection_to_its_name() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_shared_name_leads_to_the_other_nodes() {
     let Some(place) = Place::new("shared-name") else { return };
     let client = "print('result', socket.gethostbyname_ex('db')[2], 'db' in open('/etc/hosts').read())";
