@@ -218,6 +218,14 @@ const tests = {
     assert.ok(reasons(/missed a write/).has("replica-0 answered a read from 1 of 3 replicas."));
   },
 
+  async "the role of a server is no reason if it has crashed, or took the role after the request"() {
+    const crash = "--fault 'crash @leader at 3s for 3s' --set availability_window=250ms";
+    shell(`${netsplit} sweep raft --seeds 6 --search-states 0 ${crash} --plot availability --out role`);
+    const failures = dataOf("role").points.filter(({ text }) => text.includes("no answer"));
+    assert.ok(failures.some(({ text }) => text.includes("crashed after it got the request")));
+    for (const { text } of failures) assert.doesNotMatch(text, /Why: .* leads/);
+  },
+
   async "mouse, touch and keyboard lead to runs"() {
     shell(`${netsplit} sweep ${SMALL} --vary model=abd,dynamo --plot name=bars,y=p99,kind=bars --out bars`);
     const page = await open("bars");

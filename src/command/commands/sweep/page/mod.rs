@@ -133,7 +133,7 @@ impl SweepPage {
             });
 
             let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
-            let lead = if example.is_anomaly() { "Why:" } else { "Halfway through," };
+            let lead = if example.is_anomaly() { "Why:" } else { "Meanwhile," };
             let why = reasons
                 .remove(&index)
                 .flatten()

@@ -1,5 +1,6 @@
 //! Finds out why an operation went wrong or took long: the status of the node that it waited for, in the words of the model.
 
+use netsplit::fault::Fault;
 use netsplit::network::Address;
 use netsplit::node::NodeId;
 use netsplit::plot::sweep::Example;
@@ -29,8 +30,18 @@ struct Followed {
 enum Stage {
     Unsent,
     Sent(Address),
-    Lost { server: NodeId },
-    Received { server: NodeId, status: Option<String> },
+    Lost {
+        server: NodeId,
+    },
+    Received {
+        server: NodeId,
+        status: Option<String>,
+    },
+    Crashed {
+        server: NodeId,
+    },
+    /// The server had the request and no status. A later one, such as a new role, is no reason.
+    Unexplained,
 }
 
 impl Reasons {
@@ -53,8 +64,9 @@ impl Reasons {
     /// Returns a statement for each example, if there is one. It begins with a node.
     pub(super) fn all(&self) -> impl Iterator<Item = Option<String>> {
         self.followed.iter().map(|followed| match &followed.as_ref()?.stage {
-            Stage::Unsent | Stage::Sent(_) => None,
+            Stage::Unsent | Stage::Sent(_) | Stage::Unexplained => None,
             Stage::Lost { server } => Some(format!("{server} never got the request")),
+            Stage::Crashed { server } => Some(format!("{server} crashed after it got the request")),
             Stage::Received { server, status } => Some(format!("{server} {}", status.as_ref()?)),
         })
     }
@@ -73,8 +85,15 @@ impl Followed {
                 Stage::Received { server: address.to, status: None }
             }
             (Stage::Received { server, .. }, What::State { node, status, .. }) if node == *server => {
-                Stage::Received { server: node, status: status.map(|status| status.text.clone()) }
+                match status {
+                    Some(status) => Stage::Received { server: node, status: Some(status.text.clone()) },
+                    None => Stage::Unexplained,
+                }
             }
+            (
+                Stage::Received { server, .. },
+                What::Fault { fault: Fault::Crash(node) | Fault::Kill(node), .. },
+            ) if node == server => Stage::Crashed { server: *node },
             _ => return,
         };
     }
@@ -82,8 +101,8 @@ impl Followed {
     /// Returns the last time at which a record can change the reason.
     fn until(&self) -> Time {
         // The request of a quick operation can take more than half of its time.
-        let is_unexplained = matches!(self.stage, Stage::Sent(_) | Stage::Received { status: None, .. });
-        if is_unexplained { self.during.end } else { self.halfway }
+        let is_pending = matches!(self.stage, Stage::Sent(_) | Stage::Received { status: None, .. });
+        if is_pending { self.during.end } else { self.halfway }
     }
 }
 
