@@ -187,7 +187,7 @@ fn the_data_of_a_figure_is_complete_and_exact() {
          3.1,200.000001,ok\n3.2,3800,open\n"
     );
     assert_eq!(availability.csv, "window_start_s,share\n0,0.5\n1,0.6666666666666666\n3,1\n");
-    assert!(availability.svg().contains("no line: nothing finished"), "from 2s to 3s there is no operation");
+    assert!(availability.svg().contains("gaps: nothing finished"), "from 2s to 3s there is no operation");
 }
 
 #[test]
@@ -321,6 +321,16 @@ fn a_figure_says_if_it_has_only_one_window() {
     let says_so = |figure: Drawing| figure.svg().contains("covers the whole run");
     assert_eq!(of_run_and_sweep(seconds(9), seconds(1)).map(says_so), [false, false]);
     assert_eq!(of_run_and_sweep(seconds(9), seconds(20)).map(says_so), [true, true]);
+}
+
+#[test]
+fn availability_says_if_it_has_no_deadline() {
+    let says_so = |metrics| {
+        let figure = preset("availability").draw(&metrics, "Title", seconds(9), seconds(1));
+        figure.expect("a figure").svg().contains("No deadline")
+    };
+    assert!(says_so(Metrics::default()));
+    assert!(!says_so(Metrics::default().with_deadline(seconds(1))));
 }
 
 #[test]

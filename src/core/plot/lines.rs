@@ -69,7 +69,7 @@ pub(super) fn time_column(y: &[Measure]) -> (&'static str, f64) {
 
 /// Returns why the line of a measure has a gap.
 pub(super) fn gap(measure: &Measure) -> &'static str {
-    if measure.quantity() == "latency" { "no line: nothing succeeded" } else { "no line: nothing finished" }
+    if measure.quantity() == "latency" { "gaps: nothing succeeded" } else { "gaps: nothing finished" }
 }
 
 /// Replaces all gauges or all counts by each of `names`, and checks that single ones are among these.

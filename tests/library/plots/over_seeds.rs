@@ -254,7 +254,7 @@ fn a_setting_in_which_nothing_ended_and_a_gap_are_named() {
         let settings = [without_an_end("5ms"), runs(&["80ms"], 20, false, 0..6)];
         let figure = figure(name, back_off(), &settings);
         assert!(figure.svg().contains("5 ms: nothing finished"), "{name}");
-        let gap = figure.svg().contains("no line: nothing succeeded");
+        let gap = figure.svg().contains("gaps: nothing succeeded");
         assert_eq!(gap, name == "latency-over-time", "{name}: the crash leaves nothing to measure");
         assert_eq!(figure.svg().contains("Time (s)"), figure.csv.contains("window_start_s"));
     }

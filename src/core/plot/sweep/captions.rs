@@ -1,6 +1,7 @@
 //! The lines below a figure: what it measures, and why it may mislead.
 
 use super::data::SweepData;
+use super::runs::Runs;
 use super::trend::Warning;
 use crate::base::time::format_span;
 use crate::plot::chart::Caption;
@@ -45,16 +46,18 @@ impl SweepData<'_> {
         if measures().any(|it| it.quantity() == "latency") && !latencies.is_empty() {
             parts.push(format!("Latency: {}.", latencies.join(", or ")));
         }
-        if measures()
-            .any(|it| matches!(it, Measure::Availability | Measure::SmallerSide | Measure::LargerSide))
-            && self.settings.iter().any(|runs| runs.has_closed_loops())
-        {
+        let has_availability = measures()
+            .any(|it| matches!(it, Measure::Availability | Measure::SmallerSide | Measure::LargerSide));
+        if has_availability && self.settings.iter().any(|runs| runs.has_closed_loops()) {
             let which = if self.settings.iter().all(|runs| runs.has_closed_loops()) {
                 ""
             } else {
                 " with closed loops"
             };
             parts.push(format!("Availability{which}: fraction of time in which clients are served."));
+        }
+        if has_availability && self.settings.iter().all(|runs| runs.deadline.is_none()) {
+            parts.push("No deadline: late answers count as served.".to_string());
         }
         if measures().any(|it| *it == Measure::Recovery) {
             parts.push("Recovery: from a fault to the first success of a later request.".to_string());
@@ -105,13 +108,14 @@ impl SweepData<'_> {
         relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}.")))
     }
 
-    /// Describes the windows of a figure over time: those that are widened, or else those of the longest setting.
+    /// Describes the windows of a figure over time, if any setting has widened them, or all have only one.
     pub(super) fn windows(&self, it: &Complete) -> Option<Caption> {
         // Gauges have windows of their own.
         if !it.is_over_time() || it.y.iter().all(|measure| measure.quantity() == "gauge") {
             return None;
         }
-        let runs = self.settings.iter().max_by_key(|runs| (runs.is_window_widened, runs.length()))?;
+        let has_several = |runs: &Runs| runs.window < Some(runs.length());
+        let runs = self.settings.iter().max_by_key(|runs| (runs.is_window_widened, has_several(runs)))?;
         windows::caption(runs.window?, runs.is_window_widened, runs.length())
     }
 }
