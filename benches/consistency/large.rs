@@ -62,7 +62,9 @@ pub fn measure(is_asked: &dyn Fn(&str) -> bool) {
     for isolation in Isolation::ALL {
         line(isolation.name(), &|transactions, is_wrong| {
             let history = transactions::generate(transactions, is_wrong);
-            timed(is_wrong, || check(&history, isolation).expect("unique values"))
+            // Weaker levels allow stale reads.
+            let is_violated = is_wrong && isolation >= Isolation::Snapshot;
+            timed(is_violated, || check(&history, isolation).expect("unique values"))
         });
     }
     for level in Isolation::ALL {
