@@ -14,13 +14,13 @@ pub(crate) use past::Moment;
 pub(crate) use subject::{Topic, mentions};
 
 use crate::base::node::NodeId;
-use crate::base::sorted::{LargeMap, Map, Set};
+use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor};
 use crate::protocol::process::AnyValue;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// The number of lines that are kept, unless the whole run is.
@@ -43,9 +43,9 @@ pub struct Story {
     /// The number of lines that were not kept.
     forgotten: usize,
     /// The number of lines when each message was sent. Only recorded if the whole run is kept.
-    sent: LargeMap<Address, usize>,
+    sent: BTreeMap<Address, usize>,
     /// The time at which each of these messages was sent.
-    sent_at: LargeMap<Address, Time>,
+    sent_at: BTreeMap<Address, Time>,
 }
 
 #[derive(Clone, Debug)]
