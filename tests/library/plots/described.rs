@@ -44,7 +44,11 @@ fn lines(svg: &str, attribute: &str) -> Vec<Vec<(f64, f64)>> {
 #[test]
 fn each_key_has_its_effect() {
     for (keys, has, lacks) in [
-        ("", "Default|Clients|Availability (%)|a|b|100", "simulation"),
+        (
+            "",
+            "Default|Clients|Availability (%)|a|b|100|No deadline: late answers count as served. Bands: 95 % confidence.",
+            "simulation",
+        ),
         ("title=", "Clients", "Default"),
         ("title=\"ρ = λ/μ, <b>\", x_label=N, y_label=", "ρ = λ/μ, &lt;b&gt;|N", "Clients|Availability (%)"),
         ("legend=[Paxos, \"Two, phases\"]", "Paxos|Two, phases", "a|b"),
@@ -62,7 +66,6 @@ fn each_key_has_its_effect() {
         let is_there = |text: &str| svg.contains(&format!(">{text}</text>"));
         assert!(has.split('|').all(is_there) && !lacks.split('|').any(is_there), "{keys}: {:?}", texts(&svg));
     }
-    assert!(svg("y=availability").contains("Bands: 95 % confidence."));
     let band = r#"<polygon opacity="0.2""#;
     assert!(svg("x=load, y=p50").contains(band));
     assert!(!svg("x=load, y=p50, bands=false").contains(band));

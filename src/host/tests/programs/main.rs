@@ -90,7 +90,7 @@ fn folder(name: &str) -> PathBuf {
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).expect("a folder for the test");
     // A node has its own /tmp, and does not see a symlink in the real one.
-    folder.canonicalize().expect("the folder exists")
+    folder.canonicalize().expect("the directory exists")
 }
 
 #[track_caller]
