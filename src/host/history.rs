@@ -125,6 +125,12 @@ pub(crate) fn parse(line: &str) -> Option<(u64, Option<Outcome>, ClientEvent)> {
 pub fn consistent(specification: &str) -> Promise<'static> {
     let name = format!("the history of the clients is that of a {specification}");
     let specification = specification.to_string();
+    let observes = {
+        let specification = specification.clone();
+        move |history: &History<ClientEvent, ClientEvent>| {
+            recorded(history, false).is_ok_and(|file| checked(&file, &specification, None).has_observation())
+        }
+    };
     Promise::of_printed(&name, move |history: &History<ClientEvent, ClientEvent>| {
         let mut events =
             history.operations().iter().flat_map(|it| [&it.operation].into_iter().chain(&it.response));
@@ -139,6 +145,7 @@ pub fn consistent(specification: &str) -> Promise<'static> {
             CannotCheck::Asked(what) => what,
         })
     })
+    .exercised_if("printed event of the type \"ok\" that shows the state, as a read does", observes)
     // A program can print a history without being marked as a client.
     .with_server_calls()
 }
@@ -151,6 +158,36 @@ pub(crate) fn judge(
     consistency: Option<Consistency>,
     has_keys: bool,
 ) -> Result<Verdict, CannotCheck> {
+    if history.is_empty() {
+        return Ok(Verdict::Holds);
+    }
+    let file = recorded(history, has_keys)?;
+    let mut verdict = checked(&file, specification, consistency).check(&Budget::default())?;
+    if let Verdict::Violated(witness) = &mut verdict
+        && witness.draw().is_none()
+    {
+        // The sentence says what the transactions did, so their names are enough: `T1`.
+        witness
+            .bars
+            .iter_mut()
+            .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
+    }
+    Ok(verdict)
+}
+
+fn checked<'c>(
+    file: &'c RecordedHistory,
+    specification: &'c str,
+    consistency: Option<Consistency>,
+) -> CheckedFile<'c> {
+    let consistency = consistency.unwrap_or_else(|| Consistency::strongest_for(specification, file));
+    CheckedFile { file, specification, consistency, initial: None, fail: Fail::DidNotTakePlace }
+}
+
+fn recorded(
+    history: &History<ClientEvent, ClientEvent>,
+    has_keys: bool,
+) -> Result<RecordedHistory, CannotCheck> {
     let mut events = Vec::new();
     for operation in history.operations() {
         let mut add = |at: &Moment, kind: Kind, event: &ClientEvent| {
@@ -170,26 +207,9 @@ pub(crate) fn judge(
             (None, _) => {}
         }
     }
-    if events.is_empty() {
-        return Ok(Verdict::Holds);
-    }
     events.sort_by_key(|event| event.line);
     let clients = history.operations().iter().map(|it| (process_of(it.client), it.client));
-    let file = RecordedHistory::new(events)?.with_clients(clients.collect());
-    let consistency = consistency.unwrap_or_else(|| Consistency::strongest_for(specification, &file));
-    let (initial, fail) = (None, Fail::DidNotTakePlace);
-    let mut verdict =
-        CheckedFile { file: &file, specification, consistency, initial, fail }.check(&Budget::default())?;
-    if let Verdict::Violated(witness) = &mut verdict
-        && witness.draw().is_none()
-    {
-        // The sentence says what the transactions did, so their names are enough: `T1`.
-        witness
-            .bars
-            .iter_mut()
-            .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
-    }
-    Ok(verdict)
+    Ok(RecordedHistory::new(events)?.with_clients(clients.collect()))
 }
 
 /// Returns the process that stands for a client in a recorded history.

@@ -391,7 +391,7 @@ impl<'a> Exploration<'a> {
                 history.replay(&mut *observer);
 
                 if !is_exercised.load(Ordering::Relaxed) {
-                    is_exercised.fetch_or(promise.is_exercised(&*observer), Ordering::Relaxed);
+                    is_exercised.fetch_or(promise.is_exercised(&*observer, Time::ZERO), Ordering::Relaxed);
                     let has_calls = promise.has_enough_with_server_calls(|all| history.replay(all));
                     omits_calls.fetch_or(has_calls, Ordering::Relaxed);
                 }

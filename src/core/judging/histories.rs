@@ -2,22 +2,23 @@
 
 use super::inconclusive::Lack;
 use super::judge::Breach;
-use super::promise::{Decision, Promise, copy_of};
+use super::promise::{Decision, HasEnough, Promise, copy_of};
 use super::source;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
-use crate::consistency::checker::convergence::{Convergence, converges};
+use crate::consistency::checker::convergence::{Convergence, compares_reads, converges};
 use crate::consistency::checker::sessions::{self, Guarantee};
+use crate::consistency::checker::specification::has_observation;
 use crate::consistency::checker::specifications::Store;
 use crate::consistency::checker::transactions::{self, Isolation, TransactionHistory};
 use crate::consistency::checker::{
-    Bar, Budget, MapCalls, Specification, Verdict, linearizable, sequentially_consistent,
+    Bar, Budget, HistoryOf, MapCalls, Specification, Verdict, linearizable, sequentially_consistent,
 };
 use crate::consistency::history::History;
 use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
 use crate::protocol::value::{Value, without_modules};
-use std::any::{Any, type_name};
+use std::any::type_name;
 use std::sync::Arc;
 
 impl<'a> Promise<'a> {
@@ -27,9 +28,7 @@ impl<'a> Promise<'a> {
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
         let call = format!("linearizable({})", source::specification::<S>());
-        Self::of_every_moment("the history is linearizable", call, move |history, _| {
-            linearizable(&specification, history, &Budget::default())
-        })
+        Self::of_specification("the history is linearizable", call, specification, linearizable)
     }
 
     /// Promises that the [built-in requests](crate::service::map) with keys `K` and values `V` are linearizable.
@@ -52,7 +51,7 @@ impl<'a> Promise<'a> {
                 "completed read among calls of the types {}",
                 without_modules(&format!("{calls:?}"))
             ),
-            has_enough: Arc::new(move |seen| seen.downcast_ref().is_some_and(|it| observed.is_observed(it))),
+            has_enough: of_history(move |history, _| observed.is_observed(history)),
             ..Self::of_every_moment("the calls are linearizable", call, move |it, _| calls.linearizable(it))
         }
     }
@@ -63,9 +62,31 @@ impl<'a> Promise<'a> {
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
         let call = format!("sequentially_consistent({})", source::specification::<S>());
-        Self::of_every_moment("the history is sequentially consistent", call, move |history, _| {
-            sequentially_consistent(&specification, history, &Budget::default())
-        })
+        Self::of_specification(
+            "the history is sequentially consistent",
+            call,
+            specification,
+            sequentially_consistent,
+        )
+    }
+
+    fn of_specification<S>(
+        name: &str,
+        call: String,
+        specification: S,
+        check: fn(&S, &HistoryOf<S>, &Budget<'_>) -> Verdict,
+    ) -> Self
+    where
+        S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
+    {
+        let specification = Arc::new(specification);
+        let shared = specification.clone();
+        Promise {
+            has_enough: of_history(move |history, _| has_observation(&*shared, history)),
+            ..Self::of_every_moment(name, call, move |history, _| {
+                check(&specification, history, &Budget::default())
+            })
+        }
     }
 
     /// Promises that clients of a key-value store observe a [session guarantee](sessions).
@@ -75,7 +96,11 @@ impl<'a> Promise<'a> {
         let judge = move |history: &History<KeyValueOperation, KeyValueResponse>, _| {
             sessions::check_store(history, guarantee).expect("values of the workload differ")
         };
-        Self::of_every_moment(&name, call, judge)
+        Promise {
+            needs: "completed read of a key-value store, or no two accesses of a client to a key that the guarantee orders".to_string(),
+            has_enough: of_history(move |history, _| sessions::is_exercised(history, guarantee)),
+            ..Self::of_every_moment(&name, call, judge)
+        }
     }
 
     /// Promises that transactions keep a level of [isolation](transactions). Only operations that are lists of
@@ -86,7 +111,10 @@ impl<'a> Promise<'a> {
         let judge = move |history: &TransactionHistory, _| {
             transactions::check(history, isolation).expect("values of the workload differ")
         };
-        Self::of_every_moment(&name, call, judge)
+        Promise {
+            has_enough: of_history(|history, _| transactions::has_read(history)),
+            ..Self::of_every_moment(&name, call, judge)
+        }
     }
 
     /// Promises that the reads of a key-value store [converge](converges).
@@ -101,8 +129,14 @@ impl<'a> Promise<'a> {
         let call = format!(
             "converges(netsplit::checker::convergence::Convergence {{ within: {within}, reads: {reads} }})"
         );
-        // Reads must have time to differ.
-        Promise { call, watch: 3 * convergence.within, ..Self::of(&name, judge) }
+        Promise {
+            call,
+            // Reads must have time to differ.
+            watch: 3 * convergence.within,
+            needs: "two reads of a key that long after its last write and the last fault".to_string(),
+            has_enough: of_history(move |history, healed| compares_reads(history, healed, convergence)),
+            ..Self::of(&name, judge)
+        }
     }
 
     /// Promises that `judge` accepts the history of operations `O` and responses `R`. `judge` also receives the
@@ -113,6 +147,21 @@ impl<'a> Promise<'a> {
     ) -> Self {
         let judges = source::function(std::any::type_name_of_val(&judge));
         Self::of_named(name, judges, move |history, healed, _| Ok(judge(history, healed)))
+    }
+
+    /// Counts a run as evidence only if its history `has_enough` for the promise to compare. `needs` names that, as in "completed
+    /// read". The types must be those of the promise's own history.
+    #[must_use]
+    pub fn exercised_if<O: Value, R: Value>(
+        self,
+        needs: &str,
+        has_enough: impl Fn(&History<O, R>) -> bool + Send + Sync + 'a,
+    ) -> Self {
+        Promise {
+            needs: needs.to_string(),
+            has_enough: of_history(move |history, _| has_enough(history)),
+            ..self
+        }
     }
 
     /// Like [`of`](Self::of), but `judge` also receives the end of the run, which tells open operations from overdue ones.
@@ -132,7 +181,9 @@ impl<'a> Promise<'a> {
     ) -> Self {
         Promise {
             needs: "printed event of the type \"ok\"".to_string(),
-            has_enough: Arc::new(has_response::<O, R>),
+            has_enough: of_history(|history: &History<O, R>, _| {
+                history.operations().iter().any(|it| it.response.is_some())
+            }),
             ..Self::of_named(name, None, move |history, _, _| judge(history))
         }
     }
@@ -163,9 +214,7 @@ impl<'a> Promise<'a> {
                 breach(verdict.map_err(|why| Lack::Readable.because(why))?, ended.now)
             }),
             needs: format!("operation of type `{}`", type_name::<O>()),
-            has_enough: Arc::new(|seen| {
-                seen.downcast_ref::<History<O, R>>().is_some_and(|history| !history.is_empty())
-            }),
+            has_enough: of_history(|history: &History<O, R>, _| !history.is_empty()),
             may_be_empty: false,
         }
     }
@@ -176,25 +225,18 @@ impl<'a> Promise<'a> {
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         let needs = format!(
-            "operation of type `{}` with a response of type `{}`",
+            "operation of type `{}` with a response of type `{}` that shows the state, as a read does",
             type_name::<O>(),
             type_name::<R>()
         );
-        Promise {
-            call,
-            holds_before: true,
-            watch: Duration::ZERO,
-            needs,
-            has_enough: Arc::new(has_response::<O, R>),
-            ..Self::of(name, judge)
-        }
+        Promise { call, holds_before: true, watch: Duration::ZERO, needs, ..Self::of(name, judge) }
     }
 }
 
-/// Operations without a response are consistent with anything.
-fn has_response<O: Value, R: Value>(seen: &dyn Any) -> bool {
-    let operations = seen.downcast_ref::<History<O, R>>().map(History::operations).unwrap_or_default();
-    operations.iter().any(|operation| operation.response.is_some())
+fn of_history<'a, O: Value, R: Value>(
+    has_enough: impl Fn(&History<O, R>, Time) -> bool + Send + Sync + 'a,
+) -> HasEnough<'a> {
+    Arc::new(move |seen, healed| seen.downcast_ref().is_some_and(|history| has_enough(history, healed)))
 }
 
 fn breach(verdict: Verdict, now: Time) -> Decision {

@@ -12,7 +12,7 @@ use std::fmt;
 use std::sync::Arc;
 
 type Decide<'a> = Box<dyn Fn(&dyn Any, &Ended<'_>) -> Decision + Send + Sync + 'a>;
-type HasEnough = Arc<dyn Fn(&dyn Any) -> bool + Send + Sync>;
+pub(super) type HasEnough<'a> = Arc<dyn Fn(&dyn Any, Time) -> bool + Send + Sync + 'a>;
 
 /// The violation of a promise, if there is one, or why the checker cannot tell.
 pub(super) type Decision = Result<Option<Breach>, Inconclusive>;
@@ -45,8 +45,8 @@ pub struct Promise<'a> {
     pub(super) verdict: Decide<'a>,
     /// The kind of operation that a history needs for the promise to check anything, such as "completed read".
     pub(crate) needs: String,
-    /// Returns whether the observer has seen that.
-    pub(super) has_enough: HasEnough,
+    /// Returns whether the observer has seen that, given the time of the last repair.
+    pub(super) has_enough: HasEnough<'a>,
     pub(super) may_be_empty: bool,
 }
 
@@ -90,7 +90,7 @@ impl Promise<'_> {
             copy: copy_of::<Staleness>,
             verdict: Box::new(move |seen, ended| Ok(breach(seen, ended))),
             needs: "completed read of a key-value store".to_string(),
-            has_enough: Arc::new(|seen| {
+            has_enough: Arc::new(|seen, _| {
                 seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty())
             }),
             may_be_empty: false,
@@ -123,7 +123,7 @@ impl Promise<'_> {
     pub(crate) fn has_enough_with_server_calls(&self, replay: impl FnOnce(&mut dyn Observer)) -> bool {
         let mut observer = (self.observer)(true);
         replay(&mut *observer);
-        (self.has_enough)(&*observer)
+        (self.has_enough)(&*observer, Time::ZERO)
     }
 
     /// Accepts that no run has an operation to check. By default, a sweep then fails, because the promise checks nothing.
@@ -133,8 +133,8 @@ impl Promise<'_> {
     }
 
     /// Returns whether its observer has seen an operation to check, or need not.
-    pub(crate) fn is_exercised(&self, seen: &dyn Any) -> bool {
-        self.may_be_empty || (self.has_enough)(seen)
+    pub(crate) fn is_exercised(&self, seen: &dyn Any, healed: Time) -> bool {
+        self.may_be_empty || (self.has_enough)(seen, healed)
     }
 
     /// Returns the name, such as "the history is linearizable".

@@ -144,6 +144,16 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     {
         say_aside(&format!("note: {hint}"));
     }
+    if matches!(verdict, Verdict::Holds) && !checked.has_observation() {
+        let why = "unknown: no response shows the state, as a read does, so there is nothing to compare";
+        if options.json {
+            say_aside(why);
+            say(&as_json(model, count(&file), None).to_string());
+        } else {
+            say(why);
+        }
+        return Ok(Exit::Undecided);
+    }
     report(options, model, &file, &verdict)
 }
 
@@ -293,7 +303,7 @@ fn write_svg(out: &Path, witness: &Witness) -> Result<()> {
     file.finish()
 }
 
-/// Returns the verdict as JSON; `None` if the time was over before there was any progress.
+/// Returns the verdict as JSON; `None` if it is unknown, without any progress to report.
 fn as_json(model: Model, operations: usize, verdict: Option<&Verdict>) -> serde_json::Value {
     let name = match verdict {
         Some(Verdict::Holds) => model.name(),

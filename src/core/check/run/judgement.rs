@@ -248,7 +248,7 @@ fn judge_promise(
     let is_repaired = world.is_whole() && !sim.keeps_failing();
     let counts = || promise.holds_before() || is_repaired || matches!(judge(now), Ok(Some(_)));
     match judge(healed) {
-        Ok(None) if !promise.is_exercised(seen) => (
+        Ok(None) if !promise.is_exercised(seen, healed) => (
             verdict(None),
             Some(Lack::Operations.because("the history has no finished operation for it to check")),
         ),

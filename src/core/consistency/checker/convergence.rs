@@ -1,8 +1,9 @@
 //! Checks that the reads of a store converge: eventual consistency, with a stated time.
 
 use super::object::{Object, Typed};
-use super::sessions::{Access, Numbered, format_value, numbered, violated};
+use super::sessions::{Access, Numbered, format_value, numbered, of_store, violated};
 use super::specification::{HistoryOf, Specification};
+use super::specifications::Store;
 use super::verdict::Verdict;
 use crate::base::time::{Duration, Time, format_span};
 use crate::protocol::process::Outcome;
@@ -47,6 +48,13 @@ pub fn converges<S: Specification, K: Ord, V: Ord + Clone + Debug>(
     check_convergence(&object, healed, convergence, &operations, &|index| format_value(&values[index].1))
 }
 
+/// Returns whether [`converges`] has two reads to compare in the history of the client's store.
+pub(crate) fn compares_reads(history: &HistoryOf<Store>, healed: Time, convergence: Convergence) -> bool {
+    let (access, value) = of_store();
+    let (operations, _) = numbered(history, None, access, value);
+    !compared_reads(healed, convergence, &operations).is_empty()
+}
+
 /// The time since the latest write of a key.
 #[derive(Clone, Copy)]
 struct Quiet {
@@ -65,6 +73,24 @@ fn check_convergence(
     operations: &[Numbered],
     value_of: &dyn Fn(usize) -> String,
 ) -> Verdict {
+    for (first, later) in compared_reads(healed, convergence, operations) {
+        if operations[first].value != operations[later].value {
+            let sentence = format!(
+                "{} reads {} and {} {}, more than {convergence} after the last write and fault",
+                operations[first].client.label(),
+                value_of(first),
+                operations[later].client.label(),
+                value_of(later),
+            );
+            return violated(object, operations, vec![first, later], later, sentence);
+        }
+    }
+    Verdict::Holds
+}
+
+/// Returns the pairs of reads that must agree, by their indices.
+fn compared_reads(healed: Time, convergence: Convergence, operations: &[Numbered]) -> Vec<(usize, usize)> {
+    let mut pairs = Vec::new();
     let is_write =
         |operation: &&Numbered| operation.access != Access::Read && operation.outcome != Outcome::Failed;
     let keys = operations.iter().map(|operation| operation.key + 1).max().unwrap_or(0);
@@ -94,17 +120,10 @@ fn check_convergence(
         if quiet.reads <= convergence.reads || time < quiet.since + convergence.within {
             continue;
         }
-        let first = *quiet.first.get_or_insert(index);
-        if operations[first].value != operation.value {
-            let sentence = format!(
-                "{} reads {} and {} {}, more than {convergence} after the last write and fault",
-                operations[first].client.label(),
-                value_of(first),
-                operation.client.label(),
-                value_of(index),
-            );
-            return violated(object, operations, vec![first, index], index, sentence);
+        match quiet.first {
+            Some(first) => pairs.push((first, index)),
+            None => quiet.first = Some(index),
         }
     }
-    Verdict::Holds
+    pairs
 }

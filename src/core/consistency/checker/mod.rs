@@ -85,7 +85,7 @@ mod object;
 mod search;
 mod sequential;
 pub mod sessions;
-mod specification;
+pub(crate) mod specification;
 pub mod specifications;
 mod svg;
 mod text;

@@ -224,6 +224,32 @@ pub fn of_store() -> (
     (access, value)
 }
 
+/// Returns whether [`check_store`] has something to compare: a read, and the two accesses of a session that the guarantee orders.
+pub(crate) fn is_exercised(history: &HistoryOf<Store>, guarantee: Guarantee) -> bool {
+    let (access, value) = of_store();
+    let (mut operations, _) = numbered(history, None, access, value);
+    operations.retain(|operation| operation.outcome == Outcome::Ok);
+    if operations.iter().all(|operation| operation.access != Access::Read) {
+        return false;
+    }
+
+    let [first, second] = match guarantee {
+        Guarantee::ReadYourWrites => [Access::Write(()), Access::Read],
+        Guarantee::MonotonicReads => [Access::Read, Access::Read],
+        Guarantee::MonotonicWrites => [Access::Write(()), Access::Write(())],
+        Guarantee::WritesFollowReads => [Access::Read, Access::Write(())],
+    };
+    let (session_of, count) = sessions(&operations);
+    let mut has_first = vec![false; count];
+    for (operation, session) in operations.iter().zip(session_of) {
+        if has_first[session] && operation.access == second {
+            return true;
+        }
+        has_first[session] |= operation.access == first;
+    }
+    false
+}
+
 /// [`check`] for the store of the [client](crate::protocol::client).
 ///
 /// # Errors

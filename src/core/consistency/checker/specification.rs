@@ -38,6 +38,12 @@ pub trait Specification {
         false
     }
 
+    /// Returns whether `response` says something about the state, unlike the acknowledgement of a write. A run without such a
+    /// response is inconclusive.
+    fn observes(&self, _operation: &Self::Operation, _response: &Self::Response) -> bool {
+        true
+    }
+
     /// Formats an operation for witnesses: `read 1`.
     fn describe(&self, operation: &Self::Operation, response: Option<&Self::Response>) -> String {
         match response {
@@ -101,6 +107,13 @@ pub trait Specification {
     fn bytes(&self, _state: &Self::State) -> usize {
         size_of::<Self::State>()
     }
+}
+
+/// Returns whether a history has a response that [observes](Specification::observes) the state.
+pub(crate) fn has_observation<S: Specification>(specification: &S, history: &HistoryOf<S>) -> bool {
+    let mut answered =
+        history.operations().iter().filter_map(|it| Some((&it.operation, it.response.as_ref()?)));
+    answered.any(|(operation, response)| specification.observes(operation, response))
 }
 
 /// An operation that took place or whose outcome is unknown.

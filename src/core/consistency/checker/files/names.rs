@@ -4,11 +4,12 @@ use super::drain::without_drains;
 use super::transactions::read_transactions;
 use super::{Fail, Recordable, meaning, read};
 use crate::consistency::checker::sessions::{self, Access, Guarantee};
+use crate::consistency::checker::specification::has_observation;
 use crate::consistency::checker::specifications::*;
 use crate::consistency::checker::transactions::{self, Isolation};
 use crate::consistency::checker::{Budget, Verdict, linearizable, sequentially_consistent};
 use crate::consistency::history::Datum;
-use crate::consistency::history::recorded::{HistoryError, RecordedHistory};
+use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
 
 /// The names of all specifications. (Feature `files`.)
 pub const SPECIFICATIONS: &[&str] = &[
@@ -227,6 +228,33 @@ impl CheckedFile<'_> {
                 Err(CannotCheck::Asked(format!("unknown specification `{other}`: expected one of {names}")))
             }
         }
+    }
+
+    /// Returns whether the history has a response that [observes](crate::checker::Specification::observes) the state. Without one, a
+    /// [check](Self::check) holds although it has compared nothing.
+    pub fn has_observation(&self) -> bool {
+        let observes = match self.specification {
+            "register" | "cas-register" => self.observes(Register::<Datum>::default()),
+            "kv" => self.observes(Cell { initial: Datum::Nil }),
+            "counter" => self.observes(Counter::default()),
+            "set" => self.observes(Set::default()),
+            "queue" | "unordered-queue" => self.observes(Queue::default()),
+            "priority-queue" => self.observes(PriorityQueue::default()),
+            "stack" => self.observes(Stack::default()),
+            "mutex" => self.observes(Mutex),
+            "log" => self.observes(Log::default()),
+            "transactions" => {
+                read_transactions(self.file).ok().map(|history| transactions::has_read(&history))
+            }
+            _ => None,
+        };
+        // Each response of a bank depends on its state, and so does a `drain`, which no specification reads by itself.
+        observes.unwrap_or_else(|| self.file.events().iter().any(|event| event.kind == Kind::Ok))
+    }
+
+    fn observes<S: Recordable>(&self, object: S) -> Option<bool> {
+        let (specification, history) = read(object, self.file, self.fail).ok()?;
+        Some(has_observation(&specification, &history))
     }
 
     /// Checks an object with reads and writes, which also has session guarantees.

@@ -77,6 +77,10 @@ impl Specification for Cell {
         }
     }
 
+    fn observes(&self, _: &Self::Operation, response: &Self::Response) -> bool {
+        *response != CellResponse::Done
+    }
+
     fn reads(&self, operation: &CellOperation, _: Option<&CellResponse>) -> bool {
         matches!(operation, Get)
     }

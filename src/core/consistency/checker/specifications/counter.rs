@@ -54,6 +54,10 @@ impl Specification for Counter {
         (!is_wrong).then_some(next)
     }
 
+    fn observes(&self, _: &Self::Operation, response: &Self::Response) -> bool {
+        *response != CounterResponse::Done
+    }
+
     fn reads(&self, operation: &CounterOperation, _: Option<&CounterResponse>) -> bool {
         matches!(operation, Read | Add(0))
     }

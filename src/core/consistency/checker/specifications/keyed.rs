@@ -91,6 +91,10 @@ impl<S: Specification> Specification for Keyed<S> {
         Some(key)
     }
 
+    fn observes(&self, on: &Self::Operation, response: &Self::Response) -> bool {
+        self.object.observes(&on.operation, response)
+    }
+
     fn reads(&self, on: &Self::Operation, response: Option<&S::Response>) -> bool {
         self.object.reads(&on.operation, response)
     }

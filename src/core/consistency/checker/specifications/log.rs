@@ -78,6 +78,10 @@ impl<V: Content> Specification for Log<V> {
         })
     }
 
+    fn observes(&self, _: &Self::Operation, response: &Self::Response) -> bool {
+        *response != LogResponse::Done
+    }
+
     fn reads(&self, operation: &LogOperation<V>, _: Option<&LogResponse<V>>) -> bool {
         matches!(operation, Read | ReadAt(_))
     }

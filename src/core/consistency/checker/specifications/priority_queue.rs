@@ -46,6 +46,10 @@ impl<V: Content + Ord> Specification for PriorityQueue<V> {
         }
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        matches!(operation, Take)
+    }
+
     fn reads(&self, operation: &QueueOperation<V>, response: Option<&QueueResponse<V>>) -> bool {
         matches!((operation, response), (Take, Some(QueueResponse::Empty)))
     }

@@ -44,6 +44,10 @@ impl<V: Content> Specification for Queue<V> {
         }
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        matches!(operation, Take)
+    }
+
     fn reads(&self, operation: &QueueOperation<V>, response: Option<&QueueResponse<V>>) -> bool {
         matches!((operation, response), (Take, Some(Empty)))
     }

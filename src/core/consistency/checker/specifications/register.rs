@@ -60,6 +60,10 @@ impl<V: Content> Specification for Register<V> {
         }
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        !matches!(operation, Write(_))
+    }
+
     fn reads(&self, operation: &Self::Operation, response: Option<&Self::Response>) -> bool {
         match operation {
             Read => true,

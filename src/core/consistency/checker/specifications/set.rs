@@ -87,6 +87,10 @@ impl<V: Content + Ord> Specification for Set<V> {
         }
     }
 
+    fn observes(&self, _: &Self::Operation, response: &Self::Response) -> bool {
+        *response != SetResponse::Done
+    }
+
     fn reads(&self, operation: &SetOperation<V>, response: Option<&SetResponse<V>>) -> bool {
         matches!(operation, Read | Contains(_)) || response == Some(&Is(false))
     }

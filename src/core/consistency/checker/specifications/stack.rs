@@ -40,6 +40,10 @@ impl<V: Content> Specification for Stack<V> {
         }
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        matches!(operation, Take)
+    }
+
     fn reads(&self, operation: &QueueOperation<V>, response: Option<&QueueResponse<V>>) -> bool {
         matches!((operation, response), (Take, Some(QueueResponse::Empty)))
     }

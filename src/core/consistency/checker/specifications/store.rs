@@ -50,6 +50,10 @@ impl Specification for Store {
         Some(key.to_string())
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        matches!(operation, Read { .. })
+    }
+
     fn reads(&self, operation: &KeyValueOperation, _: Option<&KeyValueResponse>) -> bool {
         matches!(operation, Read { .. })
     }

@@ -62,6 +62,10 @@ impl<V: Content + Ord> Specification for UnorderedQueue<V> {
         Some(state)
     }
 
+    fn observes(&self, operation: &Self::Operation, _: &Self::Response) -> bool {
+        matches!(operation, Take)
+    }
+
     fn describe(&self, operation: &QueueOperation<V>, response: Option<&QueueResponse<V>>) -> String {
         describe(["enqueue", "dequeue"], operation, response)
     }

@@ -174,6 +174,12 @@ fn plain(key: &Datum) -> String {
 /// A history of transactions. A response repeats the steps, with the values that were read.
 pub type TransactionHistory = History<Vec<Step>, Vec<Step>>;
 
+/// Returns whether a committed transaction has read anything. Only reads show an anomaly.
+pub(crate) fn has_read(history: &TransactionHistory) -> bool {
+    let mut steps = history.operations().iter().flat_map(|transaction| &transaction.response).flatten();
+    steps.any(|step| step.action == Action::Read)
+}
+
 /// Checks whether a history keeps a level of isolation, within the default [`Budget`].
 ///
 /// # Errors
