@@ -28,6 +28,22 @@ enum Defect {
     /// It is not calm in one of so many ticks.
     Relapses(u64),
     NeedsAllBackups,
+    /// The server ignores the first client.
+    Starves,
+    /// The first client runs on, but asks for nothing from this job on.
+    FallsSilent(u64),
+    /// The same, after it has lost a request.
+    NeverRetries,
+}
+
+/// A trait that is no defect, and hides none.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Quirk {
+    None,
+    /// The first client begins with two optional requests, of which the second is lost.
+    LostGreeting,
+    /// The server answers nobody for a while after its restart, which `within` allows.
+    SlowRecovery,
 }
 
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
@@ -49,6 +65,8 @@ enum Check {
 #[derive(Clone, Copy, Debug)]
 struct System {
     defect: Defect,
+    quirk: Quirk,
+    clients: usize,
     shape: Shape,
     is_async: bool,
     is_slow: bool,
@@ -75,10 +93,28 @@ impl System {
                 for (check, seeds) in pairs([Check::Converges, Check::LeadsTo, Check::Progress], [1, 4, 100])
                 {
                     let duration = if check == Check::Converges && seeds == 4 { 40 } else { 10 };
-                    systems.push(System { defect, shape, is_async, is_slow, check, seeds, duration });
+                    for (quirk, clients) in
+                        pairs([Quirk::None, Quirk::LostGreeting, Quirk::SlowRecovery], [1, 3])
+                    {
+                        systems.push(System {
+                            defect,
+                            quirk,
+                            clients,
+                            shape,
+                            is_async,
+                            is_slow,
+                            check,
+                            seeds,
+                            duration,
+                        });
+                    }
                 }
             }
         }
+
+        // Other clients would end before the server is back, and only progress waits for it under load.
+        let outlasts = |it: &System| !matches!(it.shape, Finite | GivesUp) && it.check == Check::Progress;
+        systems.retain(|system| system.quirk != Quirk::SlowRecovery || outlasts(system));
         systems.shuffle(&mut ChaCha8Rng::seed_from_u64(0));
         systems
     }
@@ -86,10 +122,15 @@ impl System {
     fn is_covered(self) -> bool {
         match self.defect {
             Defect::None => false,
+            // Beside the answer to a greeting, an `Err` is an ordinary result.
+            Defect::OnlyErrors if self.quirk == Quirk::LostGreeting => false,
             Defect::Relapses(_) => self.check == Check::Converges,
             Defect::Forgets(_) => self.check == Check::LeadsTo,
+            Defect::Starves | Defect::FallsSilent(_) => self.check == Check::Progress,
             // A fault touches the one request that fails, which excuses it.
-            Defect::NeedsAllBackups => self.check == Check::Progress && self.shape != Shape::GivesUp,
+            Defect::NeedsAllBackups | Defect::NeverRetries => {
+                self.check == Check::Progress && self.shape != Shape::GivesUp
+            }
             // "all clients finish" is a default check of async clients.
             Defect::DeafAfterRestart | Defect::OnlyErrors | Defect::StopsAt(_) => {
                 let never_returns = matches!(self.shape, Shape::Endless | Shape::RetriesForEver);
@@ -116,8 +157,11 @@ impl System {
         let sweep = netsplit::check(scenario)
             .faults(crashes.until(milliseconds(200)))
             .duration(seconds(self.duration));
-        let sweep =
+        let mut sweep =
             sweep.seeds(0..self.seeds).search_states(0).shrink_runs(0).allow_inert_faults().allow_escapes();
+        if self.quirk == Quirk::SlowRecovery {
+            sweep = sweep.within(seconds(2 * nodes::RECOVERY_TICKS));
+        }
 
         let accepted = |world: &World| jobs(world).map(|jobs| jobs.waiting.clone()).unwrap_or_default();
         match self.check {
@@ -139,7 +183,7 @@ fn pairs<A: Copy, B>(
     one.into_iter().flat_map(|a| other.into_iter().map(move |b| (a, b))).collect()
 }
 
-const DEFECTS: [Defect; 10] = [
+const DEFECTS: [Defect; 14] = [
     Defect::DeafAfterRestart,
     Defect::OnlyErrors,
     Defect::StopsAt(2),
@@ -150,6 +194,10 @@ const DEFECTS: [Defect; 10] = [
     Defect::Relapses(15),
     Defect::Relapses(30),
     Defect::NeedsAllBackups,
+    Defect::Starves,
+    Defect::FallsSilent(1),
+    Defect::FallsSilent(35),
+    Defect::NeverRetries,
 ];
 
 #[test]

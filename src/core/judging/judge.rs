@@ -4,6 +4,7 @@ use super::inconclusive::Inconclusive;
 use super::property::liveness::{Decision, Kind, Phase};
 use super::property::{Memory, Property, When};
 use super::relapses::Relapses;
+use super::stopwatch::Stopwatch;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
@@ -38,6 +39,9 @@ pub struct Breach {
 
 /// Why a check is not judged, if no fault lasts to the end.
 pub(crate) const CUT: &str = "the run ends early";
+
+/// Follows the length of a wait in the reason of a violation.
+pub(crate) const NAMES_LIMIT: &str = " (`within` sets the limit)";
 
 /// Returns the text of a violation whose property gives no reason.
 pub(crate) fn without_reason(at: Time) -> String {
@@ -99,7 +103,7 @@ pub(crate) struct Judge<'j> {
     settled: bool,
     /// The number of events so far.
     events: usize,
-    /// Whether the properties are evaluated next time, however many nodes there are.
+    /// Whether the properties are evaluated next time, even if they are sampled.
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
     is_deserted: bool,
@@ -128,17 +132,6 @@ impl Haste {
 /// Receives the first violation of each property that must always hold, with the state that violates it.
 type OnViolation<'o> = &'o dyn Fn(Checked, &World);
 
-/// Most properties look at all nodes. With so many nodes they are evaluated only after every second event, with twice as
-/// many after every third, and so on, so that an event takes about the same time in all simulations.
-const MANY_NODES: usize = 1_024;
-
-/// Returns whether properties are evaluated after so many events.
-#[inline]
-pub(crate) fn is_sampled(events: usize, world: &World) -> bool {
-    // The first test saves a division.
-    world.count() < MANY_NODES || events.is_multiple_of(world.count() / MANY_NODES + 1)
-}
-
 /// A property and its verdict so far.
 #[derive(Clone)]
 struct Judged<'j> {
@@ -157,15 +150,18 @@ struct Judged<'j> {
     /// Whether it has held at the end of an earlier phase.
     has_held: bool,
     relapses: Relapses,
+    stopwatch: Stopwatch,
 }
 
 impl Judged<'_> {
     /// Notes the items and the relapses of a liveness property before its phase.
     fn follow(&mut self, world: &World, now: Time) {
-        let Judged { property, memory, relapses, .. } = self;
+        let Judged { property, memory, relapses, stopwatch, .. } = self;
         match property.kind() {
             _ if self.is_handed_over || self.decision.is_some() => {}
-            Some(Kind::LeadsTo(leads_to)) if !leads_to.is_recorded => (leads_to.update)(memory, world),
+            Some(Kind::LeadsTo(leads_to)) if !leads_to.is_recorded => {
+                stopwatch.time(property, world, || (leads_to.update)(memory, world))
+            }
             // A condition need not expect faults or an early state, so a panic is no violation.
             Some(Kind::Converges) if world.is_whole() => {
                 relapses.sample(now, || caught(|| property.holds(world)).ok())
@@ -190,6 +186,7 @@ impl<'j> Judge<'j> {
             is_handed_over: false,
             has_held: false,
             relapses: Relapses::default(),
+            stopwatch: Stopwatch::default(),
         };
         Judge {
             healed,
@@ -225,7 +222,7 @@ impl<'j> Judge<'j> {
         }
     }
 
-    /// Makes the next call of [`ask`](Self::ask) evaluate the properties, however many nodes there are.
+    /// Makes the next call of [`ask`](Self::ask) evaluate the properties, even if they are sampled.
     pub(crate) fn expect_end(&mut self) {
         self.is_due = true;
     }
@@ -235,31 +232,34 @@ impl<'j> Judge<'j> {
         let mut is_news = false;
         self.events += 1;
         let is_due = std::mem::take(&mut self.is_due);
-        if !is_due && !is_sampled(self.events, world) {
-            return false;
-        }
         if now == Time::ZERO || self.is_deserted {
-            self.is_deserted = are_servers_down(world);
+            self.is_deserted = !world.is_whole() && are_servers_down(world);
         }
 
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
         for judged in &mut self.judged {
+            if judged.property.skips(self.events) && !is_due {
+                // All eventual properties must be seen to hold together.
+                let is_eventual = judged.property.when == When::EventuallyAfterHeal;
+                self.settled &= !(asks_eventual && is_eventual && judged.property.liveness.is_none());
+                continue;
+            }
             if judged.property.liveness.is_some() {
                 judged.follow(world, now);
                 continue;
             }
 
-            let Judged { property, memory, first, reason, lookups, .. } = judged;
+            let Judged { property, memory, first, reason, lookups, stopwatch, .. } = judged;
             let is_eventual = property.when == When::EventuallyAfterHeal;
             let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
             if !is_asked {
                 continue;
             }
-            let answer = match lookups.found {
+            let answer = stopwatch.time(property, world, || match lookups.found {
                 true => property.ask(memory, world),
                 false => record_lookups(lookups, || property.ask(memory, world)),
-            };
+            });
             let holds = answer.is_ok();
             if holds != (property.when == When::Always) {
                 first.get_or_insert(now);

@@ -12,4 +12,5 @@ pub mod promise;
 pub mod property;
 pub(crate) mod relapses;
 pub(crate) mod source;
+pub(crate) mod stopwatch;
 mod timing;

@@ -61,7 +61,7 @@ impl Answer for Result<(), String> {
 /// When a property must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum When {
-    /// After every event. With thousands of nodes, it is evaluated only after every few events.
+    /// After every event.
     Always,
     /// Eventually: one of the three kinds of [liveness](crate::guide::liveness), or [`Property::eventually_after_heal`].
     EventuallyAfterHeal,
@@ -97,6 +97,8 @@ pub struct Property<'a> {
     pub(crate) is_default: bool,
     /// See [`allow_inconclusive`](Self::allow_inconclusive).
     pub(crate) is_optional: bool,
+    /// See [`Sweep::sample_checks`](crate::check::Sweep::sample_checks).
+    pub(crate) interval: usize,
     holds: Condition<'a>,
     /// Whether it checks nothing unless some node runs a process type that it reads.
     pub(super) needs_types: bool,
@@ -158,6 +160,7 @@ impl<'a> Property<'a> {
             is_cache: false,
             is_default: false,
             is_optional: false,
+            interval: 1,
             holds,
             needs_types: true,
             precondition: None,
@@ -354,6 +357,13 @@ impl<'a> Property<'a> {
     /// Returns whether the condition holds in `world`, or the reason why it does not, which may be empty.
     pub(crate) fn ask(&self, memory: &mut Memory, world: &World) -> Result<(), String> {
         (self.holds)(memory, world)
+    }
+
+    /// Returns whether sampling leaves out the state after so many events.
+    #[inline]
+    pub(crate) fn skips(&self, events: usize) -> bool {
+        // The first test saves a division.
+        self.interval > 1 && !self.is_cache && !events.is_multiple_of(self.interval)
     }
 
     /// Returns what the property remembers before a run.

@@ -114,6 +114,9 @@ impl Engine {
             return self.defer(node, Pending::Fire { node, slot, order });
         }
         *self.world.alarm(node, slot) = None;
+        if let Some(operations) = &mut self.operations {
+            operations.wake(node);
+        }
         if !self.observers.is_empty() {
             let timer = self.world.timer(node, slot).expect("a scheduled timer is set");
             Self::notify(&mut self.observers, Record { time: self.now, what: What::Fired { node, timer } });

@@ -51,10 +51,18 @@ pub(crate) struct Ended {
     pub(crate) operation: Operation,
     pub(crate) at: Time,
     pub(crate) step: Step,
+    /// Whether a timer of its client has fired since.
+    pub(crate) has_woken: bool,
     /// Whether it has failed while a fault or a loss had an effect anywhere. Causes are not traced, so any of them may be to blame.
     is_disturbed: bool,
     /// The number of undisturbed timeouts of its kind in a row, up to this one.
     timeouts: usize,
+}
+
+impl Ended {
+    pub(crate) fn has_failed(&self) -> bool {
+        matches!(self.step, Step::Failed | Step::Erred | Step::TimedOut)
+    }
 }
 
 impl Operation {
@@ -103,6 +111,12 @@ impl Operations {
         last.filter(|ended| !ended.is_disturbed).chain(of_kinds)
     }
 
+    /// Returns whether a fault or a loss explains the last failure of a kind, and its client has gone on to succeed.
+    pub(crate) fn has_done_without(&self, kind: &str) -> bool {
+        let Some(failure) = self.failing.get(kind) else { return false };
+        failure.is_disturbed && self.last[&failure.operation.client].step == Step::Succeeded
+    }
+
     /// Returns whether the last successes are all errors that nobody has classified.
     pub(crate) fn ends_in_errors(&self) -> bool {
         self.responses.len() == ERRORS_IN_A_ROW && self.responses.iter().all(|response| is_error(&**response))
@@ -111,6 +125,13 @@ impl Operations {
     /// Notes that a node gets a message, which may be a late answer.
     pub(super) fn deliver(&mut self, node: NodeId) {
         self.unanswered.remove(&node);
+    }
+
+    /// Notes that a timer of a node fires.
+    pub(super) fn wake(&mut self, node: NodeId) {
+        if let Some(last) = self.last.get_mut(&node) {
+            last.has_woken = true;
+        }
     }
 
     /// Returns the steps since the last call.
@@ -180,9 +201,10 @@ impl Operations {
     /// Makes an operation the last of its client and of its kind.
     fn end(&mut self, operation: Operation, step: Step, world: &World) {
         let client = operation.client;
-        let mut ended = Ended { operation, at: world.now(), step, is_disturbed: false, timeouts: 0 };
+        let mut ended =
+            Ended { operation, at: world.now(), step, has_woken: false, is_disturbed: false, timeouts: 0 };
 
-        if matches!(step, Step::Failed | Step::Erred | Step::TimedOut) {
+        if ended.has_failed() {
             let kind = ended.operation.kind();
             ended.is_disturbed =
                 self.disturbed_until >= Some(ended.operation.invoked) || world.has_faulty_nodes();

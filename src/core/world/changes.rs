@@ -16,8 +16,7 @@ impl Hash for Checkpoint {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// The number of changes that are remembered. Properties are evaluated after each event, and with thousands of nodes after
-/// every few events.
+/// The number of changes that are remembered. An event nearly always makes one.
 const RECENT: usize = 16;
 
 /// The changes of nodes so far.

@@ -1,6 +1,6 @@
 //! The nodes whose operations count in the liveness phases, and how long each has gone unserved.
 
-use super::clock::{Clock, Moment};
+use super::clock::Moment;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::Time;
@@ -16,6 +16,16 @@ pub(super) struct Clients {
     pub(super) news: Vec<(Step, Operation)>,
     /// The clients that have invoked an operation since the start. Those that were served since then have no wait.
     waits: LargeMap<NodeId, Option<Wait>>,
+    start: Moment,
+    /// The last step of each client that has had one since the start.
+    last_steps: LargeMap<NodeId, Moment>,
+}
+
+/// A client that has a timer but no open operation, and has failed or let a timer pass since it last asked.
+#[derive(Clone, Copy)]
+pub(super) struct Silence<'s> {
+    pub(super) last: &'s Ended,
+    pub(super) since: Moment,
 }
 
 /// The time for which a client has asked without being served.
@@ -23,10 +33,10 @@ pub(super) struct Wait {
     /// Its first operation since it was served.
     pub(super) since: Moment,
     /// Whether it has not been served in these phases at all.
-    is_first: bool,
+    pub(super) is_first: bool,
     failures: usize,
     pub(super) last: Operation,
-    last_invoked: Moment,
+    pub(super) last_invoked: Moment,
 }
 
 impl Wait {
@@ -34,9 +44,12 @@ impl Wait {
         Wait { since: now, is_first, failures: 0, last: operation.clone(), last_invoked: now }
     }
 
-    /// Returns whether it counts as endless. A client that seldom asks needs more than a few failures for that.
-    pub(super) fn is_endless(&self, sim: &Engine, clock: &Clock) -> bool {
-        clock.has_waited(if self.failures > sim.world().count() { self.since } else { self.last_invoked })
+    /// Returns the start of the time for which the system is to blame. After only a few failures, the client's pauses do not count.
+    pub(super) fn counts_from(&self, sim: &Engine) -> Option<Moment> {
+        if self.failures > sim.world().count() {
+            return Some(self.since);
+        }
+        operations(sim).has_open(self.last.client).then_some(self.last_invoked)
     }
 }
 
@@ -51,7 +64,14 @@ impl Clients {
         let counts = |node: &NodeId| (world.is_client(*node) || !has_clients) && world.can_join(*node, core);
         let counted = world.ids().filter(counts).collect();
 
-        let mut clients = Clients { counted, callers, news: Vec::new(), waits: LargeMap::new() };
+        let mut clients = Clients {
+            counted,
+            callers,
+            news: Vec::new(),
+            waits: LargeMap::new(),
+            start,
+            last_steps: LargeMap::new(),
+        };
         for last in Vec::from_iter(clients.open(sim).cloned()) {
             clients.waits.insert(last.client, Some(Wait::new(&last, start, true)));
         }
@@ -66,6 +86,7 @@ impl Clients {
         for (step, operation) in &self.news {
             let client = operation.client;
             self.callers.insert(client);
+            self.last_steps.insert(client, now);
             let is_first = !self.waits.contains_key(&client);
             match (step, self.waits.get_mut(&client).and_then(Option::as_mut)) {
                 (Step::Invoked, None) => {
@@ -83,21 +104,29 @@ impl Clients {
         }
     }
 
-    /// Returns the wait of a client that still asks, if it was never served in these phases or has long gone unserved.
-    pub(super) fn long_wait(&self, client: NodeId, sim: &Engine, clock: &Clock) -> Option<&Wait> {
-        let wait =
-            self.waits.get(&client)?.as_ref().filter(|wait| wait.is_first || clock.is_stable(wait.since))?;
-        let may_retry = || !clock.has_waited(wait.last_invoked) && !self.is_idle(client, sim);
-        (operations(sim).has_open(client) || may_retry()).then_some(wait)
+    pub(super) fn wait(&self, client: NodeId) -> Option<&Wait> {
+        self.waits.get(&client)?.as_ref()
     }
 
-    /// Returns the [long waits](Self::long_wait) of all clients.
-    pub(super) fn long_waits<'s>(
-        &'s self,
-        sim: &'s Engine,
-        clock: &'s Clock,
-    ) -> impl Iterator<Item = &'s Wait> {
-        self.waits.keys().filter_map(|client| self.long_wait(*client, sim, clock))
+    pub(super) fn waits(&self) -> impl Iterator<Item = &Wait> {
+        self.waits.values().flatten()
+    }
+
+    pub(super) fn silences<'s>(&self, sim: &'s Engine) -> Vec<Silence<'s>> {
+        let world = sim.world();
+        let mut silences = Vec::new();
+        for (&client, last) in &operations(sim).last {
+            // A client that only sleeps between two operations is not silent.
+            let is_due = last.has_woken || last.has_failed();
+            if !is_due || !world.is_client(client) || !self.counts(last) {
+                continue;
+            }
+            if !operations(sim).has_open(client) && !world.timers(client).is_empty() {
+                let since = self.last_steps.get(&client).copied().unwrap_or(self.start);
+                silences.push(Silence { last, since });
+            }
+        }
+        silences
     }
 
     /// Returns whether there was a workload, and it is over.
@@ -147,6 +176,6 @@ impl Clients {
     }
 }
 
-fn operations(sim: &Engine) -> &Operations {
+pub(super) fn operations(sim: &Engine) -> &Operations {
     sim.operations.as_ref().expect("`Clients::new` has turned them on")
 }

@@ -40,7 +40,7 @@ pub(super) struct Moment {
 /// Measures waits in time and in events.
 pub(super) struct Clock {
     /// The start of the current phase.
-    start: Moment,
+    pub(super) start: Moment,
     pub(super) now: Moment,
     /// The time of the next event, up to which the state stays as it is.
     pub(super) next: Time,
@@ -96,9 +96,7 @@ impl Clock {
 
     /// Returns whether this is one of the states in which all clients are read.
     pub(super) fn polls(&self) -> bool {
-        self.events_of_phase().is_multiple_of(EVENTS_PER_POLL + self.nodes)
-            || self.is_at_rest()
-            || self.is_spent()
+        self.events_of_phase().is_multiple_of(EVENTS_PER_POLL + self.nodes) || self.is_at_rest()
     }
 
     /// Returns whether something that has been so `since` then counts as staying so.
@@ -120,7 +118,7 @@ impl Clock {
         self.is_at_rest() || self.next.since(since.time) >= MARGIN * before
     }
 
-    /// Returns whether something that has not happened `since` then counts as never happening.
+    /// Returns whether something that has not happened `since` then counts as never happening, if the user has set no limit.
     pub(super) fn has_waited(&self, since: Moment) -> bool {
         let enough = match self.now.events - since.events {
             ..FEW_EVENTS => LONG_WAIT,
@@ -129,6 +127,12 @@ impl Clock {
         };
         let wait = self.haste.shorten(enough.max(self.length_of_run));
         self.is_at_rest() || self.now.time - since.time >= wait + ROUNDS * self.longest
+    }
+
+    /// Returns whether a wait has as much time or as many events as any system gets.
+    pub(super) fn has_waited_longest(&self, since: Moment) -> bool {
+        self.now.events - since.events >= MANY_EVENTS
+            || self.now.time - since.time >= self.haste.shorten(LONG_WAIT)
     }
 
     /// Returns whether `time` is in the second half of the wait `since` then.
@@ -140,7 +144,7 @@ impl Clock {
     pub(super) fn is_endless(&self, within: Duration, waits_long: bool) -> bool {
         let time = self.now.time - self.start.time;
         let enough = if waits_long { MANY_EVENTS } else { self.stable_events() };
-        self.is_spent() || time >= within && (self.events_of_phase() >= enough || time >= LONG_WAIT)
+        time >= within && (self.events_of_phase() >= enough || time >= LONG_WAIT)
     }
 
     pub(super) fn is_spent(&self) -> bool {

@@ -5,7 +5,6 @@ use super::view::{View, Watcher, inconclusive};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
-use crate::judging::judge::is_sampled;
 use crate::judging::property::Memory;
 use crate::judging::property::liveness::Decision;
 use crate::judging::relapses::Relapses;
@@ -82,7 +81,7 @@ impl Watcher for Converging {
                 self.since = view.clock.now;
             }
         }
-        is_sampled(view.clock.now.events, view.sim.world())
+        !view.property.skips(view.clock.now.events)
     }
 
     fn look(&mut self, view: &View<'_>, memory: &mut Memory) -> Option<Decision> {

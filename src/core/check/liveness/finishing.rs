@@ -49,7 +49,7 @@ impl<'p> Finishing<'p> {
         let has_moved = client.since.events == clock.now.events && clock.now.events > self.start.events;
         if !client.state.is_sleeping && (!has_moved || clock.is_at_rest()) {
             let at = client.state.at;
-            return match is_late && clock.has_waited(client.since) {
+            return match is_late && view.has_stopped(client.since) {
                 true => violation(format!("{name} is stuck at {}:{}", at.file(), at.line()), client.since),
                 false => Continue(!clock.is_at_rest()),
             };
@@ -58,8 +58,9 @@ impl<'p> Finishing<'p> {
             return Continue(false);
         }
 
-        if let Some(wait) =
-            view.clients.long_wait(client.node, sim, clock).filter(|_| self.finish.needs_answers)
+        if self.finish.needs_answers
+            && let Some(wait) = view.clients.wait(client.node)
+            && view.is_long(wait)
         {
             let how = || {
                 format!(
@@ -68,7 +69,7 @@ impl<'p> Finishing<'p> {
                     view.about_errors()
                 )
             };
-            return if is_late && wait.is_endless(sim, clock) {
+            return if is_late && wait.counts_from(sim).is_some_and(|since| view.has_stopped(since)) {
                 violation(how(), wait.since)
             } else {
                 Continue(true)
@@ -76,11 +77,12 @@ impl<'p> Finishing<'p> {
         }
 
         // It is served, so it is a load generator unless it is known to end.
-        if !clock.is_endless(within, table::waits_long_for_clients(sim.seed())) {
+        let is_endless = |waits_long| view.is_spent() || clock.is_endless(within, waits_long);
+        if !is_endless(table::waits_long_for_clients(sim.seed())) {
             return Continue(true);
         }
         let is_finite = view.reference.is_some_and(|run| self.finish.finite.get_or_init(run).contains(name));
-        if is_finite && clock.is_endless(within, true) {
+        if is_finite && is_endless(true) {
             let why = format!("{name} returns in a run without faults, but still runs at {}", sim.now());
             return Break(inconclusive(Lack::Time, why));
         }

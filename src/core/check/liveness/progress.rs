@@ -2,11 +2,11 @@
 //!
 //! Only progress after the phase has become stable counts: a system that is stuck may still finish what it had begun.
 
+use super::clients::{Silence, operations};
 use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
 use crate::judging::inconclusive::Lack;
-use crate::judging::judge::is_sampled;
 use crate::judging::property::Memory;
 use crate::judging::property::liveness::{Count, Decision};
 use crate::simulation::operations::{Operation, Step};
@@ -17,11 +17,14 @@ pub(super) struct Serving {
     start: Moment,
     /// The kinds that clients wait for.
     kinds: BTreeMap<String, Demand>,
-    is_stable: bool,
+    /// When the phase has become stable.
+    stable_at: Option<Time>,
     /// The kinds that have succeeded since then.
     served: BTreeSet<String>,
     /// The kinds that were refused for a whole wait.
     excused: BTreeSet<String>,
+    /// The kinds that have failed and were not tried again in time, each with the start of its demand.
+    abandoned: BTreeMap<String, Moment>,
 }
 
 /// The operations of one kind since its last success.
@@ -49,11 +52,12 @@ impl Demand {
     }
 
     /// Returns the verdict on a kind that is overdue, unless no client wants it any more or it is correctly refused.
-    fn verdict(&self, kind: &str, view: &View<'_>) -> Option<Decision> {
+    fn verdict(&self, kind: &str, was_abandoned: bool, view: &View<'_>) -> Option<Decision> {
         let Demand { since, open, failed, timed_out, .. } = *self;
         let is_recent = |time| view.clock.is_recent(time, since);
-        let misses_limit =
-            view.within().is_some() && failed + timed_out > 0 && !view.clients.are_idle(view.sim);
+        // A single request may be optional. A kind that comes back is wanted, however seldom.
+        let fails_again = was_abandoned && failed + timed_out > 0;
+        let misses_limit = view.within().is_some() && fails_again && !view.clients.are_idle(view.sim);
         let is_wanted = open > 0 || is_recent(self.last.invoked) || misses_limit;
         if !is_wanted || self.last_refusal.is_some_and(is_recent) {
             return None;
@@ -85,9 +89,10 @@ impl Serving {
         let mut serving = Serving {
             start,
             kinds: BTreeMap::new(),
-            is_stable: false,
+            stable_at: None,
             served: BTreeSet::new(),
             excused: BTreeSet::new(),
+            abandoned: BTreeMap::new(),
         };
         open.for_each(|operation| serving.count(Step::Invoked, operation, start));
         serving
@@ -97,6 +102,9 @@ impl Serving {
         let kind = operation.kind();
         if step == Step::Invoked && !self.excused.contains(&kind) {
             self.kinds.entry(kind.clone()).or_insert_with(|| Demand::new(now, 0, operation));
+        }
+        if matches!(step, Step::Succeeded | Step::Refused) {
+            self.abandoned.remove(&kind);
         }
         let Some(demand) = self.kinds.get_mut(&kind) else { return };
 
@@ -114,12 +122,14 @@ impl Serving {
                 drop(self.kinds.remove(&kind))
             }
             Step::Refused => demand.last_refusal = Some(now.time),
-            Step::Succeeded if !self.is_stable && demand.open > 0 => {
+            Step::Succeeded if self.stable_at.is_none() && demand.open > 0 => {
                 *demand = Demand::new(now, demand.open, operation)
             }
             Step::Succeeded => {
                 self.kinds.remove(&kind);
-                self.served.extend(self.is_stable.then_some(kind));
+                if self.stable_at.is_some() {
+                    self.served.insert(kind);
+                }
             }
         }
     }
@@ -147,6 +157,40 @@ impl Serving {
                 || view.clock.is_stable(demand.since)
         })
     }
+
+    /// Returns the verdict on the first overdue kind that has one, and stops waiting for the others.
+    fn on_overdue_kinds(&mut self, view: &View<'_>) -> Option<Decision> {
+        for (kind, demand) in self.kinds.extract_if(.., |_, demand| view.is_overdue(demand.since)) {
+            if let Some(verdict) = demand.verdict(&kind, self.abandoned.contains_key(&kind), view) {
+                return Some(verdict);
+            }
+            if demand.last_refusal.is_some() {
+                // Without this, overlapping refusals would be watched again and again.
+                self.excused.insert(kind);
+            } else {
+                self.abandoned.insert(kind, demand.since);
+            }
+        }
+        None
+    }
+
+    /// Returns the silent clients that have yet to show that they go on.
+    fn silences<'v>(&self, view: &View<'v>, stable_at: Time) -> Vec<Silence<'v>> {
+        // While faults last, it is enough that some client is served.
+        if view.clock.is_at_rest() || !view.sim.world().is_whole() && !self.served.is_empty() {
+            return Vec::new();
+        }
+
+        let mut silences = view.clients.silences(view.sim);
+        silences
+            .retain(|it| it.last.at < stable_at || it.last.has_failed() && view.clock.is_stable(it.since));
+        silences
+    }
+
+    /// Returns whether no client has tried a failed kind again, for a whole wait.
+    fn is_unwanted(&self, kind: &str, view: &View<'_>) -> bool {
+        view.has_stopped(self.abandoned.get(kind).copied().unwrap_or(self.start))
+    }
 }
 
 impl Watcher for Serving {
@@ -154,39 +198,47 @@ impl Watcher for Serving {
         let clock = view.clock;
         view.clients.news.iter().for_each(|(step, operation)| self.count(*step, operation, clock.now));
 
-        let was_stable = self.is_stable;
-        self.is_stable |= clock.is_stable(self.start);
+        if self.stable_at.is_none() && clock.is_stable(self.start) {
+            self.stable_at = Some(clock.now.time);
+            return true;
+        }
+
+        // Polls may keep step with a client, and then never see it between two operations.
+        let is_between_operations = self.kinds.is_empty() && !view.clients.news.is_empty();
+        let is_worth_a_look = clock.polls() || is_between_operations && self.served.is_empty();
         let is_overdue = self.kinds.values().any(|demand| view.is_overdue(demand.since));
-        is_overdue || self.is_stable && (!was_stable || clock.polls())
+        is_overdue || self.stable_at.is_some() && is_worth_a_look
     }
 
     fn look(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
-        let View { sim, clients, clock, .. } = view;
-        if let Some(verdict) = self.after_long_series(view) {
+        let View { sim, clients, .. } = view;
+        if let Some(verdict) = self.after_long_series(view).or_else(|| self.on_overdue_kinds(view)) {
             return Some(verdict);
         }
 
-        for (kind, demand) in self.kinds.extract_if(.., |_, demand| view.is_overdue(demand.since)) {
-            match demand.verdict(&kind, view) {
-                Some(verdict) => return Some(verdict),
-                // Without this, overlapping refusals would be watched again and again.
-                None => self.excused.extend(demand.last_refusal.map(|_| kind)),
-            }
-        }
-        if !self.is_stable {
-            return None;
-        }
-
-        let has_waited = self.kinds.is_empty() && clock.has_waited(self.start);
-        let failing = clients.failing(sim).find(|kind| !self.served.contains(*kind));
-        if !self.is_waiting(view) && failing.is_none() && !self.served.is_empty() {
-            return while_others_are_served(view);
+        // Neither other clients nor earlier successes make up for a client that falls silent.
+        let silences = self.silences(view, self.stable_at?);
+        if !silences.is_empty() {
+            return silences.iter().find_map(|silence| on_silence(silence, view));
         }
 
         let are_idle = clients.are_idle(sim);
-        if !are_idle && !has_waited {
+        let mut failing = Vec::from_iter(clients.failing(sim).filter(|kind| !self.served.contains(*kind)));
+        if are_idle {
+            failing.retain(|kind| !operations(sim).has_done_without(kind));
+        }
+        let are_unwanted = failing.iter().all(|kind| !are_idle && self.is_unwanted(kind, view));
+        if !self.is_waiting(view) && are_unwanted && !self.served.is_empty() {
+            return while_others_are_served(view, &failing);
+        }
+
+        let lacks_load = self.kinds.is_empty() && self.served.is_empty() && view.has_stopped(self.start);
+        if !are_idle && !lacks_load {
             return None;
         }
+
+        // A failure does not excuse clients that run on without asking.
+        let failing = failing.into_iter().find(|kind| are_idle || self.excused.contains(*kind));
         let without_retry = |kind| {
             let why = format!("the last {} does not succeed, and no client tries again", name_of(kind));
             inconclusive(Lack::Operations, why + view.about_errors())
@@ -196,18 +248,52 @@ impl Watcher for Serving {
     }
 }
 
-/// Returns the verdict if each kind succeeds for some client. Once all faults are repaired, no other client may be left out.
-fn while_others_are_served(view: &View<'_>) -> Option<Decision> {
-    let View { sim, clients, clock, .. } = view;
-    if let Some(verdict) = view.gave_up(&|client| clients.is_idle(client, sim)) {
+/// Returns the verdict on a silent client, once it has had its time.
+fn on_silence(silence: &Silence<'_>, view: &View<'_>) -> Option<Decision> {
+    let Silence { last, since } = *silence;
+    let is_late = match view.within() {
+        // It is awake, and has not recovered from a failure in time.
+        Some(_) if last.has_failed() && last.has_woken => view.is_overdue(since),
+        Some(_) => view.has_stopped(since),
+        // Its own ticks would shorten the usual wait, and a circuit breaker may stay open for minutes.
+        None => view.has_stopped(since) && view.clock.has_waited_longest(since),
+    };
+    if !is_late {
+        return None;
+    }
+
+    let client = last.operation.client;
+    let what = format!(
+        "{} still runs, but invokes no more operations after {} of {}",
+        view.sim.world().name(client),
+        view.describe(&last.operation),
+        last.operation.invoked.brief()
+    );
+    view.gave_up(&|operation| operation.client == client).or_else(|| Some(falls_silent(&what, since, view)))
+}
+
+/// Back pressure looks like a workload that has ended, so only a limit makes silence a violation.
+fn falls_silent(what: &str, since: Moment, view: &View<'_>) -> Decision {
+    match view.within() {
+        Some(_) => view.violation(what, since),
+        None => inconclusive(Lack::Time, format!("{what}; `within` makes that a violation")),
+    }
+}
+
+/// Returns the verdict if each kind succeeds for some client, or is `unwanted`. Once all faults are repaired, no other client may be
+/// left out.
+fn while_others_are_served(view: &View<'_>, unwanted: &[&str]) -> Option<Decision> {
+    let View { sim, clients, .. } = view;
+    let is_given_up = |it: &Operation| clients.is_idle(it.client, sim) || unwanted.contains(&&*it.kind());
+    if let Some(verdict) = view.gave_up(&is_given_up) {
         return Some(verdict);
     }
 
-    let mut waits = clients.long_waits(sim, clock).filter(|_| sim.world().is_whole()).peekable();
-    if waits.peek().is_none() {
+    let mut waits = clients.waits().filter(|wait| view.is_long(wait)).peekable();
+    if !sim.world().is_whole() || waits.peek().is_none() {
         return Some(Decision::Holds);
     }
-    waits.find(|wait| wait.is_endless(sim, clock)).map(|wait| {
+    waits.find(|wait| wait.counts_from(sim).is_some_and(|since| view.is_overdue(since))).map(|wait| {
         let client = sim.world().name(wait.last.client);
         let operation = view.describe(&wait.last);
         let waited = view.waited(wait.since);
@@ -228,13 +314,8 @@ fn without_load(view: &View<'_>, are_idle: bool, start: Moment) -> Decision {
         None if !world.is_whole() => "no client with operations reaches the quorum",
         None => "no client invokes an operation",
         Some((_, Step::Refused)) => "the last operations are refused",
-        // Back pressure looks like a workload that has ended.
         Some(_) if !are_idle => {
-            let what = "clients still run, but invoke no more operations";
-            return match view.within() {
-                Some(_) => view.violation(what, start),
-                None => inconclusive(Lack::Time, format!("{what}; `within` makes that a violation")),
-            };
+            return falls_silent("clients still run, but invoke no more operations", start, view);
         }
         Some((time, _)) if Some(time) < world.last_fault() => "no operation ends after the last fault",
         Some((_, Step::Succeeded)) => return Decision::Holds,
@@ -263,7 +344,7 @@ impl<'p> Growing<'p> {
 
 impl Watcher for Growing<'_> {
     fn is_due(&mut self, view: &View<'_>) -> bool {
-        is_sampled(view.clock.now.events, view.sim.world())
+        !view.property.skips(view.clock.now.events)
     }
 
     fn look(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {

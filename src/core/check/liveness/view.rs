@@ -1,12 +1,13 @@
 //! The state of a liveness phase as one check sees it, and the wording of verdicts.
 
-use super::clients::Clients;
+use super::clients::{Clients, Wait, operations};
 use super::clock::{Clock, Moment};
-use crate::base::node::{Names, NodeId};
+use crate::base::node::Names;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, format_span};
 use crate::judging::inconclusive::Lack;
 use crate::judging::involved::Reason;
+use crate::judging::judge::NAMES_LIMIT;
 use crate::judging::property::liveness::{Decision, Phase};
 use crate::judging::property::{Memory, Property};
 use crate::observe::record::text_up_to;
@@ -60,13 +61,34 @@ impl View<'_> {
         self.property.phase() == Some(Phase::Drain)
     }
 
-    /// Returns whether something that has been awaited `since` then is not going to happen in time.
+    /// Returns whether something that has been awaited `since` then is not going to happen in time. Every wait ends by this
+    /// rule.
     pub(super) fn is_overdue(&self, since: Moment) -> bool {
         match self.within() {
             _ if self.clock.is_at_rest() => true,
             Some(within) => self.clock.next.since(since.time) > self.clock.haste.shorten(within),
             None => self.clock.has_waited(since) && !(self.is_draining() && self.sim.overload().is_some()),
         }
+    }
+
+    /// Like [`is_overdue`](Self::is_overdue), for the next step of a client. It has its own pace, so a limit only lengthens this wait.
+    pub(super) fn has_stopped(&self, since: Moment) -> bool {
+        self.clock.has_waited(since) && self.is_overdue(since)
+    }
+
+    /// Returns whether a client still asks, and was never served in these phases or has long gone unserved.
+    pub(super) fn is_long(&self, wait: &Wait) -> bool {
+        if !wait.is_first && !self.clock.is_stable(wait.since) {
+            return false;
+        }
+        let client = wait.last.client;
+        let may_retry = || !self.has_stopped(wait.last_invoked) && !self.clients.is_idle(client, self.sim);
+        operations(self.sim).has_open(client) || may_retry()
+    }
+
+    /// Returns whether the phase has had its events. A limit is awaited however many it takes.
+    pub(super) fn is_spent(&self) -> bool {
+        self.clock.is_spent() && (self.within().is_none() || self.is_overdue(self.clock.start))
     }
 
     /// Returns the verdict on a property that needs load, if there is none.
@@ -81,10 +103,10 @@ impl View<'_> {
         })
     }
 
-    /// Returns the verdict if a client that `has_stopped` has given up, although no fault or loss touched its last operation.
-    pub(super) fn gave_up(&self, has_stopped: &dyn Fn(NodeId) -> bool) -> Option<Decision> {
+    /// Returns the verdict if a failed operation `is_given_up`, although no fault or loss touched it.
+    pub(super) fn gave_up(&self, is_given_up: &dyn Fn(&Operation) -> bool) -> Option<Decision> {
         let mut failures = self.clients.unexplained_failures(self.sim);
-        let Ended { operation, step, .. } = failures.find(|it| has_stopped(it.operation.client))?;
+        let Ended { operation, step, .. } = failures.find(|it| is_given_up(&it.operation))?;
 
         let client = self.sim.world().name(operation.client);
         let outcome = if *step == Step::TimedOut { "times out" } else { "fails" };
@@ -126,14 +148,16 @@ impl View<'_> {
     pub(super) fn waited(&self, since: Moment) -> String {
         match self.clock.is_at_rest() {
             true => format!("nothing is pending at {}", self.sim.now().brief()),
-            false => format!("waited from {} to {}", since.time.brief(), self.sim.now().brief()),
+            false => format!("waited from {} to {}{NAMES_LIMIT}", since.time.brief(), self.sim.now().brief()),
         }
     }
 
     /// Returns a violation: what is wrong, how long it was awaited, and the circumstances.
     pub(super) fn violation(&self, what: &str, since: Moment) -> Decision {
         let waited = match self.within().filter(|_| !self.clock.is_at_rest()) {
-            Some(within) => format!("waited {} from {}", format_span(within), since.time.brief()),
+            Some(within) => {
+                format!("waited {} from {}{NAMES_LIMIT}", format_span(within), since.time.brief())
+            }
             None => self.waited(since),
         };
 
@@ -144,7 +168,7 @@ impl View<'_> {
 
     pub(super) fn out_of_time(&self) -> Decision {
         let Moment { time, events } = self.clock.now;
-        let why = format!("undecided at {time}, after {events} more events; `within` sets a shorter limit");
+        let why = format!("undecided at {time}, after {events} more events; `within` sets another limit");
         inconclusive(Lack::Time, why)
     }
 }

@@ -12,6 +12,7 @@ use crate::judging::inconclusive::Lack;
 use crate::judging::judge::{Haste, Judge};
 use crate::judging::property::Property;
 use crate::judging::property::liveness::{Decision, Kind, Phase};
+use crate::judging::stopwatch::Stopwatch;
 use crate::simulation::Engine;
 
 pub(in crate::check) struct Watch<'p> {
@@ -32,6 +33,7 @@ struct Watched<'p> {
     watcher: Box<dyn Watcher + 'p>,
     /// Whether it would hold if the run ended now.
     holds: bool,
+    stopwatch: Stopwatch,
 }
 
 impl<'p> Watch<'p> {
@@ -70,7 +72,13 @@ impl<'p> Watch<'p> {
                     Kind::AtEnd(_) => unreachable!("these have a phase of their own"),
                 };
             judge.hand_over(index);
-            self.checks.push(Watched { index, property, watcher, holds: false });
+            self.checks.push(Watched {
+                index,
+                property,
+                watcher,
+                holds: false,
+                stopwatch: Stopwatch::default(),
+            });
 
             if property.phase() == Some(Phase::Drain) && !property.awaits_clients() {
                 sim.stop_clients();
@@ -160,13 +168,15 @@ impl Watched<'_> {
             return Some(if self.holds { Decision::Holds } else { too_late });
         }
 
-        if self.watcher.is_due(view) || view.clock.is_at_rest() {
-            match judge.with_memory(self.index, |memory| self.watcher.look(view, memory)) {
+        if self.watcher.is_due(view) || view.clock.is_at_rest() || !self.holds && view.is_spent() {
+            let world = view.sim.world();
+            let evaluate = || judge.with_memory(self.index, |memory| self.watcher.look(view, memory));
+            match self.stopwatch.time(self.property, world, evaluate) {
                 None => self.holds = false,
                 Some(Decision::Holds) => self.holds = true,
                 verdict => return verdict,
             }
         }
-        (!self.holds && view.clock.is_spent()).then(|| view.out_of_time())
+        (!self.holds && view.is_spent()).then(|| view.out_of_time())
     }
 }
