@@ -175,6 +175,19 @@ fn outbox() {
     if edits.contains("second") {
         netsplit::check(Simulation::<()>::new).seeds(0..1).run();
     }
+    if edits.contains("thread") {
+        return std::thread::spawn(move || sweep(&edits).seeds(0..1).always("never", |_| false).run())
+            .join()
+            .unwrap();
+    }
+    if edits.contains("another") {
+        let is_few = |billing: &Billing| billing.keys < 3;
+        return sweep(&edits).duration(seconds(3)).always_of_each("orders are few", is_few).run();
+    }
+    if edits.contains("late") {
+        let is_early = |world: &World| world.each::<Billing>().count() == 0;
+        return sweep(&edits).regression_events(0).always("billing is down", is_early).run();
+    }
     if edits.contains("flood") {
         return flood();
     }
@@ -223,10 +236,13 @@ impl Project {
 
     fn run(&self, edits: &str) -> (bool, String) {
         let mut command = Command::new(env::current_exe().expect("this test"));
-        command.args(["outbox", "--exact", "--nocapture"]).current_dir(&self.0);
+        command.args(["outbox", "--nocapture"]).current_dir(&self.0);
         command.env("NETSPLIT_TEST_EDITS", edits).env("RUST_BACKTRACE", "0").env_remove("NETSPLIT_KEEP");
         if edits.contains("keep") {
             command.env("NETSPLIT_KEEP", "1");
+        }
+        if edits.contains("replay") {
+            command.env("NETSPLIT_CASE", self.file());
         }
         said(&mut command)
     }
@@ -280,6 +296,49 @@ fn a_kept_failure_names_its_node_and_the_write_that_the_crash_hit() {
         "{text}"
     );
     Project::new("odd", "odd").fails("odd node poll", AGAIN);
+}
+
+#[test]
+fn a_second_failure_of_a_seed_gets_its_own_file_once() {
+    let project = Project::new("another", "");
+    let path = project.file();
+    let text = project.text();
+    for _ in 0..2 {
+        project.fails("fix another keep", "-2.case");
+    }
+    assert_eq!(fs::read_to_string(&path).expect("the first file"), text);
+    assert_eq!(fs::read_dir(path.with_file_name("")).expect("a directory").count(), 2);
+}
+
+#[test]
+fn a_kept_file_can_be_replayed() {
+    let project = Project::new("replay", "");
+    project.fails("replay", "a replay of seed");
+    project.passes("replay fix");
+    project.fails("replay rename", ".case:9: no node is named `billing`");
+}
+
+#[test]
+fn a_test_says_if_it_cannot_run_or_save_kept_failures() {
+    let project = Project::new("lost", "");
+    project.fails("thread", ".case does not run here: it is of the test `outbox`");
+    project.fails("thread keep", "the failure is not kept: the sweep runs in a thread without");
+
+    fs::write(project.0.join(file!()), "fn outbox() {}").expect("a file");
+    project.write(&project.text().replace("test outbox", "test inbox"));
+    project.fails("search", "has no test `inbox`");
+
+    let directory = project.0.join("tests/regressions");
+    fs::remove_dir_all(&directory).and_then(|()| fs::write(directory, "")).expect("a file in its place");
+    project.fails("search", "no kept failure runs: tests/regressions");
+    project.fails("search keep", "the failure is not kept: tests/regressions");
+}
+
+#[test]
+fn a_released_file_still_fails_if_it_needs_an_absent_node_to_start_at_the_repairs() {
+    let project = Project::new("late", "");
+    project.write("sweep 1 in kept.rs\nengine 8\nproperty billing is down\nseed 0\nwithout `billing`");
+    project.fails("late", "fails again: `billing is down`");
 }
 
 #[test]
@@ -386,12 +445,14 @@ fn generated() {
 fn the_replay_line_replays_an_ignored_test_under_proptest() {
     let run = |line: &str| {
         let mut command = Command::new("sh");
-        command.args(["-c", &line.replace("cargo test -p netsplit --", "\"$0\"")]);
+        let (variables, cargo) = line.split_once("cargo test").expect(line);
+        let (_, arguments) = cargo.split_once(" -- ").expect(line);
+        command.args(["-c", &format!("{variables} \"$0\" {arguments}")]);
         command
             .arg(env::current_exe().expect("this test"))
             .env("NETSPLIT_TEST_EDITS", "")
             .env_remove("NEXTEST");
-        let (passes, said) = said(command.env("CARGO_PKG_NAME", "netsplit"));
+        let (passes, said) = said(&mut command);
         assert!(!passes, "{line}\n{said}");
         let field = |name| said.lines().find_map(|line| line.strip_prefix(name)).expect(&said).to_string();
         (field("  digest  "), field("  replay  "))

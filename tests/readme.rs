@@ -52,9 +52,11 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     let printed = panic
         .downcast_ref::<String>()
         .expect("a message")
-        .replace("the_readme_shows_these_programs_and_what_they_print", "a_request_is_counted_once")
-        .replace("-p netsplit-tests", "-p counter")
-        .replace("nextest run", "test");
+        .replace("the_readme_shows_these_programs_and_what_they_print", "a_request_is_counted_once");
+    let (report, command) = printed.rsplit_once(" cargo ").expect("a replay line");
+    let (flags, arguments) = command.split_once(" -- ").expect("the name of the test");
+    assert!(flags.contains("-p netsplit-tests --test readme"), "{flags}");
+    let printed = format!("{report} cargo test -p counter --test counter -- {arguments}");
     for line in blocks("text")[0].lines().filter(|line| *line != "  ...") {
         assert!(include_str!("../docs/replay.md").contains(line), "docs/replay.md lacks this line:\n{line}");
         assert!(printed.contains(line), "this line is not printed any more:\n{line}\n{printed}");

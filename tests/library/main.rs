@@ -11,6 +11,7 @@ mod disks;
 mod durations;
 mod engine;
 mod events;
+mod every_event;
 mod evidence;
 mod explain;
 mod explanations;

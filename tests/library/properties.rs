@@ -147,7 +147,7 @@ fn a_property_that_looks_only_at_what_has_changed_misses_nothing() {
 
 /// There are 20,000 events: each of 5,000 nodes starts, and counts to three.
 #[test]
-fn with_thousands_of_nodes_a_property_is_evaluated_after_every_few_events_and_at_the_end() {
+fn a_sampled_property_is_evaluated_after_every_few_events_and_at_the_end() {
     let (evaluated, saw_the_end) = (AtomicUsize::new(0), AtomicBool::new(false));
     let counters = |seed| {
         let mut sim = Simulation::new(seed);
@@ -159,7 +159,12 @@ fn with_thousands_of_nodes_a_property_is_evaluated_after_every_few_events_and_at
         saw_the_end.fetch_or(world.each().all(|Counter(count)| *count == 3), Ordering::Relaxed);
         true
     };
-    netsplit::check(counters).seeds(0..1).search_states(0).always("nothing goes wrong", holds).run();
+    netsplit::check(counters)
+        .seeds(0..1)
+        .search_states(0)
+        .sample_checks(5)
+        .always("nothing goes wrong", holds)
+        .run();
     let evaluated = evaluated.into_inner();
     assert!((3_000..6_000).contains(&evaluated), "{evaluated}");
     assert!(saw_the_end.into_inner());

@@ -33,6 +33,9 @@ impl Process for Counter {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
         let Message::Add(request) = message else { return };
         counter_adds(request);
+        while is_changed("hang") && self.added.contains(&request) {
+            std::thread::park();
+        }
         if !(is_changed("fix") && self.added.contains(&request)) {
             self.added.push(request);
         }
@@ -94,7 +97,13 @@ macro_rules! subjects {
 }
 
 // Each has its own record of the reported run.
-subjects!(subject changed_subject);
+subjects!(subject changed_subject hanging_subject);
+
+#[test]
+#[ignore = "another test runs it"]
+fn spawning_subject() {
+    std::thread::Builder::new().name("worker".into()).spawn(subject).unwrap().join().unwrap();
+}
 
 /// Fails late, whatever the faults are.
 #[test]
@@ -249,18 +258,67 @@ fn a_replay_goes_on_to_the_check_that_it_names() {
     }
 }
 
-#[test]
-fn shrinking_prints_its_best_case_before_it_is_interrupted() {
+/// Runs a subject with captured output, and kills it at its first replay line. Returns the variables of that line.
+fn interrupted(change: &str, subject: &str) -> String {
     let mut test = Command::new(std::env::current_exe().unwrap());
-    test.args(["--exact", "replays::slow_subject", "--ignored"]).stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut child = test.env_remove("NEXTEST").spawn().unwrap();
+    test.args(["--exact", &format!("replays::{subject}"), "--ignored"])
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
+    let mut child = test.env("CHANGE", change).env_remove("NEXTEST").spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     let line = lines.find(|line| line.starts_with("  replay  ")).expect("a line that is not captured");
     child.kill().unwrap();
     child.wait().unwrap();
+    line["  replay  ".len()..].split_once(" cargo test").unwrap().0.to_string()
+}
 
-    let (variables, _) = line["  replay  ".len()..].split_once(" cargo test").unwrap();
-    let (passed, output) = run(variables, "slow_subject");
+#[test]
+fn a_handler_that_hangs_gets_a_line_that_leads_to_it() {
+    let (passed, output) = run(&interrupted("hang", "hanging_subject"), "hanging_subject");
+    assert!(!passed && output.contains("was added twice"), "{output}");
+}
+
+#[test]
+fn edits_without_effect_are_not_reported_and_a_long_case_is_in_the_log() {
+    let pauses = String::from_iter((0..1_000).map(|it| format!("; pause n0 at {it}.001s until {it}.002s")));
+    let case = format!("seed 0; drop n1>n0#2 (Other); delay n1>n0#3 (Add) 1ms{pauses}");
+    let (_, report) = run(&format!("NETSPLIT_SHRINK=1 NETSPLIT_CASE='{case}'"), "long_subject");
+    let logged = report.lines().find(|line| line.starts_with("seed 0; ")).expect(&report);
+    assert!(report.contains(".case' ") && logged.contains("#3 (Add)") && !logged.contains("#2"), "{report}");
+
+    let (_, replay) = run(&format!("NETSPLIT_CASE='{logged}'"), "long_subject");
+    assert!(!rows(&report).is_empty() && rows(&replay) == rows(&report), "{report}\n{replay}");
+}
+
+#[test]
+fn the_line_names_its_target_and_no_thread_that_the_test_has_spawned() {
+    let line = |arguments: &str| {
+        let (_, output) = shell(&format!("\"$TEST\" --ignored {arguments}"));
+        assert!(output.contains("/netsplit-tests-test-library-"), "{output}");
+        output.lines().rfind(|line| line.starts_with("  replay  ")).expect(&output).to_string()
+    };
+    let plain = line("replays::long_subject");
+    assert!(
+        plain.contains(" -p netsplit-tests --test library ")
+            && plain.contains("--exact replays::long_subject")
+    );
+
+    assert!(
+        line("replays::spawning_subject")
+            .contains(" -- --include-ignored --nocapture # add --exact and the name")
+    );
+    assert!(line("--exact replays::spawning_subject").contains(" -- --exact replays::spawning_subject "));
+}
+
+#[test]
+fn an_empty_variable_is_unset() {
+    let (passed, output) = run("CHANGE=fix NETSPLIT_SEED= NETSPLIT_CASE=' ' NETSPLIT_PART=", "subject");
+    assert!(passed && output.contains("passed under 100 seeds"), "{output}");
+}
+
+#[test]
+fn shrinking_prints_its_best_case_before_it_is_interrupted() {
+    let (passed, output) = run(&interrupted("none", "slow_subject"), "slow_subject");
     assert!(!passed && output.contains("was added twice"), "{output}");
 }
 

@@ -141,6 +141,14 @@ fn a_kept_server_stays_in_the_shrunk_case() {
 }
 
 #[test]
+fn a_node_that_never_starts_is_not_restarted_at_the_repairs() {
+    let scenario = |seed| replicas(seed, false, false);
+    let is_early = |world: &World| world.now() < Time::ZERO + seconds(10) || !world.is_up(NodeId::new(1));
+    let shrunk = netsplit::check(scenario).always("early", is_early).shrink(0).expect("it fails").shrunk;
+    assert_eq!(Vec::from_iter(shrunk.case.absent.iter().map(|node| node.index())), [0, 2, 3]);
+}
+
+#[test]
 #[should_panic(expected = "the event \"writer receives Stord\" never matches")]
 fn an_event_that_never_comes_fails_a_single_seed() {
     let scenario = |seed| {
@@ -195,6 +203,14 @@ struct Ask(u32);
 
 impl Request for Ask {
     type Response = Result<(), ()>;
+}
+
+/// No server answers it.
+#[derive(Clone, Debug, Hash)]
+struct Hello;
+
+impl Request for Hello {
+    type Response = ();
 }
 
 /// A server that answers as `answer` says, and an endless client for each of `asks`.
@@ -277,6 +293,32 @@ fn a_client_that_seldom_asks_is_not_blamed_for_its_pauses() {
 fn other_clients_do_not_make_up_for_one_that_is_never_served() {
     let verdict = violation(asking(&[0, 1], |ask| (ask == 0).then_some(Ok(()))));
     assert!(verdict.starts_with("served: client-1 is never served, although others are"), "{verdict}");
+}
+
+#[test]
+fn a_limit_applies_to_each_client_and_a_timeout_names_it() {
+    let starved = || asking(&[0, 1], |ask| (ask == 0).then_some(Ok(())));
+    assert!(violation(starved()).ends_with("(`within` sets the limit)"));
+
+    for limit in [20, 2_000] {
+        let time = starved().within(seconds(limit)).report().violation.expect("it starves").time;
+        assert!((time - Time::ZERO).as_secs().abs_diff(10 + limit) < 5, "{limit}: {time}");
+    }
+}
+
+#[test]
+fn an_optional_request_blocks_nothing_also_under_a_limit() {
+    let greets_late = async |node: Node, server| {
+        for round in (0..).take_while(|_| !node.is_draining()) {
+            if round == 40 {
+                _ = node.call(server, Hello).await;
+            }
+            _ = node.call(server, Ask(0)).await;
+            node.sleep(milliseconds(300)).await;
+        }
+    };
+    let sweep = || calling(greets_late, |_| Some(Ok(()))).faults(nemesis::crashes().until(seconds(2)));
+    assert_eq!([violation(sweep()), violation(sweep().within(seconds(5)))], ["", ""]);
 }
 
 #[test]

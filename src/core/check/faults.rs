@@ -53,6 +53,13 @@ fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
     roles.into_values().filter(|nodes| 10 * nodes.len() <= largest).flatten().collect()
 }
 
+/// Returns the faults that begin at `from` or later, with their repairs.
+fn beginning_from(from: Time, plan: &FaultPlan) -> FaultPlan {
+    let mut later = Case::new(0, plan, &[]);
+    later.faults.retain(|spell| spell.at >= from);
+    later.plan()
+}
+
 impl FaultSchedule {
     /// Returns the nemesis of a seed, for the nodes of `world`.
     pub(super) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
@@ -117,6 +124,12 @@ impl FaultSchedule {
             drawn.plan.extend(&self.draw_lasting(sim, seed));
         }
 
+        // A set-up may have taken time.
+        if drawn.plan.iter().any(|planned| planned.at < sim.now()) {
+            drawn.plan = beginning_from(sim.now(), &drawn.plan);
+        }
+        drawn.aimed.retain(|fault| fault.at >= from.max(sim.now()));
+
         let is_starting = sim.world().ready_at().is_none() && from == Time::ZERO;
         let strikes_start_up = is_starting && !sim.spares_start_up() && drawn.strike_start_up(seed);
         if from == Time::ZERO && !strikes_start_up && sim.programs().have_kernel {
@@ -134,10 +147,7 @@ impl FaultSchedule {
         plan.extend(&drawn.plan);
         plan.extend(&drawn.before_start);
         if from > Time::ZERO {
-            let mut later = Case::new(seed, &plan, &[]);
-            later.faults.retain(|spell| spell.at >= from);
-            plan = later.plan();
-            drawn.aimed.retain(|fault| fault.at >= from);
+            plan = beginning_from(from, &plan);
         }
         sim.schedule_plan(&plan);
         for Aimed { at, until, find } in self.aimed.iter().filter(|aimed| aimed.at >= from).cloned() {

@@ -22,6 +22,7 @@ pub mod finding;
 mod harness;
 mod liveness;
 mod memo;
+mod pulse;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod regressions;
@@ -65,7 +66,7 @@ pub use scene::Scene;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
-use crate::base::warning::warn;
+use crate::base::warning::{warn, warn_once};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
 use crate::judging::property::liveness::Kind;
@@ -77,6 +78,7 @@ use faults::FaultSchedule;
 use shrink::Options as Search;
 use std::fmt;
 use std::ops::Range;
+use std::panic::Location;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -104,6 +106,8 @@ pub struct Sweep<'a> {
     /// Whether [`seeds`](Self::seeds) was called.
     has_seeds: bool,
     time_limit: Option<Duration>,
+    /// See [`sample_checks`](Self::sample_checks).
+    check_interval: usize,
 }
 
 impl fmt::Debug for Sweep<'_> {
@@ -123,6 +127,9 @@ pub type Check<'a> = Sweep<'a>;
 
 /// See [`Sweep::search_states`].
 const SEARCH_STATES: usize = 10_000;
+
+const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events; schedule its faults with \
+     `schedule` or `schedule_when` instead, and wait with `set_ready_when`";
 
 /// Creates a sweep of a scenario. `scenario` creates the simulation for a seed.
 ///
@@ -148,13 +155,27 @@ const SEARCH_STATES: usize = 10_000;
 ///
 /// To debug a failure, `NETSPLIT_SEED=17 cargo test NAME` runs seed 17 once and prints its events. See
 /// [Replay a failure](crate::guide::replay).
+#[track_caller]
 pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sweep<'a> {
     let scenario_name = std::any::type_name_of_val(&scenario);
     Sweep::new(Box::new(move |seed| scenario(seed).into()), scenario_name)
 }
 
 impl<'a> Sweep<'a> {
-    fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+    #[track_caller]
+    fn new(set_up: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+        let caller = Location::caller();
+        let on_hang = Arc::new(sweep::hang_reporter());
+        let scenario = Box::new(move |seed| {
+            let mut sim = set_up(seed);
+            sim.is_swept = true;
+            sim.on_hang = Some(on_hang.clone());
+            if sim.stepped {
+                warn_once(caller, UNCHECKED_SET_UP);
+            }
+            sim
+        });
+
         // If the scenario panics, its runs report that.
         let Checks { properties, promises, targets, finders } =
             caught(|| scenario(0).checks_with_defaults()).unwrap_or_default();
@@ -182,18 +203,22 @@ impl<'a> Sweep<'a> {
             search_states: SEARCH_STATES,
             has_seeds: false,
             time_limit: None,
+            check_interval: 1,
         };
         finders
             .into_iter()
             .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
     }
 
-    /// Updates when runs end.
+    /// Updates when runs end, and passes the settings of the sweep on to its properties.
     fn ending(mut self) -> Self {
         let within = self.within.unwrap_or(seconds(60));
         self.experiment.end = End::Settled { heal: Time::ZERO + self.duration, within };
         for liveness in self.experiment.properties.iter_mut().flat_map(|property| &mut property.liveness) {
             liveness.default_within = self.within;
+        }
+        for property in &mut self.experiment.properties {
+            property.interval = self.check_interval;
         }
         self
     }
@@ -281,6 +306,21 @@ impl<'a> Sweep<'a> {
     #[must_use]
     pub fn within(mut self, span: Duration) -> Self {
         self.within = Some(span);
+        self.ending()
+    }
+
+    /// Evaluates properties only after one of `interval` events, which saves time with thousands of nodes. A violation that ends
+    /// in between goes unnoticed, so the summary names the interval.
+    ///
+    /// [`always_of_each`](Self::always_of_each) and [`Property::always_of_all`] are cheap, and still see every event.
+    ///
+    /// # Panics
+    /// Panics if `interval` is zero.
+    #[must_use]
+    #[track_caller]
+    pub fn sample_checks(mut self, interval: usize) -> Self {
+        assert!(interval > 0, "sample_checks: the interval is 0, but must be at least 1");
+        self.check_interval = interval;
         self.ending()
     }
 
@@ -434,8 +474,8 @@ impl<'a> Sweep<'a> {
     ///     .run();
     /// ```
     ///
-    /// The property is asked after every event, also after one that changes nothing, and with thousands of nodes only after
-    /// every few events. So it should depend on the states that it sees, and not on how often it is asked.
+    /// The property is asked after every event, also after one that changes nothing. So it should depend on the states that
+    /// it sees, and not on how often it is asked.
     #[must_use]
     pub fn always_remembering<T: Value, A: Answer>(
         self,

@@ -46,7 +46,7 @@ impl Engine {
     ) {
         let target = format!("the condition of `schedule_when` at {}", Location::caller());
         let find = Box::new(move |world: &World| find(world).into_iter().collect());
-        self.triggers.push(Trigger { target, lasting, find });
+        self.triggers.push(Trigger { target, caller: Location::caller(), lasting, find });
     }
 
     /// Cancels the faults that [`schedule_aimed`](Self::schedule_aimed), [`schedule_when`](Self::schedule_when) and
@@ -71,7 +71,7 @@ impl Engine {
     /// Calls all triggers after an event, and schedules the faults that they return.
     pub(super) fn check_triggers(&mut self) {
         let mut due = Vec::new();
-        self.triggers.retain_mut(|Trigger { target, lasting, find }| {
+        self.triggers.retain_mut(|Trigger { target, lasting, find, .. }| {
             let faults = find(&self.world);
             let stays = faults.is_empty();
             if !stays {

@@ -6,12 +6,14 @@ use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
+use crate::base::warning::warn_once;
 use crate::faults::event::{EventText, Verb};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, kind_of};
 use crate::protocol::mail::Letter;
 use crate::world::World;
+use std::panic::Location;
 use std::sync::Arc;
 
 /// The max number of names in an error.
@@ -48,6 +50,8 @@ pub struct Cue {
     due: Option<Time>,
     /// Why the message of the event could not be changed.
     obstacle: Option<&'static str>,
+    /// The line of Rust that has scripted it.
+    caller: Option<&'static Location<'static>>,
 }
 
 impl Cue {
@@ -83,6 +87,7 @@ impl Cue {
             other_names: Set::new(),
             due: None,
             obstacle: None,
+            caller: None,
         })
     }
 
@@ -226,7 +231,7 @@ impl Engine {
     #[track_caller]
     fn react_to(&mut self, event: &str, reaction: Reaction) {
         match Cue::new(event, reaction, &self.world) {
-            Ok(cue) => self.add_cue(cue),
+            Ok(cue) => self.add_cue(Cue { caller: Some(Location::caller()), ..cue }),
             Err(problem) => panic!("\"{event}\": {problem}"),
         }
     }
@@ -254,7 +259,7 @@ impl Engine {
         &self.cues.all
     }
 
-    /// Describes the cues that act in every run, and so are in no case.
+    /// Describes the cues and edits that act in every run, and so are in no case.
     #[doc(hidden)]
     pub fn describe_cues(&self) -> Vec<String> {
         let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
@@ -264,7 +269,28 @@ impl Engine {
             }
             Reaction::Faults { .. } => None,
         };
-        self.cues.all.iter().filter_map(describe).map(|cue| format!("in every run: {cue}")).collect()
+        let cues = self.cues.all.iter().filter_map(describe);
+        let edits = self.edits.values().map(Edit::describe);
+        cues.chain(edits).map(|text| format!("in every run: {text}")).collect()
+    }
+
+    /// Returns what has occurred instead of a [target](Self::targets) that is an event.
+    pub(crate) fn why_missed(&self, target: &str) -> Option<String> {
+        self.cues.all.iter().find(|cue| describe(&cue.text) == target)?.due().err()
+    }
+
+    pub(super) fn warn_of_missed_events(&self) {
+        for cue in &self.cues.all {
+            if let (Some(caller), Err(why)) = (cue.caller, cue.due()) {
+                warn_once(caller, &format!("the fault at \"{}\" has not happened: {why}", cue.text));
+            }
+        }
+        for trigger in &self.triggers {
+            warn_once(
+                trigger.caller,
+                "the fault of `schedule_when` has not happened: its condition never holds",
+            );
+        }
     }
 
     /// Returns the time of the last fault or repair of the cues whose events have occurred.
@@ -288,7 +314,8 @@ impl Engine {
         let kinds = [kind_of(message), kind_of(message.unlabelled())];
 
         if let Some(change) = self.cue(node, verb, peer, &kinds) {
-            self.replace_edit(Edit { address, kind: None, change });
+            let replaced = self.edits.insert(address, Edit { address, kind: None, change });
+            self.inert_edits.extend(replaced);
         }
     }
 

@@ -134,6 +134,7 @@ impl Engine {
                     .for_each(|observer| observer.observe_mark(self.now, operation, mark));
             }
             Other::Invoke { operation, ref value } => {
+                self.has_invoked = true;
                 self.record(What::Invoked { client: node, operation, value: &**value });
                 if let Some(operations) = &mut self.operations {
                     operations.invoke((node, operation), value.clone(), self.now);

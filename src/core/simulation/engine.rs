@@ -31,9 +31,11 @@ use crate::protocol::effect::Effect;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Process;
 use crate::world::{InitialProcesses, World};
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Index;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The part of a simulation that does not depend on the type of its messages: the network, faults, time and observers.
@@ -78,6 +80,16 @@ pub struct Engine {
     pub(crate) quorums: Vec<Quorum>,
     /// See [`keep_in_shrinking`](Self::keep_in_shrinking).
     pub(crate) kept_in_shrinking: Vec<NodeId>,
+    /// See [`leave_out`](Self::leave_out).
+    pub(crate) left_out: Vec<NodeId>,
+    /// Whether any node has invoked an operation.
+    pub(crate) has_invoked: bool,
+    /// Whether one had when the checks of histories began to observe.
+    pub(crate) has_partial_history: bool,
+    /// Whether a sweep or a scenario runs it. These report the scripted events that never come, over all their seeds.
+    pub(crate) is_swept: bool,
+    /// Reports a handler that does not return, in a Rust test. Its type, `OnHang`, belongs to a later layer.
+    pub(crate) on_hang: Option<Arc<dyn Any + Send + Sync>>,
     /// Kept only for liveness properties.
     pub(crate) operations: Option<Box<Operations>>,
     /// The last time at which a fault began or ended, or zero.
@@ -92,7 +104,7 @@ pub struct Engine {
     pub(super) now: Time,
     /// The number of events at the current instant.
     pub(super) events_now: u64,
-    pub(super) stepped: bool,
+    pub(crate) stepped: bool,
     pub(super) bounds: Bounds,
     pub(super) step_limit: u64,
     pub(super) observers: Vec<Box<dyn Observer>>,
@@ -157,6 +169,11 @@ impl Engine {
             filter: None,
             quorums: Vec::new(),
             kept_in_shrinking: Vec::new(),
+            left_out: Vec::new(),
+            has_invoked: false,
+            has_partial_history: false,
+            is_swept: false,
+            on_hang: None,
             operations: None,
             last_fault_change: Time::ZERO,
             start_up: StartUp::default(),
@@ -349,6 +366,15 @@ impl Engine {
         assert!(self.edits.insert(address, edit).is_none(), "there is an edit of {address} already");
     }
 
+    /// Like [`edit`](Self::edit), for the edit of a case. It is inert if the scenario edits the same message.
+    pub(crate) fn edit_unless_edited(&mut self, edit: Edit) {
+        if self.edits.contains_key(&edit.address) {
+            self.inert_edits.push(edit);
+        } else {
+            self.edit(edit);
+        }
+    }
+
     /// Returns the edits that changed nothing: their message was of another kind, was lost anyway, or has not
     /// been sent.
     pub fn inert_edits(&self) -> impl Iterator<Item = &Edit> {
@@ -465,9 +491,12 @@ impl<P: Process> Index<Handle<P>> for Engine {
     }
 }
 
-/// Prints the seed, the time and the last events if a test panics.
+/// Warns of scripted events that never came. Prints the seed, the time and the last events if a test panics.
 impl Drop for Engine {
     fn drop(&mut self) {
+        if self.stepped && !self.is_swept {
+            self.warn_of_missed_events();
+        }
         if std::thread::panicking() && !crate::base::caught::is_catching() {
             eprintln!(
                 "netsplit: the simulation with seed {} was at {} (engine {})\n{}",

@@ -6,6 +6,7 @@ use crate::base::node::NodeId;
 use crate::base::node::Nodes;
 use crate::base::random::Domain;
 use crate::base::time::{Time, nanoseconds_of};
+use crate::faults::fault::Fault;
 use crate::network::{Address, Block, Fate, drawn};
 use std::time::Duration;
 
@@ -16,6 +17,18 @@ impl Engine {
     /// `sim.keep_in_shrinking(&replicas)`
     pub fn keep_in_shrinking(&mut self, nodes: impl Nodes) {
         self.kept_in_shrinking.extend(nodes.ids());
+    }
+
+    /// Keeps a node down for the whole run: it never starts, and no repair or restart applies to it. Shrinking does so with the
+    /// nodes that a failure does not need.
+    ///
+    /// # Panics
+    /// Panics if there is no such node.
+    #[track_caller]
+    pub fn leave_out(&mut self, node: impl Into<NodeId>) {
+        let node = node.into();
+        self.schedule(Duration::ZERO, Fault::Crash(node));
+        self.left_out.push(node);
     }
 
     /// Restricts a client to these operations, given by their numbers and times since the start.

@@ -290,7 +290,9 @@ impl Engine {
                 lost_state = !self.observers.is_empty() && self.world.has_state(node);
                 Event::Kill(node)
             }
-            Fault::Restart(node) if !self.world.is_up(node) => Event::Restart(node),
+            Fault::Restart(node) if !self.world.is_up(node) && !self.left_out.contains(&node) => {
+                Event::Restart(node)
+            }
             Fault::Pause(node) if self.world.is_up(node) && !self.world.is_paused(node) => Event::Pause(node),
             Fault::Resume(node) if self.world.is_paused(node) => Event::Resume(node),
             Fault::Crash(_) | Fault::Kill(_) | Fault::Restart(_) | Fault::Pause(_) | Fault::Resume(_) => {

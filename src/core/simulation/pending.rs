@@ -6,6 +6,7 @@ use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::protocol::mail::Letter;
 use crate::world::World;
+use std::panic::Location;
 use std::time::Duration;
 
 /// A message in flight.
@@ -89,6 +90,7 @@ type Find = Box<dyn FnMut(&World) -> Vec<Fault>>;
 
 /// Faults that happen as soon as a condition holds.
 pub(super) struct Trigger {
+    pub(super) caller: &'static Location<'static>,
     /// See [`AimedFaults::target`].
     pub(super) target: String,
     pub(super) lasting: Option<Duration>,

@@ -71,6 +71,10 @@ impl Engine {
     /// Adds an edit for a message that is about to be transmitted, if it has a mishap.
     #[inline(never)]
     fn draw_mishap(&mut self, address: Address, letter: Letter) {
+        // The scenario's own edit stays.
+        if self.edits.contains_key(&address) {
+            return;
+        }
         let Some(mut mishaps) = self.mishaps.take_if(|_| self.world.connected(address.from, address.to))
         else {
             return;

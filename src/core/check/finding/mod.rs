@@ -4,6 +4,7 @@
 //! finding, which can be reported before or after any of them.
 
 mod account;
+mod adopt;
 mod repeat;
 mod text;
 mod trace;
@@ -113,6 +114,10 @@ impl Finding {
         self.shrunk.as_ref().map_or(self.original(), |shrunk| Trial::case(&shrunk.case))
     }
 
+    pub(crate) fn smallest_case(&self) -> &Case {
+        self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case)
+    }
+
     /// Returns the violation in the smallest run.
     pub fn failure(&self) -> Failure {
         self.shrunk.as_ref().map_or_else(|| Failure::of(&self.violated), |shrunk| shrunk.failure.clone())
@@ -139,6 +144,15 @@ impl Finding {
             // Programs are slow, and their kernel gives them no source of randomness but the seed.
             let repeats = (REPEATED_EVENTS / (self.events + 1)).clamp(2, REPEATS.into());
             self.repeat(experiment, repeats as u32, is_stopped);
+        }
+
+        // Only a case that is partly shrunk can have edits without effect.
+        if let Some(Shrunk { case, is_minimal: false, .. }) = &self.shrunk
+            && !case.edits.is_empty()
+            && self.nondeterminism.is_none()
+            && !is_stopped()
+        {
+            self.adopt(experiment, case.clone());
         }
 
         if let Some(Shrunk { case, .. }) = &self.shrunk

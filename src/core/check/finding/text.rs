@@ -51,7 +51,7 @@ impl Finding {
 
     /// Returns the smallest case, in indented lines.
     pub fn describe_case(&self) -> String {
-        let case = self.shrunk.as_ref().map_or(&self.case, |shrunk| &shrunk.case);
+        let case = self.smallest_case();
         let mut lines = case.describe(&self.names);
         if self.is_abridged() {
             let more = lines.drain(MAX_UNFINISHED..).count();

@@ -10,16 +10,17 @@ mod text;
 mod ties;
 mod triggers;
 
-pub(super) use text::{lines, one_line};
+pub(super) use text::{field, lines, one_line};
 
 pub(super) use earlier::EARLIER;
 pub(super) use neighbours::Bounds;
 pub(super) use triggers::with_triggers;
 
 use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, Stop, Trial};
-use super::shrink::{Case, Failure};
+use super::shrink::{Case, Failure, Spell};
 use super::tally::Tally;
 use crate::base::time::Time;
+use crate::faults::fault::Fault;
 use crate::judging::judge::{Checked, first_violated};
 use crate::judging::property::When;
 use neighbours::Neighbour;
@@ -123,6 +124,9 @@ impl Kept {
         if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
             return Ok(Some(Again { case: self.case.clone(), check: check.clone() }));
         }
+        if let Some(again) = self.with_late_starts(experiment) {
+            return Ok(Some(again));
+        }
         let is_panic = self.property == NO_PANIC || self.property.ends_with(PANICS);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
@@ -161,6 +165,21 @@ impl Kept {
             number += 1;
         }
         check_names(experiment, unseen).map(|()| None)
+    }
+
+    /// Runs the case with crashes in place of its absent nodes, which then start at the repairs. Failures that were kept by version
+    /// 0.1.3 or earlier may depend on that.
+    fn with_late_starts(&self, experiment: &Experiment<'_>) -> Option<Again> {
+        if self.case.absent.is_empty() {
+            return None;
+        }
+        let mut case = self.case.clone();
+        let crash = |node| Spell { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
+        case.faults.splice(..0, std::mem::take(&mut case.absent).into_iter().map(crash));
+
+        let (run, ..) = run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&case) }).ok()?;
+        let check = run.checks.into_iter().find(|it| !it.holds() && one_line(&it.name) == self.property);
+        check.map(|check| Again { case, check })
     }
 }
 

@@ -21,7 +21,7 @@ use crate::world::World;
 use std::time::Duration;
 
 /// The first words of lines that do not affect a run.
-const REMARKS: [&str; 5] = ["test", "sweep", "engine", "how", "digest"];
+const REMARKS: [&str; 6] = ["test", "target", "sweep", "engine", "how", "digest"];
 
 const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 1.5s\", an edit such as \"drop `a`>`b`#4 \
                              (Accept)\", or a line that begins with `when`, `seed`, `delay of all`, `without` or `operations of`";
@@ -39,6 +39,11 @@ pub(in crate::check) fn lines(text: &str) -> impl Iterator<Item = (usize, &str, 
         let (word, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         (number, word, rest.trim_start())
     })
+}
+
+/// Returns the rest of the first line that begins with `word`.
+pub(in crate::check) fn field<'t>(text: &'t str, word: &str) -> Option<&'t str> {
+    lines(text).find(|(_, first, _)| *first == word).map(|(_, _, rest)| rest)
 }
 
 fn quoted(world: &World, node: NodeId) -> String {

@@ -4,10 +4,10 @@ use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 mod methods;
 
 use super::finding::Finding;
-use super::harness::is_test;
+use super::harness::{self, is_test};
 use super::shrink::{Case, Failure, Shrinking, Shrunk};
 use super::sweep::replay::Replay;
-use super::sweep::{Swept, describe_stuck, replay};
+use super::sweep::{Swept, describe_stuck};
 use super::tally::{Extent, Gap};
 use super::variables::KEEP;
 use super::{Scene, Sweep};
@@ -217,12 +217,12 @@ impl fmt::Display for Violation {
         }
         // `report` replays no case, but its search finds the same one.
         let line = match case {
-            None => Replay::Seed(*seed).line(None),
-            Some(_) if is_test() => replay::command(),
-            Some(_) => "run this program again".to_string(),
+            None => Replay::Seed(*seed).document(None).render(None),
+            Some(_) if is_test() => format!("  replay  {}", harness::command(&[])),
+            Some(_) => "  replay  run this program again".to_string(),
         };
         // The line ends here, because proptest appends its own text.
-        writeln!(f, "  replay  {line}")
+        writeln!(f, "{line}")
     }
 }
 

@@ -74,7 +74,7 @@ impl Sweep<'_> {
         lines.extend(promises.iter().map(|index| format!(".{}", self.experiment.promises[*index].call)));
         lines.push(".run();".to_string());
 
-        let name = harness::test().unwrap_or_default();
+        let name = harness::label().unwrap_or_default();
         let name = format!("{} seed {}", name.rsplit("::").next().unwrap_or_default(), case.seed);
         test(&name, &failure.how, &lines)
     }

@@ -9,6 +9,11 @@ pub(super) enum Syntax {
 
 /// Returns `prefix` and `text` in lines of at most `width` characters. Later lines are indented by `indent`.
 pub(super) fn wrap(prefix: &str, text: &str, syntax: Syntax, indent: usize, width: usize) -> Vec<String> {
+    // PowerShell does not join lines at a backslash.
+    if syntax == Syntax::Shell && cfg!(windows) {
+        return vec![format!("{prefix}{text}")];
+    }
+
     let slashes = text.split(' ').next().filter(|word| syntax == Syntax::Rust && word.starts_with("//"));
     let (continuation, syntax) = match slashes {
         Some(slashes) => (format!("{prefix}{slashes} "), Syntax::Prose),

@@ -98,7 +98,8 @@ impl<'r> Reproduction<'r> {
 
         let sim = caught(|| (experiment.scenario)(case.seed)).ok()?;
         let programs = sim.programs();
-        let kept = &sim.kept_in_shrinking;
+        // A node that has run in the set-up cannot be left out.
+        let kept = &if sim.stepped { sim.world().ids().collect() } else { sim.kept_in_shrinking.clone() };
         let removed = removed_for_good(case, kept);
 
         // A fault that moves into the start-up may cause another failure. The first run, of the whole case, shows when that ends.

@@ -9,7 +9,7 @@ use crate::check::experiment::{
     BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, Stop, Trial,
 };
 use crate::judging::inconclusive::{Inconclusive, Lack};
-use crate::judging::judge::{CUT, Checked, Judge};
+use crate::judging::judge::{CUT, Checked, Judge, NAMES_LIMIT};
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
@@ -35,6 +35,7 @@ pub(in crate::check) struct Evidence {
 
 /// Attaches the observers of the promises, and returns their indices.
 pub(in crate::check) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
+    sim.has_partial_history = sim.has_invoked;
     experiment.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
 }
 
@@ -216,7 +217,10 @@ fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
             format!("the condition does not hold{together}, and nothing is pending")
         }
         End::Settled { within, .. } => {
-            format!("the condition does not hold{together} within {} of healing", format_span(within))
+            format!(
+                "the condition does not hold{together} within {} of healing{NAMES_LIMIT}",
+                format_span(within)
+            )
         }
         End::At(_) => {
             format!(
@@ -250,8 +254,12 @@ fn judge_promise(
     match judge(healed) {
         Ok(None) if !promise.is_exercised(seen, healed) => (
             verdict(None),
-            Some(Lack::Operations.because("the history has no finished operation for it to check")),
+            Some(Lack::Operations.because("the history has no finished operation for it to compare")),
         ),
+        Ok(Some(_)) if sim.has_partial_history => unjudged(Lack::Readable.because(
+            "the history lacks the operations of the set-up, and is inconsistent without them; let clients begin after the set-up, \
+             or wait with `set_ready_when`",
+        )),
         Ok(Some(_)) if !counts() => unjudged(unrepaired(sim)),
         Ok(breach) => (verdict(breach), None),
         Err(gave_up) => unjudged(gave_up),

@@ -39,6 +39,7 @@ impl Started {
             trial.seed
         );
 
+        sim.is_swept = true;
         observe(&mut sim);
         experiment.follow_operations(&mut sim);
 

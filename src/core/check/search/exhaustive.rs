@@ -11,6 +11,7 @@ use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS};
+use crate::check::pulse::Pulse;
 use crate::check::shrink::{Base, Case};
 use crate::check::timed::{self, Obstacle};
 use crate::explorer::{Cause, Counterexample, Exploration, Explored, Messages, Verdict};
@@ -232,6 +233,7 @@ fn exploration<'e>(
     goes_on: GoesOn<'e>,
 ) -> Exploration<'e> {
     let messages = if sim.has_ordered_links() { Messages::Ordered } else { Messages::Multiset };
+    let pulse = Pulse::of_search(sim);
     Exploration::new((experiment.scenario)(0))
         .messages(messages)
         .timers(timers)
@@ -239,7 +241,12 @@ fn exploration<'e>(
         .sparing(spared(experiment, sim))
         .drops(drops)
         .max_states(states.max(1))
-        .watch(|_| goes_on())
+        .watch(move |_| {
+            if let Some(pulse) = &pulse {
+                pulse.begin_step(Time::ZERO);
+            }
+            goes_on()
+        })
 }
 
 fn search(

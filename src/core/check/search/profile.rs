@@ -103,7 +103,7 @@ impl Habits {
         // Only readings of a wrong clock are recorded.
         let mut plan = FaultPlan::default();
         for node in sim.world().ids() {
-            plan.add(Time::ZERO, Fault::DriftClock { node, parts_per_million: 1 });
+            plan.add(sim.now(), Fault::DriftClock { node, parts_per_million: 1 });
         }
         let (case, mut observed) = (Case::new(sim.seed(), &plan, &[]), None);
         let trial = Trial { limit: Time::ZERO + end, ..Trial::case(&case) };

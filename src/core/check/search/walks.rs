@@ -18,6 +18,7 @@ use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
 use crate::check::faults::servers;
+use crate::check::pulse::Pulse;
 use crate::check::run::{Judgement, Started, observe_promises};
 use crate::check::shrink::{Case, Spell};
 use crate::faults::fault::Change;
@@ -226,7 +227,7 @@ impl<'e> Walks<'e> {
         judge.haste = Haste::ToHold;
 
         let tick = || watchdog.tick();
-        let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&tick), ..Trial::of(case.seed) };
+        let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&tick), ..Trial::case(case) };
         let checks = Judgement::with_ids(experiment, sim, &trial, healed, judge, seen).checks;
 
         // Late messages may be to blame for a missed deadline.
@@ -274,9 +275,20 @@ impl Sampler for Walks<'_> {
         let watchdog = Watchdog::new(goes_on);
         let mut answered = 0;
         let walked = caught(|| {
+            let pulse = Pulse::of_run(&sim, &Trial::case(&case), end_of_faults);
+            let mut published = case.items();
             sim.become_ready();
-            while sim.step_before(end) {
-                if watchdog.tick() || judge.ask(sim.world(), sim.now()) {
+            loop {
+                if let Some(mishaps) = &mut sim.mishaps {
+                    case.edits.append(&mut mishaps.edits);
+                }
+                if let Some(pulse) = &pulse {
+                    if std::mem::replace(&mut published, case.items()) < case.items() {
+                        pulse.follow(&case);
+                    }
+                    pulse.begin_step(sim.now());
+                }
+                if !sim.step_before(end) || watchdog.tick() || judge.ask(sim.world(), sim.now()) {
                     return;
                 }
                 sim.become_ready();
@@ -296,7 +308,7 @@ impl Sampler for Walks<'_> {
                 }
             }
         });
-        case.edits = sim.mishaps.take().map(|mishaps| mishaps.edits).unwrap_or_default();
+        case.edits.extend(sim.mishaps.take().map(|mishaps| mishaps.edits).unwrap_or_default());
 
         let of_walk = watchdog.events();
         let violated = match walked {
@@ -304,7 +316,7 @@ impl Sampler for Walks<'_> {
             Ok(()) if watchdog.has_fired() => None,
             Ok(()) if self.goal == Goal::Safety || judge.has_violation() => {
                 // Repairs do not begin, since they are due after the limit.
-                let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::of(seed) };
+                let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::case(&case) };
                 let checks = Judgement::with_ids(experiment, &mut sim, &trial, healed, judge, &seen).checks;
                 checks.into_iter().find(|check| is_unsafe(experiment, check))
             }

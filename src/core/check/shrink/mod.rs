@@ -41,6 +41,7 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault, FaultPlan};
+use crate::judging::judge::NAMES_LIMIT;
 use crate::network::Network;
 use crate::simulation::Engine;
 use crate::world::World;
@@ -67,7 +68,7 @@ pub struct Case {
     pub faults: Vec<Spell>,
     /// Messages that are dropped, delayed or duplicated.
     pub edits: Vec<Edit>,
-    /// Nodes that are down from the start.
+    /// Nodes that are [left out](Engine::leave_out).
     pub absent: Set<NodeId>,
     /// The only operations that these clients invoke, with their times.
     pub operations: Map<NodeId, Vec<(u64, Time)>>,
@@ -146,7 +147,8 @@ impl Failure {
 }
 
 fn are_similar(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|reason| {
+    let reasons = [one, other].map(|reason| reason.replace(NAMES_LIMIT, ""));
+    let [one, other] = reasons.each_ref().map(|reason| {
         reason.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 2).collect::<Set<&str>>()
     });
     3 * one.iter().filter(|word| other.contains(*word)).count() >= one.len().min(other.len())
@@ -252,6 +254,10 @@ impl Case {
     /// simulation is then unchanged.
     pub fn apply(&self, sim: &mut Engine) -> Result<(), String> {
         self.check(sim.world())?;
+        if let Some(spell) = self.faults.iter().find(|spell| spell.at < sim.now()) {
+            return Err(format!("`{spell}`: the set-up has run until {}", sim.now()));
+        }
+
         match self.base {
             Base::Drawn => {}
             Base::Lossless => sim.network_mut().lose_nothing(),
@@ -261,11 +267,11 @@ impl Case {
             }
         }
         for &node in &self.absent {
-            sim.schedule(Duration::ZERO, Fault::Crash(node));
+            sim.leave_out(node);
         }
         sim.schedule_plan(&self.plan());
         sim.set_replayed(self.faults.iter().map(|spell| (spell.at, spell.until, spell.fault.normalized())));
-        self.edits.iter().for_each(|edit| sim.edit(edit.clone()));
+        self.edits.iter().for_each(|edit| sim.edit_unless_edited(edit.clone()));
         for (&client, operations) in &self.operations {
             let spans: Vec<(u64, Duration)> =
                 operations.iter().map(|&(number, at)| (number, at.since(Time::ZERO))).collect();

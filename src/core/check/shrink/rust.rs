@@ -21,8 +21,8 @@ pub fn commands(case: &Case) -> Vec<String> {
     }
     let schedule =
         |at: Time, it: &Fault| format!("sim.schedule({}, {});", span(at.since(Time::ZERO)), fault(it));
-    for node in &case.absent {
-        lines.push(schedule(Time::ZERO, &Fault::Crash(*node)));
+    for id in &case.absent {
+        lines.push(format!("sim.leave_out({});", node(*id)));
     }
     for planned in case.plan().iter() {
         lines.push(schedule(planned.at, &planned.fault));

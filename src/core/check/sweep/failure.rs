@@ -1,13 +1,13 @@
 //! Fails a test with its finding.
 
-use super::kept::Place;
 use super::once;
+use super::place::Place;
 use super::replay::{Replay, Reported};
 use crate::base::time::{Duration, Time};
 use crate::check::driver::TimeLimit;
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Trace};
-use crate::check::report::{ProgressLog, terminal};
+use crate::check::report::{Document, ProgressLog, terminal};
 use crate::check::shrink::{Case, Progress, Shrinking};
 use crate::check::variables::{KEEP, is_set};
 use crate::check::{Sweep, harness};
@@ -25,15 +25,14 @@ impl Sweep<'_> {
     pub(super) fn fail(&self, mut finding: Finding, place: &Place, time: Option<TimeLimit>) -> ! {
         self.shrink_aloud(&mut finding, place, time);
         Self::assert_repeats(&finding);
-        finding.describe(&self.experiment);
-
-        let replay = self.replay_of(&finding, place);
-        finding.memo.reuse(|| once::record(&self.experiment, &finding.up_to_violation(), &replay, place));
+        let replay = self.adopt_replay(&mut finding, place);
+        if is_set(KEEP) {
+            self.keep(&finding, place);
+        }
 
         let mut report = finding.numbered().document(false).after("netsplit: ");
         let test = finding.shrunk.as_ref().map(|shrunk| self.as_test(&shrunk.case, &shrunk.failure));
         if let Some((shrunk, test)) = finding.shrunk.as_ref().zip(test.as_ref()) {
-            self.keep(shrunk, place);
             if !shrunk.is_minimal {
                 report.prose("  raise `shrink_runs` to continue");
             }
@@ -48,15 +47,17 @@ impl Sweep<'_> {
             Some(seed) => format!("\n{caveats}  seed    {seed}{lowest} (engine {engine})"),
             None => format!("\n{caveats}  found   {} (engine {engine})", finding.origin()),
         });
-        if let Some(page) = self.write_page(&finding, test) {
+        if let Some(page) = self.write_page(&finding, test, place) {
             report.prose(format!("  viewer  {}", page.display()));
         }
-        if finding.shrunk.is_some() && harness::is_test() && !is_set(KEEP) {
-            report.prose(format!(
-                "  keep    {KEEP}=1 saves it in `regressions/` beside the test, to be run first"
-            ));
+        if harness::label().is_some()
+            && !is_set(KEEP)
+            && let Ok(directory) = place.regressions()
+        {
+            report
+                .prose(format!("  keep    {KEEP}=1 saves it in `{}`, to be run first", directory.display()));
         }
-        report.command("  replay  ", finding.replay_line(&replay));
+        report.append(finding.how_to_replay(&replay));
         // The line ends here, because proptest appends its own text.
         report.prose("");
         terminal::fail(&report)
@@ -81,13 +82,13 @@ impl Sweep<'_> {
         terminal::say(&format!("netsplit: {found}; shrinking it").into());
 
         // Ctrl-C loses the captured output of a test, so each better case is printed at once, as its replay line.
-        let log = ProgressLog::of_test(harness::test());
+        let log = ProgressLog::of_test(harness::label());
         let (check, printed) = (finding.check().to_string(), AtomicUsize::new(usize::MAX));
         let progress = &|Progress { runs, items }, best: &Case| {
             let line = |_| {
                 printed.store(items, Relaxed);
-                let replay = self.replay_of_case(best, Some(&check), place).line(None);
-                format!("{found}; faults left after {runs} runs: {items}\n  replay  {replay}")
+                let replay = Replay::Case(Box::new(self.reported(best, Some(&check), place))).in_progress();
+                format!("{found}; faults left after {runs} runs: {items}\n{replay}")
             };
             if items < printed.load(Relaxed) { log.tick_soon(line) } else { log.tick(line) }
         };
@@ -110,14 +111,25 @@ impl Sweep<'_> {
         (SHRINK_RUNS * of_run).max(MIN_WHOLE_RUNS * finding.events).max(MIN_SHRINK_EVENTS)
     }
 
-    /// Returns the smallest run of a finding.
-    pub(super) fn replay_of(&self, finding: &Finding, place: &Place) -> Replay {
-        // Without the check, a replay ends as a seed does: at a violation of safety, or else after all liveness phases.
-        let needs_check = finding.is_preceded || finding.violated.must_hold(When::EventuallyAfterHeal);
-        match finding.trial().as_case() {
-            Some(case) => self.replay_of_case(case, needs_check.then(|| finding.check()), place),
-            None => Replay::Seed(finding.case.seed),
+    /// Returns the replay of a finding, and describes the finding by the run of that replay's text. So the two cannot differ.
+    #[track_caller]
+    pub(super) fn adopt_replay(&self, finding: &mut Finding, place: &Place) -> Replay {
+        let mut replay = Replay::Seed(finding.case.seed);
+        if let Some(case) = finding.trial().as_case() {
+            let text = self.reported(case, None, place).to_string();
+            let parsed = Reported::parse(&text).expect("a printed case can be parsed");
+            finding.adopt(&self.experiment, parsed.case);
+            Self::assert_repeats(finding);
+
+            // Without the check, a replay ends as a seed does: at a violation of safety, or else after all liveness phases.
+            let needs_check = finding.is_preceded || finding.violated.must_hold(When::EventuallyAfterHeal);
+            let check = needs_check.then(|| finding.check());
+            replay = Replay::Case(Box::new(self.reported(finding.smallest_case(), check, place)));
         }
+
+        finding.describe(&self.experiment);
+        finding.memo.reuse(|| once::record(&self.experiment, &finding.up_to_violation(), &replay, place));
+        replay
     }
 
     /// Returns the length of the first phase, which includes the whole plan.
@@ -126,15 +138,15 @@ impl Sweep<'_> {
         planned.fold(self.duration, Ord::max)
     }
 
-    fn replay_of_case(&self, case: &Case, check: Option<&str>, place: &Place) -> Replay {
+    pub(super) fn reported(&self, case: &Case, check: Option<&str>, place: &Place) -> Reported {
         let FaultSchedule { nemesis, plan, .. } = &self.experiment.faults;
         let replaces_faults = (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none();
-        Replay::Case(Box::new(Reported {
+        Reported {
             case: case.clone(),
             sweep: place.number,
             duration: replaces_faults.then(|| self.first_phase()),
             check: check.map(str::to_string),
-        }))
+        }
     }
 }
 
@@ -148,11 +160,11 @@ impl Finding {
     }
 
     /// Returns the line that replays it. Of a long run, that prints the events which end with those of the diagram.
-    pub(super) fn replay_line(&self, replay: &Replay) -> String {
+    pub(super) fn how_to_replay(&self, replay: &Replay) -> Document {
         let last = match &self.trace {
             Some(Trace::Cause(cause)) => cause.diagram.last_news(),
             Some(Trace::Account(_)) | None => None,
         };
-        replay.line(last.and_then(once::trace_up_to))
+        replay.document(last.and_then(once::trace_up_to))
     }
 }

@@ -2,9 +2,12 @@
 
 mod escapes;
 mod failure;
+mod hangs;
+mod keep;
 mod kept;
 mod once;
 mod page;
+mod place;
 #[cfg(feature = "checker")]
 mod promises;
 pub(super) mod replay;
@@ -19,8 +22,9 @@ use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
 use crate::check::tally::{Allowed, Extent, Gap, Policy, Tally, Verdicts};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
-use kept::Place;
-use replay::Replay;
+pub(super) use hangs::hang_reporter;
+use place::Place;
+use replay::{Replay, Requested};
 pub(super) use seeds::Swept;
 pub(super) use summary::describe_stuck;
 
@@ -38,8 +42,8 @@ impl Sweep<'_> {
     #[track_caller]
     pub fn run(mut self) {
         let place = Place::of(std::panic::Location::caller());
-        if let Some(replay) = Replay::of_environment() {
-            return self.run_once(&replay, &place);
+        if let Some(requested) = Requested::of_environment() {
+            return self.run_once(requested, &place);
         }
         once::warn_of_unused_variables();
 
@@ -61,10 +65,10 @@ impl Sweep<'_> {
         }
         if let Some(seed) = stuck {
             let mut report = Document::from(format!("netsplit: undecided: {}", describe_stuck(seed)));
-            report.command("  replay  ", Replay::Seed(seed).line(None));
+            report.append(Replay::Seed(seed).document(None));
             terminal::fail(&report);
         }
-        self.assert_evidence(&tally, extent, &|seed| Some(Replay::Seed(seed).line(None)));
+        self.assert_evidence(&tally, extent, true);
         self.assert_no_escape(tally.seeds);
 
         // Under proptest, a test has hundreds of sweeps, and each has only a part of the evidence.
@@ -78,12 +82,11 @@ impl Sweep<'_> {
         }
     }
 
-    /// `replay` returns the command that replays a seed.
     #[track_caller]
-    fn assert_evidence(&self, tally: &Tally, extent: Extent, replay: &dyn Fn(u64) -> Option<String>) {
+    fn assert_evidence(&self, tally: &Tally, extent: Extent, offers_replay: bool) {
         let gaps = self.verdicts(tally, extent).gaps;
         if !gaps.is_empty() {
-            terminal::fail(&self.describe_gaps(&gaps, replay));
+            terminal::fail(&self.describe_gaps(&gaps, offers_replay));
         }
     }
 
@@ -107,6 +110,13 @@ impl Sweep<'_> {
         }
     }
 
+    /// Returns whether random faults may have hit some kind of request in each of the few seeds, while others are answered.
+    fn may_lose_requests(&self, tally: &Tally) -> bool {
+        tally.seeds < SEEDS_FOR_ALL_KINDS
+            && self.experiment.faults.nemesis.is_some()
+            && tally.requests.has_answer()
+    }
+
     pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
         let mut allowed = self.allowed.clone();
         // The faults of a single run, such as a printed test or a case of proptest, may well cost all answers.
@@ -114,7 +124,10 @@ impl Sweep<'_> {
             !self.experiment.faults.plan.is_empty()
                 || (self.experiment.scenario)(self.seeds.start).has_faults()
         };
-        if replay::is_generated() || tally.seeds == 1 && !tally.requests.is_empty() && has_faults() {
+        if replay::is_generated()
+            || tally.seeds == 1 && !tally.requests.is_empty() && has_faults()
+            || self.may_lose_requests(tally)
+        {
             allowed.push(Allowed::Unanswered);
         }
 

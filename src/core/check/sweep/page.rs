@@ -1,5 +1,6 @@
 //! The page of a failure, on which one can step through it.
 
+use super::place::Place;
 use crate::check::experiment::{Run, Stop, Trial};
 use crate::check::finding::Finding;
 use crate::check::shrink::Case;
@@ -12,11 +13,16 @@ use std::path::PathBuf;
 
 impl Sweep<'_> {
     /// Writes the page of a failure and returns its path. Returns `None` if it cannot be written. A shrunk failure has a `test`.
-    pub(super) fn write_page(&self, finding: &Finding, test: Option<String>) -> Option<PathBuf> {
+    pub(super) fn write_page(
+        &self,
+        finding: &Finding,
+        test: Option<String>,
+        place: &Place,
+    ) -> Option<PathBuf> {
         let shrunk = test
             .and_then(|test| Some(page::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
         let whole = self.record("The whole run", &Trial { stop: Stop::AtFirst, ..finding.original() });
-        write(finding, shrunk.into_iter().chain(whole).collect(), "")
+        write(finding, shrunk.into_iter().chain(whole).collect(), place, "")
     }
 
     fn record(&self, name: &str, trial: &Trial<'_>) -> Option<page::Run> {
@@ -50,14 +56,19 @@ pub(super) fn recorded(
 }
 
 /// Writes a page whose first run is the smallest of a finding. `suffix` ends the name of the file.
-pub(super) fn write(finding: &Finding, mut runs: Vec<page::Run>, suffix: &str) -> Option<PathBuf> {
+pub(super) fn write(
+    finding: &Finding,
+    mut runs: Vec<page::Run>,
+    place: &Place,
+    suffix: &str,
+) -> Option<PathBuf> {
     if let Some((smallest, trace)) = runs.first_mut().zip(finding.trace.as_ref()) {
         trace.add_to(&mut smallest.recording);
     }
 
-    let test = harness::test().or_else(harness::program)?;
+    let test = harness::test().unwrap_or_else(harness::program);
     let page = Page { title: test.replace("::", ": ").replace('_', " "), runs, ..Page::default() };
-    let name = format!("{}-seed-{}{suffix}", test.replace("::", "-"), finding.case.seed);
+    let name = format!("{}-seed-{}{suffix}", place.file_stem(), finding.case.seed);
     fs::create_dir_all(harness::directory()).ok()?;
     for (name, page) in page.to_files(&name) {
         fs::write(harness::directory().join(name), page).ok()?;

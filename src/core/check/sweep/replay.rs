@@ -2,15 +2,31 @@
 
 use crate::base::fingerprint::fingerprint;
 use crate::base::time::{Duration, format_span, parse_span};
-use crate::check::harness::{self, is_test};
+use crate::check::harness::{self, Generated, Test, Variable, is_test};
+use crate::check::regressions::field;
+use crate::check::report::Document;
 use crate::check::shrink::Case;
-use crate::check::variables::{CASE, PLAN, SEED, is_single_run};
-use std::cell::RefCell;
+use crate::check::variables::{CASE, PLAN, SEED, is_single_run, value};
+use std::io::{IsTerminal, stderr};
 use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::PoisonError;
 use std::{env, fmt, fs};
 
-/// A longer case goes into a file.
-const MAX_INLINE: usize = 1_000;
+/// A longer case goes into a file: Windows limits a variable to 32,767 characters.
+const MAX_INLINE: usize = 30_000;
+/// The same for lines of progress on a terminal, which come every second.
+const MAX_IN_PROGRESS: usize = 1_000;
+
+/// The run that the environment asks for, in place of a sweep.
+pub(super) enum Requested {
+    Replay(Replay),
+    /// A kept failure. It has the names of nodes, so only its sweep can read it.
+    Kept {
+        origin: String,
+        text: String,
+    },
+}
 
 /// A single run of a sweep.
 #[derive(Clone)]
@@ -31,49 +47,101 @@ pub(in crate::check) struct Reported {
     pub(super) check: Option<String>,
 }
 
-impl Replay {
-    /// Returns the run that the environment asks for, in place of a sweep.
+impl Requested {
     #[track_caller]
-    pub(super) fn of_environment() -> Option<Replay> {
-        let Ok(mut text) = env::var(CASE) else { return seed().map(Replay::Seed) };
+    pub(super) fn of_environment() -> Option<Requested> {
+        let Some(mut text) = value(CASE) else { return Some(Requested::Replay(Replay::Seed(seed()?))) };
+
+        let mut origin = CASE.to_string();
         if text.ends_with(".case") {
-            text = fs::read_to_string(&text).unwrap_or_else(|error| panic!("{CASE}={text}: {error}"));
+            origin = text;
+            text = match fs::read_to_string(find_file(&origin)) {
+                Ok(text) => text,
+                Err(error) => panic!("{CASE}={origin}: {error}"),
+            };
+        }
+
+        if field(&text, "property").is_some() {
+            return Some(Requested::Kept { origin, text });
         }
         match Reported::parse(&text) {
-            Ok(reported) => Some(Replay::Case(Box::new(reported))),
-            Err(problem) => panic!("{CASE}: {problem}"),
-        }
-    }
-
-    /// Returns how to replay it. `trace` is a further variable.
-    pub(in crate::check) fn line(&self, trace: Option<String>) -> String {
-        let (plan, has_workload) =
-            GENERATED.with_borrow(|generated| (generated.plan.clone(), generated.has_workload));
-        if has_workload && is_test() {
-            return format!("{} # if proptest has saved the workload in its regression file", command());
-        }
-
-        let mut variables = vec![match (self, &plan) {
-            (Replay::Case(reported), _) => format!("{CASE}='{}'", reported.value().replace('\'', r"'\''")),
-            (Replay::Seed(seed), Some(plan)) => format!("{SEED}={seed} {PLAN}='{plan}'"),
-            (Replay::Seed(seed), None) => format!("{SEED}={seed}"),
-        }];
-        variables.extend(trace);
-        variables.extend(plan.map(|_| "PROPTEST_CASES=1 PROPTEST_MAX_SHRINK_ITERS=0".to_string()));
-
-        // Without capture, events and the user's own lines appear in order, also if the run passes or hangs.
-        match is_test() {
-            true => format!("{} {} --nocapture", variables.join(" "), command()),
-            false => format!("run this program with {}", variables.join(" ")),
+            Ok(reported) => Some(Requested::Replay(Replay::Case(Box::new(reported)))),
+            Err(problem) => panic!("{origin}: {problem}"),
         }
     }
 }
 
+/// Tests run in the directory of their package, while the user may have typed the path in that of the workspace.
+fn find_file(path: &str) -> PathBuf {
+    let current = env::current_dir().unwrap_or_default();
+    current.ancestors().map(|base| base.join(path)).find(|it| it.exists()).unwrap_or(path.into())
+}
+
+impl Replay {
+    /// Returns the end of a report, which says how to replay it. `trace` is a further variable.
+    pub(in crate::check) fn document(&self, trace: Option<Variable>) -> Document {
+        let mut document = Document::default();
+        let file = self.save_if_longer(MAX_INLINE);
+        if let (Some(_), Replay::Case(reported)) = (&file, self) {
+            document.prose(
+                "  case    on another machine, save the next line as the file that the replay line names",
+            );
+            document.verbatim(reported.to_string());
+        }
+        document.command("  replay  ", self.line(file, trace));
+        document
+    }
+
+    /// Like [`document`](Self::document), for a line of progress.
+    pub(super) fn in_progress(&self) -> String {
+        if !stderr().is_terminal() {
+            return self.document(None).render(None);
+        }
+        format!("  replay  {}", self.line(self.save_if_longer(MAX_IN_PROGRESS), None))
+    }
+
+    /// Returns the path of a file with the case, if that is too long for a line.
+    fn save_if_longer(&self, max: usize) -> Option<String> {
+        let Replay::Case(reported) = self else { return None };
+        let text = reported.to_string();
+        if text.len() <= max {
+            return None;
+        }
+
+        let path = harness::directory().join(format!("{:032x}.case", fingerprint(&text)));
+        fs::create_dir_all(harness::directory()).and_then(|()| fs::write(&path, &text)).ok()?;
+        Some(path.display().to_string())
+    }
+
+    fn line(&self, file: Option<String>, trace: Option<Variable>) -> String {
+        let Generated { plan, has_workload } = with_generated(|generated| generated.clone());
+        if has_workload && is_test() {
+            return format!(
+                "{} # if proptest has saved the workload in its regression file",
+                harness::command(&[])
+            );
+        }
+
+        let mut variables = match (self, &plan) {
+            (Replay::Case(reported), _) => vec![(CASE, file.unwrap_or_else(|| reported.to_string()))],
+            // With the semicolon, an empty plan does not count as unset.
+            (Replay::Seed(seed), Some(plan)) => vec![(SEED, seed.to_string()), (PLAN, format!("{plan};"))],
+            (Replay::Seed(seed), None) => vec![(SEED, seed.to_string())],
+        };
+        variables.extend(trace);
+        if plan.is_some() {
+            variables.extend([("PROPTEST_CASES", "1".into()), ("PROPTEST_MAX_SHRINK_ITERS", "0".into())]);
+        }
+        harness::command(&variables)
+    }
+}
+
 impl Reported {
-    fn parse(text: &str) -> Result<Reported, String> {
+    pub(super) fn parse(text: &str) -> Result<Reported, String> {
         let mut reported = Reported { case: Case::default(), sweep: 1, duration: None, check: None };
         let mut lines = Vec::new();
-        for item in text.split([';', '\n']).map(str::trim) {
+        let text = text.trim_start_matches('\u{feff}').replace(';', "\n").replace("\\\n", ";");
+        for item in text.lines().map(str::trim) {
             match item.split_once(' ') {
                 Some(("sweep", number)) => {
                     reported.sweep = number.parse().map_err(|_| "expected a number after `sweep`")?;
@@ -93,17 +161,6 @@ impl Reported {
     pub(super) fn is_of(&self, sweep: u64) -> bool {
         self.sweep == sweep || is_generated()
     }
-
-    /// Returns the text, or the path of a file that has it.
-    fn value(&self) -> String {
-        let text = self.to_string();
-        if text.len() <= MAX_INLINE {
-            return text;
-        }
-        let path = harness::directory().join(format!("{:032x}.case", fingerprint(&text)));
-        let written = fs::create_dir_all(harness::directory()).and_then(|()| fs::write(&path, &text));
-        written.map_or(text, |()| path.display().to_string())
-    }
 }
 
 impl fmt::Display for Reported {
@@ -114,40 +171,31 @@ impl fmt::Display for Reported {
         self.duration.iter().try_for_each(|duration| write!(f, "duration {}; ", format_span(*duration)))?;
         self.check.iter().try_for_each(|check| write!(f, "check {}; ", as_item(check)))?;
 
-        // The kinds of messages are only comments, and may contain any character.
-        let mut case = self.case.clone();
-        case.edits.iter_mut().for_each(|edit| edit.kind = None);
-        f.write_str(&case.to_string().trim_end().replace('\n', "; "))
+        // The text of a timer may have a semicolon of its own.
+        f.write_str(&self.case.to_string().trim_end().replace(';', r"\;").replace('\n', "; "))
     }
 }
 
 /// Returns the name of a check as a replay line has it.
 pub(super) fn as_item(check: &str) -> String {
-    check.replace([';', '\n'], ",").trim().to_string()
+    check.replace([';', '\n', '\\'], ",").trim().to_string()
 }
 
 /// Returns `false` if the only run is that of a case, which says all that its nemesis would.
 pub(in crate::check) fn needs_nemesis() -> bool {
-    let is_complete = |replay| matches!(replay, Replay::Case(reported) if reported.duration.is_some());
-    !is_single_run() || !Replay::of_environment().is_some_and(is_complete)
+    let is_complete =
+        |it| matches!(it, Requested::Replay(Replay::Case(reported)) if reported.duration.is_some());
+    !is_single_run() || !Requested::of_environment().is_some_and(is_complete)
 }
 
-/// The values that the proptest strategies have generated on this thread. The seed does not determine them.
-#[derive(Default)]
-struct Generated {
-    /// The faults of the latest plan, on one line.
-    plan: Option<String>,
-    has_workload: bool,
-}
-
-thread_local! {
-    static GENERATED: RefCell<Generated> = RefCell::default();
+fn with_generated<T>(access: impl FnOnce(&mut Generated) -> T) -> T {
+    access(&mut Test::current().generated.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
 /// Returns the seed to replay, if there is one.
 #[track_caller]
 fn seed() -> Option<u64> {
-    let text = env::var(SEED).ok()?;
+    let text = value(SEED)?;
     let seed = text.parse().ok().filter(|seed| *seed < u64::MAX);
     assert!(seed.is_some(), "{SEED}={text}: expected a number below 2^64 - 1");
     seed
@@ -163,33 +211,26 @@ pub(crate) fn seeds(seeds: Range<u64>) -> Range<u64> {
 #[cfg(feature = "proptest")]
 pub(crate) fn generated_plan(mut plan: crate::fault::FaultPlan) -> crate::fault::FaultPlan {
     use crate::check::shrink::Spell;
-    if let Ok(text) = env::var(PLAN) {
+    if let Some(text) = value(PLAN) {
         let case = format!("seed 0\n{}", text.replace(';', "\n")).parse::<Case>();
         plan = case.unwrap_or_else(|error| panic!("{PLAN}: {}", error.problem)).plan();
     }
     let faults: Vec<String> = Spell::of(&plan).iter().map(Spell::to_string).collect();
-    GENERATED.with_borrow_mut(|generated| generated.plan = Some(faults.join("; ")));
+    with_generated(|generated| generated.plan = Some(faults.join("; ")));
     plan
 }
 
 /// Notes that proptest has generated a workload.
 #[cfg(feature = "proptest")]
 pub(crate) fn generated<T>(workload: T) -> T {
-    GENERATED.with_borrow_mut(|generated| generated.has_workload = true);
+    with_generated(|generated| generated.has_workload = true);
     workload
 }
 
 /// Returns whether proptest has generated a plan or a workload for the current test.
 pub(crate) fn is_generated() -> bool {
-    GENERATED.with_borrow(|generated| generated.plan.is_some() || generated.has_workload)
+    with_generated(|generated| generated.plan.is_some() || generated.has_workload)
 }
 
-/// Returns the command that runs the current test, from any directory of its workspace.
-pub(crate) fn command() -> String {
-    let test = harness::test().unwrap_or_else(|| "NAME_OF_THIS_TEST".to_string());
-    let package = env::var("CARGO_PKG_NAME").map(|name| format!(" -p {name}")).unwrap_or_default();
-    let has = |flag: &str| env::args_os().any(|argument| argument == flag);
-    let ignored = if has("--ignored") || has("--include-ignored") { " --include-ignored" } else { "" };
-    let runner = if env::var_os("NEXTEST").is_some() { "nextest run" } else { "test" };
-    format!("cargo {runner}{package} -- --exact {test}{ignored}")
-}
+#[cfg(test)]
+mod tests;

@@ -1,5 +1,6 @@
 //! The report of a sweep without a violation: what it has covered, or what it has failed to test.
 
+use super::replay::Replay;
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
@@ -9,6 +10,7 @@ use crate::check::report::Document;
 use crate::check::tally::{Gap, Lack, Tally, Unjudged, Verdict};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::observe::record::{Observer, Record, What, kind_of};
+use crate::simulation::Engine;
 use crate::world::World;
 
 /// Observes the kinds of operations that each node invokes.
@@ -46,14 +48,15 @@ impl Observer for Invoked {
 
 impl Sweep<'_> {
     /// Says why a sweep without a violation fails all the same.
-    pub(super) fn describe_gaps(&self, gaps: &[Gap<'_>], replay: &dyn Fn(u64) -> Option<String>) -> Document {
+    pub(super) fn describe_gaps(&self, gaps: &[Gap<'_>], offers_replay: bool) -> Document {
         let mut report = Document::default();
         for gap in gaps {
             report.prose(format!("netsplit: {}", self.describe_gap(gap)));
             if let Gap::Inconclusive { unjudged, .. } = gap
-                && let Some(line) = replay(unjudged.lowest).filter(|_| unjudged.lack.may_hide_violation())
+                && offers_replay
+                && unjudged.lack.may_hide_violation()
             {
-                report.command("  replay  ", line);
+                report.append(Replay::Seed(unjudged.lowest).document(None));
             }
         }
         report
@@ -73,8 +76,11 @@ impl Sweep<'_> {
                 )
             }
             Gap::Unreached { check } => format!("no seed of {seeds:?} reaches `{check}`"),
-            Gap::UnmatchedTarget { .. } => {
-                format!("{gap} of {seeds:?}, so its faults never happen; correct it, or {allow}")
+            Gap::UnmatchedTarget { target } => {
+                let first = self.run_seed(seeds.start, &mut Engine::detach_all).ok();
+                let why = first.and_then(|run| run.sim.why_missed(target));
+                let why = why.map(|why| format!(". Under seed {}, {why}", seeds.start)).unwrap_or_default();
+                format!("{gap} of {seeds:?}, so its faults never happen; correct it, or {allow}{why}")
             }
             Gap::InertFaults { kind } => format!(
                 "{kind} have no effect under any seed of {seeds:?}, so they test nothing; choose other faults, or {allow}"
@@ -124,6 +130,9 @@ impl Sweep<'_> {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
         parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
+        if self.check_interval > 1 {
+            parts.push(format!("checks of the whole world sampled only 1 of {} events", self.check_interval));
+        }
 
         let kinds = tally.faults.keys().map(String::as_str);
         let (inert, effective): (Vec<&str>, Vec<&str>) =

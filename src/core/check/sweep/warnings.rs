@@ -6,7 +6,7 @@ use crate::base::names::quoted;
 use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::faults::servers;
-use crate::check::tally::{Allowed, Extent, Tally, Verdict};
+use crate::check::tally::{Allowed, Extent, Gap, Tally, Verdict};
 use crate::faults::nemesis::table::{self, SEEDS_FOR_ALL_KINDS};
 use crate::judging::property::liveness::{Kind, Phase};
 use crate::simulation::Engine;
@@ -26,6 +26,7 @@ impl Sweep<'_> {
         warnings.extend(self.rare_evidence(tally));
         warnings.extend(self.absent_types(tally));
         warnings.extend(self.missed_faults(tally));
+        warnings.extend(self.lost_requests(tally));
         warnings.extend(self.unchecked_escapes(tally));
         if self.experiment.properties.iter().any(|property| property.needs_activity())
             && let Ok(sim) = caught(|| (self.experiment.scenario)(self.seeds.start))
@@ -86,6 +87,19 @@ impl Sweep<'_> {
                 missed.join(", ")
             )
         })
+    }
+
+    /// Names the requests without any answer, in a sweep that is too short to fail for them.
+    fn lost_requests(&self, tally: &Tally) -> Vec<String> {
+        if !self.may_lose_requests(tally) || self.allowed.contains(&Allowed::Unanswered) {
+            return Vec::new();
+        }
+        let gaps = tally.requests.unanswered(tally.seeds).map(|(role, kind, why)| Gap::Unanswered {
+            role,
+            kind,
+            why,
+        });
+        gaps.map(|gap| format!("{gap} of {:?}", self.seeds)).collect()
     }
 
     fn unchecked_escapes(&self, tally: &Tally) -> Option<String> {

@@ -35,6 +35,10 @@ impl Requests {
         self.0.is_empty()
     }
 
+    pub(crate) fn has_answer(&self) -> bool {
+        self.iter().any(|(.., answers)| answers.answered > 0)
+    }
+
     pub(super) fn merge(&mut self, other: &Requests) {
         for (role, kind, other) in other.iter() {
             let answers = self.answers(role, kind);
@@ -45,9 +49,9 @@ impl Requests {
     }
 
     /// Returns the roles and kinds that got no answer in any of so many `seeds`, each with the reason if it is known.
-    pub(super) fn unanswered(&self, seeds: u64) -> impl Iterator<Item = (&str, &str, Option<&str>)> {
+    pub(crate) fn unanswered(&self, seeds: u64) -> impl Iterator<Item = (&str, &str, Option<&str>)> {
         // A request that few seeds have may be a reaction to the fault that also loses it.
-        let is_silent = self.iter().all(|(.., answers)| answers.answered == 0);
+        let is_silent = !self.has_answer();
         self.iter()
             .filter(move |(.., answers)| is_silent || answers.answered == 0 && answers.asked > seeds / 2)
             .map(|(role, kind, answers)| (role, kind, answers.furthest.as_ref().map(|contact| &*contact.why)))

@@ -37,7 +37,7 @@ pub(crate) struct Mishaps {
     timeout: u64,
     /// The number of messages so far, by kind.
     counts: [u64; BUCKETS],
-    /// The mishaps so far.
+    /// The mishaps that the walk has not taken yet.
     pub(crate) edits: Vec<Edit>,
 }
 

@@ -9,6 +9,7 @@ use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::check::experiment::{End, Experiment, Faults, Trial};
 use crate::check::liveness::{USUAL_WAIT, Watch};
+use crate::check::pulse::Pulse;
 use crate::check::variables::dry_run;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::table;
@@ -17,6 +18,7 @@ use crate::judging::judge::Judge;
 use crate::judging::promise::Promise;
 use crate::judging::property::liveness::{Decision, Phase};
 use crate::simulation::Engine;
+use std::sync::Arc;
 
 /// A thread that spins at the end gets this long to finish.
 const SPIN_TIMEOUT: Duration = Duration::from_secs(20);
@@ -49,6 +51,7 @@ pub(in crate::check) struct Runner<'r, 'j> {
     watch: Option<Watch<'j>>,
     /// Describes a thread of a program that spins for good.
     pub(super) spinner: Option<String>,
+    pulse: Option<Arc<Pulse>>,
 }
 
 impl<'r, 'j> Runner<'r, 'j> {
@@ -61,11 +64,21 @@ impl<'r, 'j> Runner<'r, 'j> {
         purpose: Purpose,
     ) -> Self {
         experiment.follow_operations(sim);
-        Runner { experiment, trial, sim, judge, is_over, purpose, watch: None, spinner: None }
+        Runner { experiment, trial, sim, judge, is_over, purpose, watch: None, spinner: None, pulse: None }
     }
 
     /// Runs the simulation to its end. The planned and random faults are repaired at `healed`.
     pub(in crate::check) fn run(&mut self, healed: Time) -> Result<(), Cut> {
+        // A trace repeats a run that has ended, and its trial lacks the faults.
+        if self.purpose != Purpose::Trace {
+            self.pulse = Pulse::of_run(self.sim, self.trial, self.experiment.end.of_faults(self.sim, healed));
+        }
+
+        // No check has seen the state that a set-up has run into.
+        if self.sim.stepped && self.judge.events() == 0 {
+            self.ask_at_end()?;
+        }
+
         // Start-up: afterwards the system is ready, and the times of faults count from that moment.
         self.start_up(healed)?;
 
@@ -98,14 +111,22 @@ impl<'r, 'j> Runner<'r, 'j> {
     /// Handles the next event if it is due by `end`, and asks the judge. Returns whether there was one.
     #[inline]
     fn step(&mut self, end: Time) -> Result<bool, Cut> {
-        if !self.sim.step_before(end) {
-            return Ok(false);
+        if let Some(pulse) = &self.pulse {
+            pulse.begin_step(self.sim.now());
         }
-        if let Some(at) = self.experiment.end.last_cued(self.sim) {
-            self.judge.expect_fault(at);
+
+        let has_event = self.sim.step_before(end);
+        if has_event {
+            if let Some(at) = self.experiment.end.last_cued(self.sim) {
+                self.judge.expect_fault(at);
+            }
+            self.ask()?;
         }
-        self.ask()?;
-        Ok(true)
+
+        if let Some(pulse) = &self.pulse {
+            pulse.end_step();
+        }
+        Ok(has_event)
     }
 
     #[inline]
@@ -114,7 +135,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         if is_over || self.sim.now() > self.trial.limit { Err(Cut) } else { Ok(()) }
     }
 
-    /// Asks the judge about the last state of a phase, which it would not sample with many nodes.
+    /// Asks the judge about the last state of a phase, which sampling must not skip.
     fn ask_at_end(&mut self) -> Result<(), Cut> {
         self.judge.expect_end();
         self.ask()
@@ -176,10 +197,15 @@ impl<'r, 'j> Runner<'r, 'j> {
     /// Returns `false` if the checks of `eventually_after_heal` have missed their deadline.
     fn repair(&mut self) -> Result<bool, Cut> {
         let End::Settled { within, .. } = self.experiment.end else { return Ok(true) };
-        let within = self.judge.haste.shorten(within);
+        let mut within = self.judge.haste.shorten(within);
         self.sim.schedule_repairs();
         let healed = self.sim.now();
         let for_promises = self.experiment.promises.iter().map(Promise::watch).max().unwrap_or_default();
+
+        // Without all its nodes, a system never settles.
+        if !self.sim.left_out.is_empty() {
+            within = within.min(for_promises);
+        }
 
         self.ask()?;
         while !self.judge.is_settled() || self.sim.now().since(healed) < for_promises {

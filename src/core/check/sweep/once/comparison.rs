@@ -6,12 +6,12 @@ use crate::base::fingerprint::fingerprint;
 use crate::base::node::Names;
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::harness;
-use crate::check::sweep::kept::Place;
+use crate::check::sweep::place::Place;
 use crate::check::sweep::replay::Replay;
 use crate::observe::named::sentence;
 use crate::observe::record::{Observer, Record};
+use std::fs;
 use std::path::PathBuf;
-use std::{env, fs};
 
 /// Later events are not compared.
 const MAX_EVENTS: usize = 100_000;
@@ -30,8 +30,7 @@ pub(super) fn path(replay: &Replay, place: &Place) -> PathBuf {
         Replay::Seed(seed) => format!("sweep {}; {seed}", place.number),
         Replay::Case(reported) => reported.to_string(),
     };
-    let test = (env::var("CARGO_PKG_NAME").ok(), harness::test().or_else(harness::program));
-    harness::directory().join(format!("{:032x}.events", fingerprint(&(test, run))))
+    harness::directory().join(format!("{:032x}.events", fingerprint(&(place.file_stem(), run))))
 }
 
 /// Runs a failure, and saves its events for its replay.

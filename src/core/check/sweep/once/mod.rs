@@ -7,11 +7,11 @@ mod run;
 mod selection;
 
 pub(super) use comparison::record;
-pub(super) use selection::trace_up_to;
+pub(super) use selection::{trace_from, trace_up_to};
 
-use super::kept::Place;
 use super::page;
-use super::replay::{self, Replay, Reported};
+use super::place::Place;
+use super::replay::{self, Replay, Reported, Requested};
 use crate::base::node::Names;
 use crate::base::warning::warn;
 use crate::check::experiment::{Reporting, Run, Stop, Trial};
@@ -21,7 +21,7 @@ use crate::check::run::{Naming, healed};
 use crate::check::scene::Ending;
 use crate::check::shrink::{Case, Failure};
 use crate::check::tally::{Allowed, Extent};
-use crate::check::variables::{CASE, KEEP, SEED, SHRINK, is_set, shrinks};
+use crate::check::variables::{CASE, KEEP, SEED, SHRINK, is_set, shrinks, value};
 use crate::check::{Sweep, Way};
 use crate::faults::fault::FaultPlan;
 use crate::judging::judge::Checked;
@@ -41,7 +41,15 @@ pub(super) fn warn_of_unused_variables() {
 impl Sweep<'_> {
     /// No simulation is alive when this panics, because each would print its last events.
     #[track_caller]
-    pub(super) fn run_once(mut self, replay: &Replay, place: &Place) {
+    pub(super) fn run_once(mut self, requested: Requested, place: &Place) {
+        let replay = &match requested {
+            Requested::Replay(replay) => replay,
+            Requested::Kept { origin, text } => match self.replay_of_kept(&origin, &text, place) {
+                Ok(reported) => Replay::Case(Box::new(reported)),
+                Err(why) => return warn(&format!("this sweep does not run: {why}")),
+            },
+        };
+
         let mut check = None;
         let trial = match replay {
             Replay::Seed(seed) => Trial::of(*seed),
@@ -74,14 +82,14 @@ impl Sweep<'_> {
             Err(check) => panic!("netsplit: the replay cannot begin: {}", Failure::of(&check).how),
         };
         match violation(&replayed.run, &trial) {
-            Some(violated) => terminal::fail(&self.report_replay(&trial, replayed, violated)),
+            Some(violated) => terminal::fail(&self.report_replay(&trial, replayed, violated, place)),
             None => self.pass_replay(replayed),
         }
     }
 
     #[track_caller]
     fn adapted_to(mut self, reported: &Reported) -> Self {
-        if std::env::var_os(SEED).is_some() {
+        if value(SEED).is_some() {
             warn(&format!("{SEED} has no effect beside {CASE}"));
         }
         // The few operations of a shrunk case may get no answer, also once its bug is fixed.
@@ -111,7 +119,13 @@ impl Sweep<'_> {
         }
     }
 
-    fn report_replay(&self, trial: &Trial<'_>, replayed: Replayed, mut violated: Checked) -> Document {
+    fn report_replay(
+        &self,
+        trial: &Trial<'_>,
+        replayed: Replayed,
+        mut violated: Checked,
+        place: &Place,
+    ) -> Document {
         let Replayed { run, tally, follower, memories, .. } = &replayed;
         let (experiment, sim) = (&self.experiment, &run.sim);
         let index = experiment.properties.iter().position(|property| property.name == violated.name);
@@ -136,7 +150,7 @@ impl Sweep<'_> {
             ("differs", comparison.difference().or_else(|| stale(run))),
             ("viewer", {
                 let recorded = page::recorded("Replay", trial, run, tally, replayed.recording);
-                page::write(&finding, vec![recorded], "-replay").map(|path| path.display().to_string())
+                page::write(&finding, vec![recorded], place, "-replay").map(|path| path.display().to_string())
             }),
             ("states", follower.is_full().then(|| "too large to follow to the end".to_string())),
             ("trace", sim.observer(replayed.printer).left_out()),
@@ -156,7 +170,7 @@ impl Sweep<'_> {
         run.sim.observer(printer).left_out().inspect(|hint| eprintln!("netsplit: {hint}"));
         let difference = run.sim.observer(comparison).difference_of_pass().or_else(|| stale(&run));
         drop(run);
-        self.assert_evidence(&tally, Extent::Sample, &|_| None);
+        self.assert_evidence(&tally, Extent::Sample, false);
 
         let difference = difference.map(|difference| format!("; {difference}")).unwrap_or_default();
         let unkept = if is_set(KEEP) { ", nothing is kept," } else { "," };

@@ -1,0 +1,43 @@
+//! Makes a case the one that a finding reports, without the edits that have no effect.
+
+use super::Finding;
+use crate::check::experiment::{Experiment, Run, Stop, Trial};
+use crate::check::shrink::{Case, Failure};
+use crate::judging::judge::Checked;
+use crate::simulation::Engine;
+
+impl Finding {
+    /// Replaces the smallest case by one that must fail in the same way, and takes the violation from its run.
+    pub(crate) fn adopt(&mut self, experiment: &Experiment<'_>, mut case: Case) {
+        let Some((run, violated)) = self.violation_of(experiment, &case) else {
+            return self.set_unrepeatable(experiment, 1, 0);
+        };
+        self.is_preceded = run.violated().is_some_and(|first| !self.is_same(first));
+
+        // An edit that seems unused may have acted on a copy of the run, in a liveness phase.
+        let stale = run.stale();
+        let mut effective = case.clone();
+        effective.edits.retain(|edit| !stale.contains(edit));
+        if effective != case
+            && self.violation_of(experiment, &effective).is_some_and(|(_, it)| it == violated)
+        {
+            case = effective;
+        }
+
+        if let Some(shrunk) = &mut self.shrunk {
+            shrunk.after.edits = case.edits.len();
+            shrunk.failure = Failure::of(&violated);
+            shrunk.case = case;
+        } else {
+            self.violated = violated;
+            self.case = case;
+        }
+    }
+
+    fn violation_of(&self, experiment: &Experiment<'_>, case: &Case) -> Option<(Run, Checked)> {
+        let trial = Trial { stop: Stop::At(self.check()), ..Trial::case(case) };
+        let run = self.memo.reuse(|| experiment.run(&trial, &mut Engine::detach_all)).ok()?;
+        let violated = run.checks.iter().find(|check| self.is_same(check))?.clone();
+        Some((run, violated))
+    }
+}
