@@ -26,7 +26,7 @@ fn rows(csv: &str) -> Vec<Vec<(&str, &str)>> {
 #[test]
 fn parts_merge_to_the_result_of_then() {
     let folder = copy("parts");
-    for release in [".", "62bd7ea", "39814a7"] {
+    for release in [".", "62bd7ea", "39814a7", "2f4886f"] {
         assert_parts_merge(&folder.join(release));
     }
 }
@@ -47,7 +47,7 @@ fn assert_parts_merge(folder: &Path) {
 #[test]
 fn the_figures_of_a_finished_sweep_are_redrawn() {
     let folder = copy("finished");
-    for (release, has_staleness) in [("62bd7ea", false), ("39814a7", true)] {
+    for (release, has_staleness) in [("62bd7ea", false), ("39814a7", true), ("2f4886f", true)] {
         let directory = folder.join(release);
         let merged = netsplit_line(&directory, "merge finished --no-shrink --search-states 0 --out redrawn");
         let is_drawn = |figure: &str| directory.join(format!("redrawn/{figure}.svg")).exists();
@@ -126,6 +126,10 @@ fn failures_are_reproduced_to_the_digest() {
         "39814a7/liveness.json --whole",
         "39814a7/triggered.json",
         "39814a7/triggered.json --whole",
+        "2f4886f/whole-run.json",
+        "2f4886f/shrunk.json",
+        "2f4886f/shrunk.json --whole",
+        "2f4886f/searched.json",
     ] {
         let replayed = netsplit_line(&folder, &format!("replay {file}"));
         let text = &replayed.assert_code(0).stdout;
