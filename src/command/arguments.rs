@@ -163,7 +163,7 @@ impl PlotOptions {
 pub(crate) struct Jobs {
     /// Number of threads [default: all cores]. The result does not depend on it
     #[arg(long, value_name = "N", visible_alias = "threads", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    pub(crate) jobs: Option<u16>,
 }
 
 impl Jobs {
@@ -179,14 +179,15 @@ pub(crate) struct ShrinkOptions {
     /// Do not shrink failures
     #[arg(long)]
     pub(crate) no_shrink: bool,
-    /// Maximum number of runs to shrink a failure
-    #[arg(long, value_name = "N", default_value_t = 5_000)]
-    shrink_runs: u64,
+    /// Maximum number of runs to shrink a failure [default: 5000]
+    #[arg(long, value_name = "N")]
+    pub(crate) shrink_runs: Option<u64>,
 }
 
 impl ShrinkOptions {
     /// Returns the limits of the search, without runs for `--no-shrink`.
     pub(crate) fn search(&self, jobs: &Jobs) -> Search {
-        Search { runs: if self.no_shrink { 0 } else { self.shrink_runs }, threads: jobs.threads() }
+        let runs = if self.no_shrink { 0 } else { self.shrink_runs.unwrap_or(5_000) };
+        Search { runs, threads: jobs.threads() }
     }
 }

@@ -102,6 +102,7 @@ Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,10
     Sweep(WithImages<sweep::Options>),
     /// Run a saved failure again and compare, or run a seed again
     #[command(after_help = "\
+A failure file runs once, as it was saved: flags cannot change or shrink it, and --out writes figures only with --plot, and no summary.
 Exit status: 0 if the failure is reproduced, 1 if not. With a scenario, as for `run`.
 Example: netsplit replay paxos --seed 7")]
     Replay(WithImages<replay::Options>),
@@ -239,7 +240,7 @@ pub fn main(models: Models) -> ExitCode {
         #[cfg(not(target_family = "wasm"))]
         Command::Lab(options) => lab::lab(&models, &options.apply()),
         Command::Explain(options) => explain::explain(&models, &options.apply()),
-        Command::Replay(options) => replay::replay(&models, &options.apply()),
+        Command::Replay(options) => replay::replay(&models, options.apply()),
         Command::History(options) => history::history(&options),
         Command::Maelstrom(options) => maelstrom::maelstrom(&models, &options),
         Command::Course(options) => course::course(&options),

@@ -35,6 +35,7 @@ mod reference;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod refusals;
 mod released;
+mod replay;
 mod roles;
 mod shipped;
 mod space_time;

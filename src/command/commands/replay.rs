@@ -2,126 +2,184 @@
 
 use super::run;
 use crate::Exit;
-use crate::arguments::ScenarioArguments;
-use crate::inspection::{gdb, keep, say_logs};
-use crate::results::failure::tell;
+use crate::inspection::{gdb, keep};
+use crate::results::failure::say_finding;
 use crate::results::outcome;
-use crate::results::trace::{Trace, TraceOptions};
+use crate::results::trace::Trace;
 use crate::system::output::{Directory, say_written};
 use crate::system::progress;
-use crate::system::terminal::{report, say, say_caveats, say_fitted, say_heading, warn};
-use anyhow::{Result, bail};
+use crate::system::terminal::{
+    program, quoted, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
+};
+use anyhow::{Result, bail, ensure};
 use netsplit::check::experiment::{Reporting, Stop, Trial};
 use netsplit::check::finding::{self, Finding};
+use netsplit::fault::Edit;
 use netsplit::shrink::Failure;
 use netsplit_scenario::failure::file::Saved;
 use netsplit_scenario::models::Models;
-use std::path::PathBuf;
+use netsplit_scenario::runner::{Finished, Observe};
+use serde_json::json;
 
 /// The arguments of `netsplit replay`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
     #[command(flatten)]
-    input: ScenarioArguments,
-    /// The seed, without a failure file [default: the seed of the scenario]
-    #[arg(long)]
-    seed: Option<u64>,
+    run: run::Options,
     /// Run the whole seed instead of the shrunk case
     #[arg(long)]
     whole: bool,
-    /// Write the trace viewer, and the logs and files of programs, into this directory
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
-    #[command(flatten)]
-    trace: TraceOptions,
-    /// First print the output of all nodes, in simulated order and with the faults
-    #[arg(long)]
-    logs: bool,
-    /// Print the whole states of the nodes involved
-    #[arg(short, long)]
-    verbose: bool,
     #[command(flatten)]
     debugger: gdb::Options,
 }
 
-pub(crate) fn replay(models: &Models, options: &Options) -> Result<Exit> {
-    let Options { input, seed, out, trace, logs, verbose, .. } = options;
-    let mut saved = match input.failure(models, *seed)? {
+pub(crate) fn replay(models: &Models, options: Options) -> Result<Exit> {
+    let Options { run: mut options, whole, debugger } = options;
+    let mut saved = match options.input.failure(models, options.seed)? {
         Some(saved) => saved,
-        None if options.debugger.gdb.is_some() => input.failure_of_seed(models, *seed)?,
+        None if debugger.gdb.is_some() => options.input.failure_of_seed(models, options.seed)?,
         None => {
-            let verbose = *verbose || options.whole;
-            return run::run(
-                models,
-                &run::Options::of_replay(input.clone(), *seed, out.clone(), trace.clone(), *logs, verbose)?,
-            );
+            options.verbose |= whole;
+            return run::run(models, &options);
         }
     };
+    refuse_shrinking(&saved, &options)?;
 
-    if options.whole {
+    if whole {
         if saved.file.violations.is_empty() {
             bail!("--whole: {} was found by a search, without a seed", saved.name);
         }
-        (saved.case, saved.file.shrunk) = (None, None);
+        saved.case = None;
+        saved.file.shrunk = None;
     }
-    if let Some(node) = &options.debugger.gdb {
+    if let Some(node) = &debugger.gdb {
         saved.warn_of_origin(&warn);
-        return gdb::debug(&saved, node, &options.debugger, options.logs);
+        return gdb::debug(&saved, node, &debugger, options.logs);
     }
-    let directory = options.out.as_deref().map(Directory::for_page).transpose()?;
-    let trace = trace.open(&saved.runner)?;
+    replay_saved(models, saved, &options)
+}
+
+/// Refuses the flags that only affect shrinking.
+fn refuse_shrinking(saved: &Saved, options: &run::Options) -> Result<()> {
+    const REASON: &str = "a failure file is replayed in one run, without shrinking";
+    ensure!(!options.shrink.no_shrink, "--no-shrink: {REASON}; leave the flag out");
+
+    for (flag, value) in
+        [("--shrink-runs", options.shrink.shrink_runs), ("--jobs", options.jobs.jobs.map(u64::from))]
+    {
+        if let Some(value) = value {
+            bail!(
+                "{flag}: {REASON}; to shrink it:\n  {} shrink {} {flag} {value}",
+                program(),
+                quoted(&saved.name)
+            );
+        }
+    }
+    Ok(())
+}
+
+fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Result<Exit> {
+    // The scenario's own figures are made for whole runs, so a replay draws only on request.
+    let (directory, figures) = if options.plots.plot.is_empty() {
+        (options.out.as_deref().map(Directory::for_page).transpose()?, None)
+    } else {
+        let scenario = options.plots.apply(saved.scenario(models, &[], &warn)?)?;
+        let (directory, names) = options.directory(&scenario, &["index.html", "reads.csv"])?;
+        (directory, Some((scenario, names)))
+    };
+    let trace = options.trace.open(&saved.runner)?;
+
     let edits = saved.case().edits;
-    let finished = progress::during("running the saved failure", || saved.run(&warn))?;
+    let mut finished = progress::during("running the saved failure", || saved.run(&warn))?;
     let Saved { file, runner, .. } = &saved;
-    if options.logs {
-        say_logs(runner, &saved.trial())?;
+    if options.json || figures.is_some() {
+        // Measures also follow the operations that are open at the end.
+        finished.metrics = runner.run(&saved.trial(), &Observe::PAGE)?.metrics;
     }
-    say_heading(&runner.scenario, runner.model.name(), &format!("seed {}", file.seed));
-    let mut told = None;
-    if let Some(violated) = saved.violated(&finished) {
-        let mut finding = Finding::new(&runner.experiment, None, saved.case(), violated.clone());
-        tell(runner, &mut finding, options.verbose);
-        saved
-            .case
-            .iter()
-            .for_each(|_| say_fitted(&format!("\n  the saved case:\n{}", finding.describe_case())));
-        outcome::print_in_failure(&finished);
-        say("");
-        told = finding.trace;
+    options.say_events(runner, &saved.trial())?;
+
+    let finding = describe(&saved, &finished);
+    let is_reproduced;
+    if options.json {
+        is_reproduced = compare(&saved, &edits, &finished, &say_aside);
+        let mut summary = run::summary_json(runner, file.seed, &finished, &run::as_runs(&finished));
+        summary["failure_file"] = json!(saved.name);
+        summary["reproduced"] = json!(is_reproduced);
+        say(&summary.to_string());
+    } else {
+        print_failure(&saved, finding.as_ref(), &finished, options.verbose);
+        is_reproduced = compare(&saved, &edits, &finished, &say);
+        say_caveats([&finished.tally.caveats]);
+        say(match (is_reproduced, saved_digest(&saved) == finished.digest) {
+            (true, true) => "\nreproduced",
+            (true, false) => "\nreproduced, with another digest",
+            _ => "\nnot reproduced",
+        });
     }
-    let digest = file.shrunk.as_ref().map_or(&file.digest, |shrunk| &shrunk.digest);
-    let same_digest = *digest == finished.digest;
-    say_fitted(&match same_digest {
+
+    if let Some(mut directory) = directory {
+        let failure = saved.violated(&finished).map(Failure::of);
+        let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
+        let written = runs.and_then(|runs| {
+            if let Some((scenario, _)) = &figures {
+                run::add_figures(&mut directory, scenario, &finished)?;
+            }
+            directory.add_runs(runner, runs)?;
+            keep(runner, &saved.trial(), &mut directory)?;
+            directory.finish()
+        });
+        match (written, &figures) {
+            (Ok(files), Some((scenario, names))) => options.say_outputs(scenario, names, &files),
+            (Ok(files), None) if !options.json => say_written(&files),
+            (written, _) => report(written),
+        }
+    }
+    if let Some(trace) = trace {
+        report(write_trace(&saved, trace, finding.and_then(|finding| finding.trace)));
+    }
+    Ok(if is_reproduced { Exit::Success } else { Exit::Violated })
+}
+
+/// Returns the saved failure with its trace, if `finished` has it too.
+fn describe(saved: &Saved, finished: &Finished) -> Option<Finding> {
+    let experiment = &saved.runner.experiment;
+    let mut finding = Finding::new(experiment, None, saved.case(), saved.violated(finished)?.clone());
+    progress::during("tracing the failure", || finding.describe(experiment));
+    Some(finding)
+}
+
+fn print_failure(saved: &Saved, finding: Option<&Finding>, finished: &Finished, is_verbose: bool) {
+    say_heading(&saved.runner.scenario, saved.runner.model.name(), &format!("seed {}", saved.file.seed));
+    let Some(finding) = finding else { return };
+
+    say_finding(finding, is_verbose);
+    if saved.case.is_some() {
+        say_fitted(&format!("\n  the saved case:\n{}", finding.describe_case()));
+    }
+    outcome::print_in_failure(finished);
+    say("");
+}
+
+fn saved_digest(saved: &Saved) -> &str {
+    saved.file.shrunk.as_ref().map_or(&saved.file.digest, |shrunk| &shrunk.digest)
+}
+
+/// Says how a run compares with the saved one, which had these `edits`. Returns whether it reproduces the failure.
+fn compare(saved: &Saved, edits: &[Edit], finished: &Finished, say: &dyn Fn(&str)) -> bool {
+    let digest = saved_digest(saved);
+    let is_same = digest == finished.digest;
+    say(&match is_same {
         true => format!("  same     digest {}", finished.digest),
         false => format!("  differs  digest {}, was {digest}", finished.digest),
     });
     if let Some(case) = &saved.case {
         for (old, new) in edits.iter().zip(&case.edits).filter(|(old, new)| old != new) {
-            say_fitted(&format!("  moved    {old}: the message is now {}", new.address));
+            say(&format!("  moved    {old}: the message is now {}", new.address));
         }
     }
+
     // A change of the model may change the digest of a shrunk case without fixing its violation.
-    let reproduced = saved.compare(&finished, &say) && (same_digest || saved.case.is_some());
-    say_caveats([&finished.tally.caveats]);
-    say_fitted(match (reproduced, same_digest) {
-        (true, true) => "\nreproduced",
-        (true, false) => "\nreproduced, with another digest",
-        _ => "\nnot reproduced",
-    });
-    if let Some(mut directory) = directory {
-        let failure = saved.violated(&finished).map(Failure::of);
-        let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
-        let written = runs.and_then(|runs| {
-            directory.add_runs(runner, runs)?;
-            keep(runner, &saved.trial(), &mut directory)?;
-            directory.finish()
-        });
-        report(written.map(|files| say_written(&files)));
-    }
-    if let Some(trace) = trace {
-        report(write_trace(&saved, trace, told));
-    }
-    Ok(if reproduced { Exit::Success } else { Exit::Violated })
+    saved.compare(finished, say) && (is_same || saved.case.is_some())
 }
 
 /// Runs the failure again for its trace. A shrunk case ends with its violation, as in the trace viewer.

@@ -40,53 +40,88 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The arguments of `netsplit run`.
+/// The arguments of `netsplit run`, which `netsplit replay` takes too.
 #[derive(clap::Args)]
+#[group(skip)]
 pub(crate) struct Options {
     #[command(flatten)]
-    input: ScenarioArguments,
+    pub(super) input: ScenarioArguments,
     /// The seed [default: the seed of the scenario]
     #[arg(long)]
-    seed: Option<u64>,
+    pub(super) seed: Option<u64>,
     /// Write the trace viewer, the plots of the scenario, a summary, the failure, and the logs and files of programs into this directory
     #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
+    pub(super) out: Option<PathBuf>,
     #[command(flatten)]
-    plots: PlotOptions,
+    pub(super) plots: PlotOptions,
     #[command(flatten)]
-    trace: TraceOptions,
+    pub(super) trace: TraceOptions,
     /// Print one JSON object instead of the summary
     #[arg(long)]
-    json: bool,
+    pub(super) json: bool,
     /// First print the output of all nodes, in simulated order and with the faults
     #[arg(long, conflicts_with = "json")]
-    logs: bool,
+    pub(super) logs: bool,
     /// First draw the whole run: a column for each node, and an arrow for each message
     #[arg(long, conflicts_with_all = ["json", "between"])]
-    diagram: bool,
+    pub(super) diagram: bool,
     /// Also print the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
     #[arg(short, long)]
-    verbose: bool,
+    pub(super) verbose: bool,
     #[command(flatten)]
-    jobs: Jobs,
+    pub(super) jobs: Jobs,
     #[command(flatten)]
-    shrink: ShrinkOptions,
+    pub(super) shrink: ShrinkOptions,
 }
 
 impl Options {
-    /// Returns the flags that `netsplit replay` has too, and the defaults of the others.
-    pub(crate) fn of_replay(
-        input: ScenarioArguments,
-        seed: Option<u64>,
-        out: Option<PathBuf>,
-        trace: TraceOptions,
-        logs: bool,
-        verbose: bool,
-    ) -> Result<Options> {
-        let command = <Options as clap::Args>::augment_args(clap::Command::new("run"));
-        let defaults =
-            clap::FromArgMatches::from_arg_matches(&command.try_get_matches_from(["run", "SCENARIO"])?)?;
-        Ok(Options { input, seed, out, trace, logs, verbose, ..defaults })
+    /// Checks the figures of a scenario, and prepares the directory of `--out` for them and for `files`. Also returns their names.
+    pub(super) fn directory(
+        &self,
+        scenario: &Scenario,
+        files: &[&str],
+    ) -> Result<(Option<Directory>, Vec<String>)> {
+        let names = scenario.plots.check(None)?;
+        let Some(out) = &self.out else {
+            ensure!(self.plots.plot.is_empty(), "--plot needs --out DIR");
+            return Ok((None, names));
+        };
+        if !names.is_empty() {
+            scenario.window()?;
+        }
+
+        let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
+        let directory = Directory::prepare(out, files, &figures)?;
+        Ok((Some(directory), names))
+    }
+
+    /// Prints the output of `--logs` and `--diagram`.
+    pub(super) fn say_events(&self, runner: &Runner, trial: &Trial<'_>) -> Result<()> {
+        if self.logs {
+            say_logs(runner, trial)?;
+        }
+        if self.diagram {
+            say_diagram(runner, trial)?;
+        }
+        Ok(())
+    }
+
+    /// Prints the files that were written, unless stdout has JSON, and which of the figures with these `names` are not among them.
+    pub(super) fn say_outputs(&self, scenario: &Scenario, names: &[String], written: &[String]) {
+        let say = if self.json { say_aside } else { say };
+        if !self.json {
+            say("");
+            say_written(written);
+        }
+        if names.is_empty() {
+            say(
+                "  no figure: add --plot availability, or to the scenario a line such as plots = [\"availability\"]",
+            );
+        }
+        for (name, _) in names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| !plot.shows_a_run())
+        {
+            say(&format!("  skipped {name}: only `netsplit sweep` draws it; a run needs x=time or kind=cdf"));
+        }
     }
 }
 
@@ -94,15 +129,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = options.plots.apply(options.input.read(models, &[])?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = &*runner.scenario;
-    let names = scenario.plots.check(None)?;
-    ensure!(options.plots.plot.is_empty() || options.out.is_some(), "--plot needs --out DIR");
-    if options.out.is_some() && !names.is_empty() {
-        scenario.window()?;
-    }
-    let files = ["index.html", "summary.json", "reads.csv"];
-    let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
-    let directory = options.out.as_deref().map(|out| Directory::prepare(out, &files, &figures));
-    let mut directory = directory.transpose()?;
+    let (mut directory, names) = options.directory(scenario, &["index.html", "summary.json", "reads.csv"])?;
     let trace = options.trace.open(&runner)?;
     let seed = options.seed.unwrap_or(scenario.content.seed);
     let observe = match &trace {
@@ -110,12 +137,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         Some(trace) => trace.observe(),
         None => Observe { drain: true, ..Observe::STORY },
     };
-    if options.logs {
-        say_logs(&runner, &Trial::of(seed))?;
-    }
-    if options.diagram {
-        say_diagram(&runner, &Trial::of(seed))?;
-    }
+    options.say_events(&runner, &Trial::of(seed))?;
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| trace.attach(sim));
     let command = options.input.run_line(seed, &[]);
     let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
@@ -144,13 +166,11 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     }
 
     gaps::warn_of_unused_keys(&[&finished.tally]);
-    let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
-    runs.add(&finished.metrics, None);
+    let runs = as_runs(&finished);
     runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
     let has_trouble = found.is_some() || Operations::of(&finished.metrics).has_trouble();
     timeouts::too_short(&runner, has_trouble).inspect(|warning| warn(warning));
-    let mut summary = summary_json(scenario, seed, &finished, &runs);
-    summary["undecided"] = json!(gaps::undecided(&verdicts.gaps));
+    let summary = summary_json(&runner, seed, &finished, &runs);
     if options.json {
         let mut summary = summary.clone();
         if let Some(path) = &saved {
@@ -175,7 +195,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             directory.finish()
         });
         match written {
-            Ok(written) => say_outputs(scenario, &names, Some(&written[..]).filter(|_| !options.json)),
+            Ok(written) => options.say_outputs(scenario, &names, &written),
             written => report(written),
         }
     }
@@ -212,7 +232,7 @@ fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is
     say_fitted(&format!("  --verbose adds the whole states, and the summary of the whole run{also}{others}"));
 }
 
-fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
+pub(super) fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
     for figure in scenario.figures(&finished.metrics) {
         match figure {
             Ok(figure) => directory.add_figure(&figure)?,
@@ -227,23 +247,6 @@ fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finish
         directory.add("reads.csv", staleness.csv())?;
     }
     Ok(())
-}
-
-/// Prints the files that were written, and which figures are not among them. Without files, stdout has JSON.
-fn say_outputs(scenario: &Scenario, names: &[String], written: Option<&[String]>) {
-    let say = if written.is_some() { say } else { say_aside };
-    if let Some(written) = written {
-        say("");
-        say_written(written);
-    }
-    if names.is_empty() {
-        say(
-            "  no figure: add --plot availability, or to the scenario a line such as plots = [\"availability\"]",
-        );
-    }
-    for (name, _) in names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| !plot.shows_a_run()) {
-        say(&format!("  skipped {name}: only `netsplit sweep` draws it; a run needs x=time or kind=cdf"));
-    }
 }
 
 /// The percentiles of latency in summaries.
@@ -266,7 +269,20 @@ fn levels(finished: &Finished) -> impl Iterator<Item = (&'static str, Level)> {
     finished.metrics.totals().into_iter().map(move |(name, gauge)| (name, level(gauge)))
 }
 
-fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs) -> serde_json::Value {
+/// Returns the measures of a run as those of a sweep with one seed.
+pub(super) fn as_runs(finished: &Finished) -> Runs {
+    let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
+    runs.add(&finished.metrics, None);
+    runs
+}
+
+pub(super) fn summary_json(
+    runner: &Runner,
+    seed: u64,
+    finished: &Finished,
+    runs: &Runs,
+) -> serde_json::Value {
+    let scenario = &runner.scenario;
     let metrics = &finished.metrics;
     let (overall, measures) = (metrics.overall(), metrics.measures());
     let gauges: BTreeMap<&str, serde_json::Value> = levels(finished)
@@ -339,6 +355,7 @@ fn summary_json(scenario: &Scenario, seed: u64, finished: &Finished, runs: &Runs
     if !finished.counts.is_empty() {
         json["metrics"]["counts"] = json!(finished.counts.iter().copied().collect::<BTreeMap<_, _>>());
     }
+    json["undecided"] = json!(gaps::undecided(&runner.verdicts(&finished.tally, Extent::Sample).gaps));
     json
 }
 
