@@ -18,6 +18,7 @@ pub mod executables;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod failure;
+mod fault_summary;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod file;

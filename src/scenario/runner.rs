@@ -2,10 +2,10 @@
 
 use crate::did_you_mean::unknown;
 use crate::executables::Ending;
-use crate::file::file_fault::{FileFault, ends, place};
+use crate::file::FaultLine;
+use crate::file::file_fault::{FileFault, place};
 use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
-use crate::file::{FaultLine, format_time};
 use crate::file::{Scenario, roles_of};
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
@@ -20,7 +20,7 @@ use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, V
 use netsplit::fault::{Edit, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
-use netsplit::metrics::{Band, Metrics};
+use netsplit::metrics::Metrics;
 use netsplit::node::{Names, NodeId};
 use netsplit::page::Recording;
 use netsplit::promise::Promise;
@@ -96,7 +96,7 @@ pub struct Finished {
     /// The gauges of [`Model::prices`](crate::model::Model::prices).
     pub prices: Vec<&'static str>,
     /// The entries of `[[faults]]`, at their times in this run.
-    entries: Vec<FileFault>,
+    pub(crate) entries: Vec<FileFault>,
     /// The faults of the file without any effect, unless the file allows that.
     pub inert: Vec<String>,
     /// The edits without any effect.
@@ -398,25 +398,21 @@ impl Runner {
         Trace::of(&self.experiment, trial, check, is_shrunk).inspect(|trace| trace.add_to(recording));
     }
 
-    /// Returns the faults of a run with their ends: `crash replica-0, 1s to 2s`.
+    /// Returns the faults of a run as `--fault` takes them: `crash replica-0, 1s to 2s`.
     pub fn spans_of_faults(&self, finished: &Finished) -> Vec<String> {
-        let metrics = &finished.metrics;
-        let ends = ends(&finished.entries, &finished.plan, metrics);
-        let span = |(band, end): (&Band, Option<Time>)| match end {
-            // Without an end, other faults would read as lasting.
-            Some(end) if end == band.from && FaultLine::takes_no_time(&band.label) => {
-                format!("{}, at {}", band.label, format_time(end))
-            }
-            Some(end) => format!("{}, {} to {}", band.label, format_time(band.from), format_time(end)),
-            None => format!("{}, {} to the end", band.label, format_time(band.from)),
-        };
-        metrics
-            .bands()
-            .iter()
-            .zip(ends)
-            .map(span)
-            .chain(finished.entries.iter().filter_map(FileFault::describe_edit))
-            .collect()
+        let faults = self.timed_faults(finished).into_iter().map(|(_, line)| line);
+        faults.chain(finished.entries.iter().filter_map(FileFault::describe_edit)).collect()
+    }
+
+    /// Like [`Runner::spans_of_faults`], with the start of each fault and without altered messages.
+    pub fn timed_faults(&self, finished: &Finished) -> Vec<(Time, String)> {
+        crate::fault_summary::lines(finished, &self.names)
+    }
+
+    /// Returns the faults of a run that touched nothing, as `--fault` takes them.
+    pub fn faults_without_effect(&self, finished: &Finished) -> Vec<String> {
+        let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
+        inert.map(|it| format!("{} at {}", FaultLine::describe(&it.fault, &self.names), it.at)).collect()
     }
 
     /// Adds the effects of the file's faults to the tally of their run. Returns [`Finished::inert`].

@@ -152,7 +152,7 @@ fn equal_faults_end_when_the_scenario_says() {
     assert_eq!(faults(&[endless.clone(), short.clone()]), ["1s to the end", "2s to 3s"]);
     assert_eq!(faults(&[isolate("1s", "for = \"2500ms\""), short]), ["1s to 3.5s", "2s to 3s"]);
     let heal = "[[faults]]\nat = \"2s\"\nheal = true\n".to_string();
-    assert_eq!(faults(&[endless, heal, isolate("3s", "")]), ["1s to 2s", "3s to the end"]);
+    assert_eq!(faults(&[endless, heal, isolate("3s", "")]), ["from 1s", "3s to the end"]);
 }
 
 const PLAIN: &str =

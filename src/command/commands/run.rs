@@ -14,7 +14,8 @@ use crate::results::timeouts;
 use crate::results::trace::TraceOptions;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
-    program_name, report, say, say_aside, say_caveats, say_fitted, say_heading, say_under, warn,
+    program_name, report, say, say_all_under, say_aside, say_caveats, say_fitted, say_heading, say_under,
+    warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, ensure};
@@ -65,7 +66,7 @@ pub(crate) struct Options {
     /// First draw the whole run: a column for each node, and an arrow for each message
     #[arg(long, conflicts_with_all = ["json", "between"])]
     pub(super) diagram: bool,
-    /// Also print the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
+    /// Also print all faults, and the messages that each node has received. Of a shrunk failure, also print whole states and the whole run
     #[arg(short, long)]
     pub(super) verbose: bool,
     #[command(flatten)]
@@ -516,10 +517,9 @@ fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
     say_under("gauges", gauges);
     say_under("counted", finished.counts.iter().map(|(name, count)| format!("{name}: {count}")));
     say_under("printed", finished.printed.iter().cloned());
-    say_under("faults", runner.spans_of_faults(finished));
-    let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
-    let inert = inert.map(|applied| format!("{} at {}", metrics.named(&applied.fault), applied.at));
-    say_under("no effect", inert);
+    let say_faults = if is_verbose { say_all_under } else { say_under };
+    say_faults("faults", runner.spans_of_faults(finished));
+    say_under("no effect", runner.faults_without_effect(finished));
     say_caveats([&finished.tally.caveats]);
 }
 

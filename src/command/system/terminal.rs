@@ -157,6 +157,11 @@ pub(crate) fn say_under(heading: &str, lines: impl IntoIterator<Item = String>) 
         lines.truncate(LINES - 1);
         lines.push(format!("... and {more} more"));
     }
+    say_all_under(heading, lines);
+}
+
+/// Like [`say_under`], for any number of lines.
+pub(crate) fn say_all_under(heading: &str, lines: Vec<String>) {
     for (index, line) in lines.into_iter().enumerate() {
         say_fitted(&format!("  {:<12} {line}", if index == 0 { heading } else { "" }));
     }

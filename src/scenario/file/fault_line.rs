@@ -1,11 +1,15 @@
-//! Reads a fault as reports print it, for `--fault`: `crash acceptor-0 at 1s for 2s`.
+//! Prints a fault for a summary, and reads it for `--fault` as any report prints it: `crash acceptor-0 at 1s for 2s`.
 //!
 //! The result is an entry of `[[faults]]`, so names and values are checked like those of a file. The parser of cases cannot
 //! do this: it reads ids, and here the nodes do not exist yet.
 
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
+use netsplit::fault::Fault;
+use netsplit::links::Links;
+use netsplit::node::{Names, NodeId};
 use netsplit::time::{Duration, format_span, parse_span};
+use std::collections::BTreeSet;
 use toml::{Table, Value};
 
 /// The first word of each fault, and an example of the others.
@@ -53,14 +57,33 @@ enum Start {
 }
 
 impl FaultLine {
-    /// Returns whether a fault that a report describes has no repair.
-    pub(crate) fn takes_no_time(description: &str) -> bool {
-        let kind = description.split(' ').next().unwrap_or_default();
-        !FORMS.iter().any(|(known, form)| *known == kind && form.contains(" for "))
+    /// Describes a fault so that [`parse`](Self::parse) gives the same one. Labels of figures do not: they leave out values and
+    /// reorder sides, which digests depend on.
+    pub(crate) fn describe(fault: &Fault, names: &Names) -> String {
+        names.scope(|| {
+            let text = fault.to_string();
+            let Some(links @ Links { from, to, one_way }) = fault.links() else { return text };
+            let all = Vec::from_iter((0..names.iter().count()).map(NodeId::new));
+
+            let sides = match (fault, &from[..]) {
+                _ if *one_way => format!("{} > {}", list(from), list(to)),
+                (Fault::Partition(_), [node]) if is_rest(to, from, &all) => return format!("isolate {node}"),
+                (Fault::Link { fault, .. }, _) if *from == all && *to == all => return fault.to_string(),
+                _ if from.len() > 1 && *to == all => list(from),
+                _ if from.len() <= to.len() && is_rest(to, from, &all) => {
+                    format!("{} | the rest", list(from))
+                }
+                _ if is_rest(from, to, &all) => format!("the rest | {}", list(to)),
+                _ => format!("{} | {}", list(from), list(to)),
+            };
+            text.replace(&links.to_string(), &sides)
+        })
     }
 
     /// Reads a line. A fault without a time begins with the run.
     pub(super) fn parse(line: &str) -> Result<FaultLine> {
+        let line = line.trim().trim_start_matches("in every run: ");
+        let line = edit_at_event(line).unwrap_or_else(|| line.to_string());
         let spaced = line.replace(['{', '}'], " ").replace("<->", "|").replace("->", ">");
         let spaced = spaced.replace('|', " | ").replace('>', " > ").replace(',', " , ");
         let words: Vec<&str> = spaced.split_whitespace().collect();
@@ -95,6 +118,52 @@ impl FaultLine {
         };
         entry.extend(self.duration.map(|duration| ("for".to_string(), text(duration).into())));
         entry
+    }
+}
+
+fn list(nodes: &[NodeId]) -> String {
+    Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(" ")
+}
+
+/// Returns whether `side` has all nodes but the `others`, in their order.
+fn is_rest(side: &[NodeId], others: &[NodeId], all: &[NodeId]) -> bool {
+    let others = BTreeSet::from_iter(others);
+    all.iter().filter(|node| !others.contains(node)).eq(side)
+}
+
+/// Rewrites an altered message of a case as `drop when a sends #4 to b`. Returns `None` for other lines.
+///
+/// The number counts all messages of the link, so a kind in parentheses is only a comment.
+fn edit_at_event(line: &str) -> Option<String> {
+    if let Some((event, fate)) = line.split_once(", the message ") {
+        let fate = Vec::from_iter(fate.split_whitespace());
+        return Some(format!("{} {event}", change(&fate)?));
+    }
+
+    let line = match line.split_once(" (") {
+        Some((start, rest)) => format!("{start} {}", rest.rsplit_once(')')?.1),
+        None => line.to_string(),
+    };
+    match &Vec::from_iter(line.split_whitespace())[..] {
+        ["message", number, "from", from, "to", to, fate @ ..] => {
+            Some(format!("{} when {from} sends #{number} to {to}", change(fate)?))
+        }
+        [kind @ ("drop" | "delay" | "duplicate"), address, duration @ ..] => {
+            let (from, rest) = address.split_once('>')?;
+            let (to, number) = rest.split_once('#')?;
+            Some(format!("{kind} {} when {from} sends #{number} to {to}", duration.join(" ")))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the fault that gives a message this fate.
+fn change(fate: &[&str]) -> Option<String> {
+    match fate {
+        ["is", "dropped"] => Some("drop".to_string()),
+        ["takes", delay] => Some(format!("delay {delay}")),
+        ["has", "a", "duplicate", "that", "takes", delay] => Some(format!("duplicate {delay}")),
+        _ => None,
     }
 }
 

@@ -42,7 +42,9 @@ impl Scenario {
         let Some(when) = fault.event() else { return Ok(file_fault) };
 
         let reaction = match fault.actions()[0] {
-            Action::Edit(_, duration, change) => {
+            Action::Edit(key, duration, change) => {
+                let value = duration.map(|duration| format!(" {duration}")).unwrap_or_default();
+                file_fault.edit = Some(format!("{key}{value} when {when}"));
                 Reaction::Edit(change(duration.map_or(Ok(Duration::ZERO), |it| self.span(it))?))
             }
             _ => {
@@ -133,7 +135,7 @@ impl Scenario {
             aimed: None,
             cue: None,
             missed: None,
-            is_edit: matches!(fault.actions()[0], Action::Edit(..)),
+            edit: None,
         };
         if is_aimed {
             // Skips faults that make no sense with the current target, such as separating the leader from itself.

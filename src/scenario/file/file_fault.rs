@@ -39,8 +39,8 @@ pub struct FileFault {
     pub(crate) cue: Option<Cue>,
     /// Why a run has not had that event.
     pub(crate) missed: Option<String>,
-    /// Whether it changes one message, and has no faults.
-    pub(super) is_edit: bool,
+    /// The entry as `--fault` takes it, if it changes one message and has no faults.
+    pub(super) edit: Option<String>,
 }
 
 /// Returns the entries as they have happened in a run whose start-up has ended at `ready`. Theirs are the last of its `cues`.
@@ -61,12 +61,15 @@ pub(crate) fn place(entries: &[FileFault], ready: Time, cues: &[Cue]) -> Vec<Fil
 impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
     pub fn is_empty(&self) -> bool {
-        self.aimed.is_none() && self.faults.is_empty() && !self.is_edit
+        self.aimed.is_none() && self.faults.is_empty() && self.edit.is_none()
     }
 
     /// Returns `drop when a sends Accept, at 0.02s`, if the entry has changed a message.
     pub(crate) fn describe_edit(&self) -> Option<String> {
-        (self.is_edit && self.missed.is_none()).then(|| format!("{}, at {}", self.label, self.at))
+        if self.missed.is_some() {
+            return None;
+        }
+        Some(format!("{}, at {}", self.edit.as_ref()?, self.at))
     }
 
     /// Faults nest, but an entry with `restart` or `resume` ends all entries in force. So it gets their repairs, and they lose them.
@@ -147,7 +150,7 @@ impl FileFault {
 
     /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
     pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
-        if self.is_edit {
+        if self.edit.is_some() {
             return (self.missed.is_none(), self.missed.is_none());
         }
 

@@ -87,7 +87,7 @@ fn a_terminated_program_has_its_grace_period() {
     expect(
         place.run(&scenario(&[&web("never_prints = \"drained\""), &fault("1s")])),
         0,
-        "terminate web, 1s to 6s",
+        "terminate web within 1s, 1s to 6s",
     );
     expect(place.run(&scenario(&[&web(""), &fault("3s")])), 0, "no program fails");
 }

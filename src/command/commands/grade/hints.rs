@@ -89,8 +89,9 @@ fn shrink_runs(test: &Test, finished: &Finished, check: &Checked, options: &Opti
 /// Describes the last faults before a violation.
 fn last_faults(test: &Test, finished: &Finished, check: &Checked) -> String {
     let at = check.breach.as_ref().map(|breach| breach.at).unwrap_or_default();
-    let before = finished.metrics.bands().iter().take_while(|band| band.from <= at).count();
-    match &test.runner.spans_of_faults(finished)[before.saturating_sub(MAX_FAULTS)..before] {
+    let before = test.runner.timed_faults(finished).into_iter().filter(|(start, _)| *start <= at);
+    let before = Vec::from_iter(before.map(|(_, line)| line));
+    match &before[before.len().saturating_sub(MAX_FAULTS)..] {
         [] => "No fault comes before it.".to_string(),
         faults => format!("The last faults before it are:\n    {}", faults.join("\n    ")),
     }
