@@ -206,7 +206,7 @@ fn a_signal_in_a_stuck_run_leaves_the_best_result() {
         ("run blink.toml --seed 0", ["interrupted: seed 0 has not ended", "blink.toml --seed 0"]),
         ("run doomed.toml --seed 0", violated),
         ("explain doomed.toml --seed 0", violated),
-        ("soak doomed.toml", violated),
+        ("soak doomed.toml", [violated[0], "soak doomed.toml --seeds 0..32"]),
         ("sweep doomed.toml --fail-fast --set nemesis.kinds=['pauses']", found),
         ("sweep blink.toml --time 1h", ["seeds from 0,", "interrupted: finished 0 seeds"]),
     ];

@@ -97,19 +97,24 @@ impl ScenarioArguments {
 
     /// Like [`Input::run_line`], with another first word.
     pub(crate) fn run_line_with(&self, program: &str, seed: u64, varied: &[(String, String)]) -> String {
+        command_line(program, "run", &self.scenario, &format!("--seed {seed}{}", self.flags(varied)))
+    }
+
+    /// Returns the flags for its settings and the values of `--vary`, each after a space.
+    pub(crate) fn flags(&self, varied: &[(String, String)]) -> String {
         let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
-        run_line(program, &self.scenario, seed, &self.set.0.iter().cloned().chain(varied).collect::<Vec<_>>())
+        flags(&Vec::from_iter(self.set.0.iter().cloned().chain(varied)))
     }
 }
 
-/// Returns the command that runs a seed of a scenario with these settings.
-pub(crate) fn run_line(program: &str, scenario: &Path, seed: u64, settings: &[String]) -> String {
-    let settings = flags(settings);
+/// Returns the line of a command with a scenario, these flags, and the `--images` of this process.
+pub(crate) fn command_line(program: &str, command: &str, scenario: &Path, flags: &str) -> String {
+    let line = format!("{program} {command} {} {flags}", quoted(&scenario.display().to_string()));
     #[cfg(not(target_family = "wasm"))]
-    let settings = netsplit_compose::image::places()
+    let line = netsplit_compose::image::places()
         .iter()
-        .fold(settings, |line, place| format!("{line} --images {}", quoted(&place.display().to_string())));
-    format!("{program} run {} --seed {seed}{settings}", quoted(&scenario.display().to_string()))
+        .fold(line, |line, place| format!("{line} --images {}", quoted(&place.display().to_string())));
+    line
 }
 
 /// The arguments of a command that may run container images.

@@ -8,7 +8,7 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
-use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell};
+use crate::results::failure::{own_line, save, save_and_shrink, say_replay, tell};
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{program_name, progress_bar, report, say, say_fitted, say_under, warn};
@@ -159,7 +159,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             let mut found = Counterexample::new(&runner, Way::Search, case.clone(), check.clone());
             found.confirm(&runner, &found.rerun(&runner, false)?);
             let search = options.shrink.search(&options.jobs);
-            let saved = save_and_shrink(&runner, &mut found, search, &mut |found| {
+            let saved = save_and_shrink(&runner, &mut found, search, &own_line(), &mut |found| {
                 save(&runner, found, directory.as_mut())
             });
             if !options.json {
@@ -168,7 +168,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
                 if found.finding.shrunk.is_none() {
                     say_fitted(&format!("\n{}", found.finding.describe_case()));
                 }
-                saved.iter().for_each(|path| say_replay(&replay_line(path)));
+                say_replay(saved.as_deref(), &own_line());
             }
             if directory.is_some() {
                 shown = found.page_run(&runner).map(Vec::from_iter);

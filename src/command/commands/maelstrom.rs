@@ -379,7 +379,7 @@ pub(super) fn write(
     let (mut failure, mut runs) = (None, Vec::new());
     if let Some(violated) = finished.violated() {
         let mut found = Counterexample::of_seed(runner, seed, &finished, violated);
-        failure = save_and_shrink(runner, &mut found, search, &mut |found| {
+        failure = save_and_shrink(runner, &mut found, search, &again, &mut |found| {
             save(runner, found, Some(&mut directory))
         });
         say("");

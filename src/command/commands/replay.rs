@@ -144,7 +144,12 @@ fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Re
 fn describe(saved: &Saved, finished: &Finished) -> Option<Finding> {
     let experiment = &saved.runner.experiment;
     let mut finding = Finding::new(experiment, None, saved.case(), saved.violated(finished)?.clone());
-    progress::during("tracing the failure", || finding.describe(experiment));
+
+    // The file of a seed has a case only after shrinking. Without one, its plan runs, as in the report.
+    let is_shrunk = saved.case.is_some() && !saved.file.violations.is_empty();
+    finding.trace = progress::during("tracing the failure", || {
+        finding::Trace::of(experiment, &saved.trial(), finding.check(), is_shrunk)
+    });
     Some(finding)
 }
 

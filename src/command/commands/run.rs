@@ -5,7 +5,7 @@ use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inert;
 use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
-use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, tell, watch_seed};
+use crate::results::failure::{save, save_and_shrink, say_replay, tell, watch_seed};
 use crate::results::gaps;
 use crate::results::operations::{Operations, QUEUED, percent, rate, rounded, three_digits};
 use crate::results::outcome;
@@ -149,7 +149,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let mut found = violated.map(|violated| Counterexample::of_seed(&runner, seed, &finished, violated));
     let saved = found.as_mut().and_then(|found| {
         let search = options.shrink.search(&options.jobs);
-        save_and_shrink(&runner, found, search, &mut |found| save(&runner, found, directory.as_mut()))
+        save_and_shrink(&runner, found, search, &command, &mut |found| {
+            save(&runner, found, directory.as_mut())
+        })
     });
 
     let verdicts = runner.verdicts(&finished.tally, Extent::Sample);
@@ -157,7 +159,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
         if let Some(Counterexample { finding, .. }) = &mut found {
             print_failure(&runner, finding, &finished, options.verbose);
-            say_replay(&saved.as_deref().map_or(command, replay_line));
+            say_replay(saved.as_deref(), &command);
         } else {
             print_summary(&runner, &finished, options.verbose);
             say("");

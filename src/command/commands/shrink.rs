@@ -39,7 +39,9 @@ pub(crate) struct Options {
 pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
     let Options { input, seed, .. } = options;
     interrupt::set_best("the failure is unchanged", Some(&replay_line(&input.scenario.to_string_lossy())));
-    let mut saved = match input.failure(models, *seed)? {
+    let opened = input.failure(models, *seed)?;
+    let is_of_file = opened.is_some();
+    let mut saved = match opened {
         Some(saved) => saved,
         None => input.failure_of_seed(models, *seed)?,
     };
@@ -82,7 +84,11 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
             "\nNo test: the scenario needs other files, is too long, or has programs as nodes.".to_string()
         }
     });
-    file.iter().for_each(|file| say_replay(&replay_line(file)));
+    match &file {
+        // No command is known to find it without a file.
+        Some(file) if is_of_file => say_replay(None, &replay_line(file)),
+        file => say_replay(file.as_deref(), &failure::own_line()),
+    }
 
     let runs = || saved.runs(Some((&shrunk.case, &shrunk.failure)), &warn);
     report(directory.as_mut().map(|directory| directory.add_runs(runner, runs()?)).transpose());

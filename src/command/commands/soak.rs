@@ -6,14 +6,14 @@
 
 use super::list::scenario_files;
 use crate::Exit;
-use crate::arguments::{Jobs, ShrinkOptions, run_line};
+use crate::arguments::{Jobs, ShrinkOptions, command_line};
 use crate::commands::sweep::plan::seeds;
 use crate::consent::Consent;
 use crate::resolve;
-use crate::results::failure::{replay_line, save, save_and_shrink, say_replay, set_best, tell};
+use crate::results::failure::{save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
 use crate::system::interrupt;
-use crate::system::terminal::{program, progress_bar, say_fitted};
+use crate::system::terminal::{program, progress_bar, quoted, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase, TimeLimit};
 use netsplit::check::opening::Found;
@@ -115,9 +115,11 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
                     found.way,
                     runs(&tallies)
                 ));
-                return fail(&runners[index], found, options, &|seed| {
-                    run_line(&program(), &files[index], seed, &settings)
-                });
+                // `netsplit run` has more checks, which can change the faults of a seed.
+                let sets = String::from_iter(options.set.iter().map(|it| format!(" --set {}", quoted(it))));
+                let again =
+                    command_line(&program(), "soak", &files[index], &format!("--seeds {seeds:?}{sets}"));
+                return fail(&runners[index], found, options, &again);
             }
         }
     }
@@ -139,23 +141,21 @@ fn runs(tallies: &[Tally]) -> String {
     format!("{runs} runs of {} scenario{}", tallies.len(), if tallies.len() == 1 { "" } else { "s" })
 }
 
-/// Reports a violation. `command` returns the command that runs a seed.
-fn fail(runner: &Runner, found: Found, options: &Options, command: &dyn Fn(u64) -> String) -> Result<Exit> {
+/// Reports a violation. The command `again` finds it, too.
+fn fail(runner: &Runner, found: Found, options: &Options, again: &str) -> Result<Exit> {
     let mut found = Counterexample::new(runner, found.way, found.case, found.violated);
-    let of_seed = found.finding.seed().map(command);
-    set_best(&found.finding.failure(), of_seed.as_deref());
+    set_best(&found.finding.failure(), Some(again));
 
-    let again = found.rerun(runner, false)?;
+    let repeated = found.rerun(runner, false)?;
     match interrupt::is_cancelled() {
         true => _ = found.rescue(runner),
-        false => found.confirm(runner, &again),
+        false => found.confirm(runner, &repeated),
     }
 
     let search = options.shrink.search(&options.jobs);
-    let file = save_and_shrink(runner, &mut found, search, &mut |found| save(runner, found, None));
+    let file = save_and_shrink(runner, &mut found, search, again, &mut |found| save(runner, found, None));
     tell(runner, &mut found.finding, false);
-    let replay = file.as_deref().map(replay_line).or(of_seed);
-    replay.iter().for_each(|line| say_replay(line));
+    say_replay(file.as_deref(), again);
     Ok(Exit::Violated)
 }
 

@@ -63,21 +63,23 @@ pub(crate) fn set_best(failure: &Failure, replay: Option<&str>) {
 }
 
 /// Saves a failure, says how to replay it, shrinks it, and saves it again. So an interrupt loses nothing. Returns the path that
-/// `save` returns.
+/// `save` returns. The command `again` finds the failure without that file.
 pub(crate) fn save_and_shrink(
     runner: &Runner,
     found: &mut Counterexample,
     search: Search,
+    again: &str,
     save: &mut dyn FnMut(&Counterexample) -> Option<String>,
 ) -> Option<String> {
     let path = save(found);
-    path.iter().for_each(|path| set_best(&found.finding.failure(), Some(&replay_line(path))));
-    if let Some(path) = path.as_ref().filter(|_| search.runs > 0 && !interrupt::stops_shrinking()) {
-        let (check, origin) = (found.finding.check(), found.finding.origin());
-        say_aside(&format!(
-            "netsplit: shrinking a violation of `{check}`, found {origin}: {}",
-            replay_line(path)
-        ));
+    if let Some(path) = &path {
+        let commands = format!("{}\n  again   {again}", replay_line(path));
+        set_best(&found.finding.failure(), Some(&commands));
+        if search.runs > 0 && !interrupt::stops_shrinking() {
+            let check = found.finding.check();
+            let origin = found.finding.origin();
+            say_aside(&format!("netsplit: shrinking a violation of `{check}`, found {origin}: {commands}"));
+        }
     }
 
     shrink(runner, found, search);
@@ -161,11 +163,23 @@ pub(crate) fn say_finding(finding: &Finding, is_verbose: bool) {
     say_document(&document);
 }
 
-/// Prints the command that shows a failure again.
-pub(crate) fn say_replay(command: &str) {
+/// Prints the command that replays a failure file, and the command `again`, which finds the failure without it: the file of a CI
+/// job is often gone when its log is read.
+pub(crate) fn say_replay(file: Option<&str>, again: &str) {
     let mut document = Document::from("");
-    document.command("  replay  ", command);
+    match file {
+        Some(file) => {
+            document.command("  again   ", again);
+            document.command("  replay  ", replay_line(file));
+        }
+        None => document.command("  replay  ", again),
+    }
     say_document(&document);
+}
+
+/// Returns the command line of this process.
+pub(crate) fn own_line() -> String {
+    Vec::from_iter(std::env::args_os().map(|word| quoted(&word.to_string_lossy()))).join(" ")
 }
 
 /// Returns the command that replays a failure file.

@@ -207,6 +207,7 @@ impl Directory {
     pub(crate) fn for_failures(path: &Path) -> Result<Directory> {
         let mut directory = Directory { path: path.to_path_buf(), ..Directory::default() };
         directory.create(path)?;
+        inputs::set_apart(path);
         Ok(directory)
     }
 
@@ -231,7 +232,6 @@ impl Directory {
     /// Creates the directory if it does not exist, and checks that a command may write these files and figures into it.
     pub(crate) fn prepare(path: &Path, files: &[&str], figures: &[&str]) -> Result<Directory> {
         let directory = Directory::for_failures(path)?;
-        inputs::set_apart(path);
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
         let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
@@ -303,13 +303,6 @@ impl Directory {
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
-        // A failure gets the name of an existing file only if that has the same run, as in `netsplit run FAILURE`.
-        inputs::set_apart(&self.path);
-        let path = self.path.join(name);
-        if inputs::contains(&path) {
-            return Ok(path.display().to_string());
-        }
-
         let (path, file) = self.write(name, content.as_bytes())?;
         file.finish()?;
         self.failures.insert(path.clone());
@@ -324,9 +317,13 @@ impl Directory {
         Ok((path.display().to_string(), file.complete()?))
     }
 
-    /// Returns the text of a file in the directory, or `None` if there is none with this name.
+    /// Returns the text of a file in the directory, or `None` if there is none with this name. An input of this command counts as
+    /// empty, so that no failure takes its name.
     pub(crate) fn read(&self, name: &str) -> Option<String> {
         let path = self.path.join(name);
+        if inputs::contains(&path) {
+            return Some(String::new());
+        }
         path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
     }
 

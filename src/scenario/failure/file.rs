@@ -4,8 +4,8 @@
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes, and of secrets only their sources.
 
-use super::engine_7;
 use super::redaction::{Redaction, Restoration};
+use super::{NO_DIGEST, engine_7};
 use crate::executables::Executables;
 use crate::file::overrides::Setting;
 use crate::file::secrets::{Secret, Values};
@@ -212,6 +212,8 @@ impl FailureFile {
         let run = |file: &FailureFile| json!(FailureFile { shrunk: None, ..file.clone() });
         // A finding of a search has its violation only in `shrunk`.
         let is_of_same_check = |saved: &FailureFile| match (&saved.shrunk, &self.shrunk) {
+            // Without a digest, only the case tells runs apart.
+            (Some(theirs), Some(own)) if self.digest == NO_DIGEST && theirs.case != own.case => false,
             (Some(theirs), Some(own)) => theirs.violation.check == own.violation.check,
             _ => true,
         };

@@ -6,12 +6,12 @@ mod redaction;
 
 use crate::page::of_case;
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
-use anyhow::Result;
+use anyhow::{Context, Result};
 use file::{FailureFile, Saved};
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
 use netsplit::check::finding::Finding;
-use netsplit::check::shrink::{Case, Shrinking};
+use netsplit::check::shrink::{Case, Failure, Shrinking};
 use netsplit::judge::Checked;
 use netsplit::page::Run;
 
@@ -45,6 +45,8 @@ impl Counterexample {
 
     /// Describes a violation without running it again. It has a file once it is [confirmed](Self::confirm).
     pub fn new(runner: &Runner, way: Way, case: Case, violated: Checked) -> Counterexample {
+        // The run that confirms it must be that of its file. A case that cannot be read back is still worth a report.
+        let case = case.to_string().parse().unwrap_or(case);
         Counterexample { finding: Finding::new(&runner.experiment, Some(way), case, violated), file: None }
     }
 
@@ -63,7 +65,8 @@ impl Counterexample {
                 self.finding.memo = memo;
             }
             (Some(violated), None) => {
-                self.file = Some(FailureFile::of_case(runner, &self.finding.case, &again.digest, violated))
+                self.finding.violated = violated.clone();
+                self.file = Some(FailureFile::of_case(runner, &self.finding.case, &again.digest, violated));
             }
             (None, _) => self.finding.set_unrepeatable(&runner.experiment, 1, 0),
         }
@@ -91,20 +94,26 @@ impl Counterexample {
             finding.shrink(&runner.experiment, shrinking);
         }
 
-        let (Some(shrunk), Some(file), None) = (&finding.shrunk, &mut self.file, &finding.nondeterminism)
+        let (Some(shrunk), Some(file), None) = (&mut finding.shrunk, &mut self.file, &finding.nondeterminism)
         else {
             return Ok(());
         };
-        let trial = Trial { interrupted: Some(shrinking.is_cancelled), ..finding.trial() };
+
+        // The report tells the run of the file: the case as it is read back, and the violation in that run.
+        shrunk.case = shrunk.case.to_string().parse().context("the shrunk case cannot be saved")?;
+        let check = &finding.violated.name;
+        let trial = Trial { interrupted: Some(shrinking.is_cancelled), ..Trial::case(&shrunk.case) };
         let again = finding.memo.confirm(|| runner.run(&trial, &Observe::STORY))?;
         let is_cancelled = (shrinking.is_cancelled)();
-        match again.violation_of(finding.check()).filter(|_| !is_cancelled) {
-            Some(violated) => file.set_shrunk(&shrunk.case, &again.digest, violated),
+        match again.violation_of(check).filter(|_| !is_cancelled) {
+            Some(violated) => {
+                shrunk.failure = Failure::of(violated);
+                file.set_shrunk(&shrunk.case, &again.digest, violated);
+            }
             // The case is worth more than its digest.
             None if is_cancelled => {
                 let failure = shrunk.failure.clone();
-                let violated =
-                    Checked::violated(finding.check(), finding.violated.when, failure.how, failure.time);
+                let violated = Checked::violated(check, finding.violated.when, failure.how, failure.time);
                 file.set_shrunk(&shrunk.case, NO_DIGEST, &violated);
             }
             None => finding.set_unrepeatable(&runner.experiment, 1, 0),

@@ -52,8 +52,9 @@ fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>
             .replay(&program(), &sweep.plan, row)
             .map(|line| format!("\nreplay  {line}"))
             .unwrap_or_default();
+        let again = failure.again(sweep, row).map(|line| format!("\nagain   {line}")).unwrap_or_default();
         let told = finding.document(false).render(None);
-        return Outcome::Failure(format!("{summary} ({}){replay}\n\n{told}", finding.summary()));
+        return Outcome::Failure(format!("{summary} ({}){again}{replay}\n\n{told}", finding.summary()));
     }
 
     let is_own = |gap: &Gap<'_>| matches!(gap, Gap::Inconclusive { check, .. } | Gap::Unreached { check } if *check == tally.name);

@@ -67,7 +67,11 @@ impl Examination<'_> {
         let first = first_violated(all.iter().map(|found| &found.finding.violated));
         let first = all.iter().position(|found| Some(&found.finding.violated) == first).unwrap_or(0);
         let mut first = all.remove(first);
-        let file = save_and_shrink(runner, &mut first, self.shrink, &mut |found| self.save(found));
+        let results = self.shared.lock();
+        let again_line = results.again_line(&results.rows[self.row], seed);
+        drop(results);
+        let file =
+            save_and_shrink(runner, &mut first, self.shrink, &again_line, &mut |found| self.save(found));
         self.shared.lock().rows[self.row].update(Failure { found: first.clone(), file });
         all.iter().for_each(|found| _ = self.save(found));
 

@@ -31,7 +31,7 @@ use netsplit::check::driver::{Driver, FailFast, TimeLimit};
 use netsplit::check::seeds::Part;
 use netsplit::check::tally::Extent;
 use netsplit::shrink::Options as Search;
-use netsplit::time::parse_span;
+use netsplit::time::{format_span, parse_span};
 use netsplit_scenario::models::Models;
 use page::SweepPage;
 use part::Progress;
@@ -99,6 +99,12 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     };
     let shared = Shared::new(plan, rows, directory);
     shared.lock().checkpoint = saved.transpose()?.map(|saved| (saved, progress));
+    if options.fail_fast {
+        shared.lock().search_flags.push("--fail-fast".to_string());
+    }
+    if let Some(limit) = options.time {
+        shared.lock().search_flags.push(format!("--time {}", format_span(limit)));
+    }
 
     let page = OnceLock::new();
     let work = || {

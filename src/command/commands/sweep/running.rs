@@ -22,6 +22,11 @@ const SEARCHING: &str = "; searching beyond the seeds";
 
 /// Sweeps these seeds of all rows.
 pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> Result<()> {
+    shared
+        .lock()
+        .search_flags
+        .insert(0, format!("--seeds {seeds:?} --search-states {}", driver.search_states));
+
     let runners = shared.runners();
     let lowest: Vec<_> = shared.lock().rows.iter().map(|row| row.tally.lowest_failing()).collect();
     let jobs = runners.iter().zip(lowest).map(|(runner, lowest_failing)| Job {

@@ -4,8 +4,10 @@ use super::part::Progress;
 use super::plan::Plan;
 use super::row::Row;
 use super::saved::Saved;
+use crate::arguments::command_line;
 use crate::system::interrupt;
 use crate::system::output::Directory;
+use crate::system::terminal::program;
 use netsplit::check::driver::Ending;
 use netsplit::check::tally::{Extent, Status, Verdicts};
 use netsplit_scenario::runner::Runner;
@@ -21,6 +23,8 @@ pub(crate) struct SweepResults {
     pub(crate) ending: Option<Ending>,
     /// Whether the driver was searching beyond the seeds when it was last looked at.
     pub(super) is_searching: bool,
+    /// The flags that decide how far the search goes, such as `--seeds`.
+    pub(super) search_flags: Vec<String>,
     /// The directory of `--out`.
     pub(crate) directory: Option<Directory>,
     /// The file from which the sweep can be resumed, and its first line.
@@ -39,6 +43,7 @@ impl Shared {
             missing: String::new(),
             ending: None,
             is_searching: false,
+            search_flags: Vec::new(),
             directory,
             checkpoint: None,
         }))
@@ -54,6 +59,16 @@ impl Shared {
 }
 
 impl SweepResults {
+    /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.
+    pub(super) fn again_line(&self, row: &Row, seed: Option<u64>) -> String {
+        if let Some(seed) = seed {
+            return self.plan.run_line(&program(), seed, &row.values);
+        }
+        let (input, varied) = self.plan.input_of(&row.values);
+        let flags = self.search_flags.join(" ") + &input.flags(varied);
+        command_line(&program(), "sweep", &input.scenario, &flags)
+    }
+
     /// Returns the number of seeds that each row should have.
     pub(super) fn count(&self) -> u64 {
         self.plan.seeds.end - self.plan.seeds.start

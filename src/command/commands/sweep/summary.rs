@@ -159,6 +159,9 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
         json["lowest_failing_seed"] = json!(finding.seed());
         json["reason"] = json!(reason(finding));
         json["replay"] = json!(of_seed.or_else(|| failure.replay(&program(), &sweep.plan, row)));
+        if finding.seed().is_none() {
+            json["again"] = json!(failure.again(sweep, row));
+        }
         json["failure_file"] = json!(failure.file);
         json["nondeterministic"] = json!(finding.nondeterminism.is_some());
         let case = finding.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());

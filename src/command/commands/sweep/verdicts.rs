@@ -34,6 +34,7 @@ pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
 fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
     let verdicts = sweep.verdicts(row);
     let mut document = Document::default();
+    let mut last_again = None;
     for &(check @ CheckTally { name, when, .. }, verdict) in &verdicts.checks {
         let (word, detail) = match verdict {
             Verdict::Holds | Verdict::NotRun if sweep.rows.len() > 1 => continue,
@@ -52,6 +53,13 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
         if let Some(failure) = row.failure_of(name) {
             if !told.iter().any(|told| std::ptr::eq(*told, failure)) {
                 document.prose(format!("{DETAIL}{}", failure.found.finding.summary()));
+            }
+            // One run often violates several checks.
+            if let Some(again) = failure.again(sweep, row)
+                && last_again.as_ref() != Some(&again)
+            {
+                document.command(format!("{DETAIL}again   "), &again);
+                last_again = Some(again);
             }
             failure
                 .replay(&program(), &sweep.plan, row)
