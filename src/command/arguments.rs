@@ -168,7 +168,7 @@ impl PlotOptions {
 pub(crate) struct Jobs {
     /// Number of threads [default: all cores]. The result does not depend on it
     #[arg(long, value_name = "N", visible_alias = "threads", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    pub(crate) jobs: Option<u16>,
+    jobs: Option<u16>,
 }
 
 impl Jobs {

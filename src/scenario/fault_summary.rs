@@ -1,9 +1,9 @@
 //! The faults in the summary of a run. Given to `--fault`, its lines make the same run.
 
-use crate::file::file_fault::ends;
+use crate::file::file_fault::{FileFault, ends};
 use crate::file::{FaultLine, format_time};
-use crate::runner::Finished;
-use netsplit::fault::{Fault, PlannedFault};
+use netsplit::fault::{Fault, FaultPlan, PlannedFault};
+use netsplit::metrics::Metrics;
 use netsplit::node::Names;
 use netsplit::time::Time;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,11 +15,16 @@ struct Line {
     positions: Vec<usize>,
 }
 
-/// Returns the start and the line of each fault that took place.
-pub(crate) fn lines(finished: &Finished, names: &Names) -> Vec<(Time, String)> {
-    let Finished { entries, plan, metrics, .. } = finished;
+/// Returns the start and the line of each fault of a run that ends at `end`.
+pub(crate) fn lines(
+    entries: &[FileFault],
+    plan: &FaultPlan,
+    metrics: &Metrics,
+    end: Time,
+    names: &Names,
+) -> Vec<(Time, String)> {
     let ends = ends(entries, plan, metrics);
-    let plan = Vec::from_iter(plan.iter().filter(|planned| planned.at <= finished.end));
+    let plan = Vec::from_iter(plan.iter().filter(|planned| planned.at <= end));
 
     // A band has only the label of its fault, which several can share.
     let mut unlisted: BTreeMap<(Time, String), Vec<usize>> = BTreeMap::new();

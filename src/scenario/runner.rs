@@ -96,7 +96,7 @@ pub struct Finished {
     /// The gauges of [`Model::prices`](crate::model::Model::prices).
     pub prices: Vec<&'static str>,
     /// The entries of `[[faults]]`, at their times in this run.
-    pub(crate) entries: Vec<FileFault>,
+    entries: Vec<FileFault>,
     /// The faults of the file without any effect, unless the file allows that.
     pub inert: Vec<String>,
     /// The edits without any effect.
@@ -406,7 +406,8 @@ impl Runner {
 
     /// Like [`Runner::spans_of_faults`], with the start of each fault and without altered messages.
     pub fn timed_faults(&self, finished: &Finished) -> Vec<(Time, String)> {
-        crate::fault_summary::lines(finished, &self.names)
+        let Finished { entries, plan, metrics, end, .. } = finished;
+        crate::fault_summary::lines(entries, plan, metrics, *end, &self.names)
     }
 
     /// Returns the faults of a run that touched nothing, as `--fault` takes them.

@@ -47,14 +47,13 @@ fn with_a_failure_file_each_flag_works_or_is_refused() {
     let with_diagram = replay("--diagram").stdout;
     assert!(with_diagram.strip_suffix(&replay("").stdout).expect(&with_diagram).contains("->|"));
 
+    assert_eq!(replay("--jobs 1 --no-shrink").assert_code(0).stdout, replay("").stdout);
+    replay("--shrink-runs 5000").assert_code(0).assert_contains("--shrink-runs has no effect");
+
     for (flags, reason) in [
         ("--plot throughput", "needs --out"),
-        ("--no-shrink", "without shrinking"),
-        ("--shrink-runs 5000", "without shrinking"),
-        ("--jobs 1", "without shrinking"),
         ("--duration 1s", "has its own seed and settings"),
         ("--gdb store --json", "cannot be used with"),
-        ("--gdb store --jobs 1", "cannot be used with"),
     ] {
         replay(flags).assert_code(2).assert_contains(reason);
     }

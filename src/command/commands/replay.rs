@@ -11,7 +11,7 @@ use crate::system::progress;
 use crate::system::terminal::{
     program, quoted, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
 };
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use netsplit::check::experiment::{Reporting, Stop, Trial};
 use netsplit::check::finding::{self, Finding};
 use netsplit::fault::Edit;
@@ -43,7 +43,10 @@ pub(crate) fn replay(models: &Models, options: Options) -> Result<Exit> {
             return run::run(models, &options);
         }
     };
-    refuse_shrinking(&saved, &options)?;
+    if options.shrink.shrink_runs.is_some_and(|runs| runs > 0) {
+        let shrink = format!("{} shrink {}", program(), quoted(&saved.name));
+        warn(&format!("--shrink-runs has no effect on a failure file; `{shrink}` shrinks it"));
+    }
 
     if whole {
         if saved.file.violations.is_empty() {
@@ -57,25 +60,6 @@ pub(crate) fn replay(models: &Models, options: Options) -> Result<Exit> {
         return gdb::debug(&saved, node, &debugger, options.logs);
     }
     replay_saved(models, saved, &options)
-}
-
-/// Refuses the flags that only affect shrinking.
-fn refuse_shrinking(saved: &Saved, options: &run::Options) -> Result<()> {
-    const REASON: &str = "a failure file is replayed in one run, without shrinking";
-    ensure!(!options.shrink.no_shrink, "--no-shrink: {REASON}; leave the flag out");
-
-    for (flag, value) in
-        [("--shrink-runs", options.shrink.shrink_runs), ("--jobs", options.jobs.jobs.map(u64::from))]
-    {
-        if let Some(value) = value {
-            bail!(
-                "{flag}: {REASON}; to shrink it:\n  {} shrink {} {flag} {value}",
-                program(),
-                quoted(&saved.name)
-            );
-        }
-    }
-    Ok(())
 }
 
 fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Result<Exit> {

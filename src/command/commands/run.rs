@@ -70,7 +70,7 @@ pub(crate) struct Options {
     #[arg(short, long)]
     pub(super) verbose: bool,
     #[command(flatten)]
-    pub(super) jobs: Jobs,
+    jobs: Jobs,
     #[command(flatten)]
     pub(super) shrink: ShrinkOptions,
 }

@@ -24,7 +24,6 @@ const NO_GDB: &str = "--gdb: cannot run gdb; install it, for example with `apt i
 pub(crate) struct Options {
     /// Open the processes of this node in gdb, at their fatal signal or panic, or else at the violation
     #[arg(long, value_name = "NODE", conflicts_with_all = ["out", "plot", "trace", "between", "json", "diagram"])]
-    #[arg(conflicts_with_all = ["jobs", "no_shrink", "shrink_runs"])]
     pub(crate) gdb: Option<String>,
     /// Stop for gdb at this simulated time, such as 1.25s
     #[arg(long, value_name = "TIME", requires = "gdb", value_parser = netsplit::time::parse_span)]
