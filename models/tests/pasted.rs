@@ -323,7 +323,6 @@ fn calls_are_linearizable_seed_0() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn a_namesake_fails_after_healing_seed_0() {
-    use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
     // Needs the crate `netsplit`, with its default features.
@@ -331,8 +330,6 @@ fn a_namesake_fails_after_healing_seed_0() {
         let mut sim = counter(seed);
         *sim.network_mut() = Network::default();
         sim.set_delay(milliseconds(10));
-        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(0)));
-        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(1)));
         sim
     })
     .seeds(0..1)

@@ -112,9 +112,9 @@ impl System {
             }
         }
 
-        // Other clients would end before the server is back, and only progress waits for it under load.
-        let outlasts = |it: &System| !matches!(it.shape, Finite | GivesUp) && it.check == Check::Progress;
-        systems.retain(|system| system.quirk != Quirk::SlowRecovery || outlasts(system));
+        // Only progress keeps clients going until a quirk is over, and some of them end too early for a slow recovery.
+        systems.retain(|it| it.quirk == Quirk::None || it.check == Check::Progress);
+        systems.retain(|it| it.quirk != Quirk::SlowRecovery || !matches!(it.shape, Finite | GivesUp));
         systems.shuffle(&mut ChaCha8Rng::seed_from_u64(0));
         systems
     }
@@ -126,9 +126,9 @@ impl System {
             Defect::OnlyErrors if self.quirk == Quirk::LostGreeting => false,
             Defect::Relapses(_) => self.check == Check::Converges,
             Defect::Forgets(_) => self.check == Check::LeadsTo,
-            Defect::Starves | Defect::FallsSilent(_) => self.check == Check::Progress,
+            Defect::FallsSilent(_) => self.check == Check::Progress,
             // A fault touches the one request that fails, which excuses it.
-            Defect::NeedsAllBackups | Defect::NeverRetries => {
+            Defect::NeedsAllBackups | Defect::NeverRetries | Defect::Starves => {
                 self.check == Check::Progress && self.shape != Shape::GivesUp
             }
             // "all clients finish" is a default check of async clients.

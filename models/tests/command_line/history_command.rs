@@ -197,8 +197,15 @@ fn the_operations_choose_the_data_type_or_the_candidates_are_listed() {
 }
 
 #[test]
+fn a_history_without_a_read_is_undecided() {
+    let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n0\t:invoke\t:read\tnil\n";
+    let (status, out, _) = check(&written("writes.txt", log), &[]);
+    assert!(status == 3 && out.contains("nothing to compare"), "{out}");
+}
+
+#[test]
 fn the_history_in_a_result_folder_is_found() {
-    let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n";
+    let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\t1\n";
     let store = empty_directory("store");
     let add = |time: &str| {
         let folder = store.join("lin-kv").join(time);

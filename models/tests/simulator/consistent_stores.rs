@@ -105,6 +105,18 @@ fn paxos_that_forgets_its_promises_is_not_linearizable() {
     assert_eq!(violation.property, "the history is linearizable");
 }
 
+#[test]
+fn the_available_store_has_evidence_of_convergence_only_if_writes_are_rare() {
+    let verdict = |read_share: f64| {
+        let workload = KeyValueOptions { keys: Keys::Uniform(1), read_share: read_share.try_into().unwrap() };
+        let parameters = DynamoParameters { workload, ..DynamoParameters::default() };
+        let cluster = |seed| Dynamo.simulation(&parameters, &Setup::default(), seed).expect("valid");
+        let sweep = netsplit::check(cluster).seeds(0..8).search_states(0).promises(Dynamo.promises());
+        sweep.faults(nemesis::partitions().until(seconds(5))).tally().checks[0].verdict().word()
+    };
+    assert_eq!([verdict(0.5), verdict(0.98)], ["inconclusive", "holds"]);
+}
+
 /// Checks the declared promises of every model that is a key-value store.
 #[test]
 fn every_store_keeps_what_it_promises() {

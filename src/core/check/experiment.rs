@@ -161,6 +161,12 @@ impl<'a> Experiment<'a> {
         self.properties.iter().filter(|property| property.name == name).find_map(Property::phase)
     }
 
+    /// Returns whether the check called `name` may stay inconclusive.
+    pub(super) fn is_optional(&self, name: &str) -> bool {
+        self.properties.iter().any(|it| it.is_optional && it.name == name)
+            || self.promises.iter().any(|it| it.is_optional && it.name == name)
+    }
+
     pub(super) fn has_phase(&self, phase: Phase) -> bool {
         self.properties.iter().any(|property| property.phase() == Some(phase))
     }

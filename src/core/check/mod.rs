@@ -167,6 +167,7 @@ impl<'a> Sweep<'a> {
         let caller = Location::caller();
         let on_hang = Arc::new(sweep::hang_reporter());
         let scenario = Box::new(move |seed| {
+            let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
             let mut sim = set_up(seed);
             sim.is_swept = true;
             sim.on_hang = Some(on_hang.clone());

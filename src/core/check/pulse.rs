@@ -27,6 +27,7 @@ pub(super) struct Pulse {
 }
 
 pub(super) enum Subject {
+    SetUp(u64),
     Seed(u64),
     Case {
         case: Case,
@@ -48,34 +49,38 @@ static WATCHED: Mutex<Vec<Watched>> = Mutex::new(Vec::new());
 impl Pulse {
     /// Watches a run until the result is dropped, if it belongs to a Rust test.
     pub(super) fn of_run(sim: &Engine, trial: &Trial<'_>, healed: Time) -> Option<Arc<Pulse>> {
-        Pulse::watch(sim, &|| match trial.faults {
+        let on_hang = on_hang_of(sim)?;
+        let subject = match trial.faults {
             Faults::Scheduled => Subject::Seed(trial.seed),
             Faults::Plan(plan) => Subject::Case { case: Case::new(trial.seed, plan, &[]), healed },
             Faults::Case(case) => Subject::Case { case: case.clone(), healed },
-        })
+        };
+        Some(Pulse::watch(on_hang, subject))
+    }
+
+    pub(super) fn of_set_up(on_hang: Arc<OnHang>, seed: u64) -> Arc<Pulse> {
+        let pulse = Pulse::watch(on_hang, Subject::SetUp(seed));
+        pulse.begin_step(Time::ZERO);
+        pulse
     }
 
     #[cfg(feature = "explorer")]
     pub(super) fn of_search(sim: &Engine) -> Option<Arc<Pulse>> {
-        Pulse::watch(sim, &|| Subject::ExhaustiveSearch).inspect(|pulse| pulse.begin_step(Time::ZERO))
+        let pulse = Pulse::watch(on_hang_of(sim)?, Subject::ExhaustiveSearch);
+        pulse.begin_step(Time::ZERO);
+        Some(pulse)
     }
 
-    fn watch(sim: &Engine, subject: &dyn Fn() -> Subject) -> Option<Arc<Pulse>> {
+    fn watch(on_hang: Arc<OnHang>, subject: Subject) -> Arc<Pulse> {
         static START: Once = Once::new();
-
-        let on_hang = sim.on_hang.clone()?.downcast().ok()?;
-        // The turns of programs may take long, and their kernel ends those that spin.
-        if sim.programs().are_costly {
-            return None;
-        }
         START.call_once(|| _ = thread::Builder::new().spawn(monitor));
 
         let pulse =
-            Arc::new(Pulse { on_hang, subject: Mutex::new(subject()), beats: 0.into(), time: 0.into() });
+            Arc::new(Pulse { on_hang, subject: Mutex::new(subject), beats: 0.into(), time: 0.into() });
         let mut watched = lock(&WATCHED);
         watched.retain(|it| it.pulse.strong_count() > 0);
         watched.push(Watched { pulse: Arc::downgrade(&pulse), beats: 0, seconds: 0 });
-        Some(pulse)
+        pulse
     }
 
     #[inline]
@@ -97,6 +102,15 @@ impl Pulse {
             case.edits.extend_from_slice(&grown.edits[case.edits.len()..]);
         }
     }
+}
+
+fn on_hang_of(sim: &Engine) -> Option<Arc<OnHang>> {
+    let on_hang = sim.on_hang.clone()?;
+    // The turns of programs may take long, and their kernel ends those that spin.
+    if sim.programs().are_costly {
+        return None;
+    }
+    on_hang.downcast().ok()
 }
 
 fn monitor() {

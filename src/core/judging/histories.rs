@@ -216,6 +216,7 @@ impl<'a> Promise<'a> {
             needs: format!("operation of type `{}`", type_name::<O>()),
             has_enough: of_history(|history: &History<O, R>, _| !history.is_empty()),
             may_be_empty: false,
+            is_optional: false,
         }
     }
 

@@ -48,6 +48,8 @@ pub struct Promise<'a> {
     /// Returns whether the observer has seen that, given the time of the last repair.
     pub(super) has_enough: HasEnough<'a>,
     pub(super) may_be_empty: bool,
+    /// See [`allow_inconclusive`](Self::allow_inconclusive).
+    pub(crate) is_optional: bool,
 }
 
 impl fmt::Debug for Promise<'_> {
@@ -94,6 +96,7 @@ impl Promise<'_> {
                 seen.downcast_ref::<Staleness>().is_some_and(|seen| !seen.reads().is_empty())
             }),
             may_be_empty: false,
+            is_optional: false,
         }
     }
 
@@ -130,6 +133,12 @@ impl Promise<'_> {
     #[must_use]
     pub fn allow_empty_history(self) -> Self {
         Promise { may_be_empty: true, ..self }
+    }
+
+    /// Like [`allow_empty_history`](Self::allow_empty_history), but reports call the promise inconclusive, and do not say that it holds.
+    #[must_use]
+    pub fn allow_inconclusive(self) -> Self {
+        Promise { is_optional: true, ..self }
     }
 
     /// Returns whether its observer has seen an operation to check, or need not.

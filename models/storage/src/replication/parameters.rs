@@ -171,7 +171,7 @@ impl Model for Replication {
             Promise::linearizable(Store),
             Promise::keeps(Guarantee::ReadYourWrites),
             Promise::keeps(Guarantee::MonotonicReads),
-            Promise::converges(Convergence { within: seconds(1), reads: 1 }),
+            Promise::converges(Convergence { within: seconds(1), reads: 1 }).allow_inconclusive(),
         ]
     }
 

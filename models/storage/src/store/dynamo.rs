@@ -134,7 +134,8 @@ impl Model for Dynamo {
 
     /// No more than that: a client may read older values than it has written or read before.
     fn promises(&self) -> Vec<Promise<'static>> {
-        vec![Promise::converges(CONVERGENCE)]
+        // Most workloads write too often to exercise it.
+        vec![Promise::converges(CONVERGENCE).allow_inconclusive()]
     }
 
     fn optional_promises(&self) -> Vec<Promise<'static>> {

@@ -76,7 +76,10 @@ fn whoever_waits_for_all_replicas_is_linearizable() {
 #[test]
 fn replicas_agree_in_the_end_even_if_nobody_waits_for_them() {
     for scheme in [Scheme::Asynchronous, Scheme::Leaderless] {
-        assert!(keeps(&parameters(scheme), converges, 100), "{scheme:?}");
+        // Reads are compared only a second after the last write.
+        let mut parameters = parameters(scheme);
+        parameters.workload.read_share = 0.9.try_into().expect("a fraction");
+        assert!(keeps(&parameters, converges, 100), "{scheme:?}");
     }
 }
 

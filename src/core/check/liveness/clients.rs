@@ -3,7 +3,7 @@
 use super::clock::Moment;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Set};
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time};
 use crate::simulation::Engine;
 use crate::simulation::operations::{Ended, Operation, Operations, Step};
 
@@ -17,8 +17,8 @@ pub(super) struct Clients {
     /// The clients that have invoked an operation since the start. Those that were served since then have no wait.
     waits: LargeMap<NodeId, Option<Wait>>,
     start: Moment,
-    /// The last step of each client that has had one since the start.
-    last_steps: LargeMap<NodeId, Moment>,
+    /// The last step of each client that has had one since the start, and its longest pause between two.
+    last_steps: LargeMap<NodeId, (Moment, Duration)>,
 }
 
 /// A client that has a timer but no open operation, and has failed or let a timer pass since it last asked.
@@ -26,6 +26,8 @@ pub(super) struct Clients {
 pub(super) struct Silence<'s> {
     pub(super) last: &'s Ended,
     pub(super) since: Moment,
+    /// The longest pause after which it has gone on.
+    pub(super) longest: Duration,
 }
 
 /// The time for which a client has asked without being served.
@@ -86,7 +88,9 @@ impl Clients {
         for (step, operation) in &self.news {
             let client = operation.client;
             self.callers.insert(client);
-            self.last_steps.insert(client, now);
+            let (before, longest) = self.last_step(client);
+            self.last_steps.insert(client, (now, longest.max(now.time - before.time)));
+
             let is_first = !self.waits.contains_key(&client);
             match (step, self.waits.get_mut(&client).and_then(Option::as_mut)) {
                 (Step::Invoked, None) => {
@@ -122,8 +126,8 @@ impl Clients {
                 continue;
             }
             if !operations(sim).has_open(client) && !world.timers(client).is_empty() {
-                let since = self.last_steps.get(&client).copied().unwrap_or(self.start);
-                silences.push(Silence { last, since });
+                let (since, longest) = self.last_step(client);
+                silences.push(Silence { last, since, longest });
             }
         }
         silences
@@ -169,6 +173,10 @@ impl Clients {
 
     pub(super) fn is_idle(&self, client: NodeId, sim: &Engine) -> bool {
         !operations(sim).has_open(client) && sim.busy_nodes().all(|node| node != client)
+    }
+
+    fn last_step(&self, client: NodeId) -> (Moment, Duration) {
+        self.last_steps.get(&client).copied().unwrap_or((self.start, Duration::ZERO))
     }
 
     fn counts(&self, ended: &Ended) -> bool {

@@ -14,7 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Watches each kind of operation, so that reads cannot make up for writes.
 pub(super) struct Serving {
+    /// The start of the phase, or of the recovery if that came late.
     start: Moment,
+    has_recovered: bool,
     /// The kinds that clients wait for.
     kinds: BTreeMap<String, Demand>,
     /// When the phase has become stable.
@@ -88,6 +90,7 @@ impl Serving {
     pub(super) fn new<'o>(open: impl Iterator<Item = &'o Operation>, start: Moment) -> Self {
         let mut serving = Serving {
             start,
+            has_recovered: false,
             kinds: BTreeMap::new(),
             stable_at: None,
             served: BTreeSet::new(),
@@ -107,6 +110,15 @@ impl Serving {
             self.abandoned.remove(&kind);
         }
         let Some(demand) = self.kinds.get_mut(&kind) else { return };
+
+        // A system that recovers late must become stable, too: one success may be its last.
+        let recovers =
+            step == Step::Succeeded && self.served.is_empty() && demand.failed + demand.timed_out > 0;
+        if recovers && self.stable_at.is_some() && !self.has_recovered {
+            self.has_recovered = true;
+            self.start = now;
+            self.stable_at = None;
+        }
 
         demand.open = match step {
             Step::Invoked => demand.open + 1,
@@ -181,9 +193,10 @@ impl Serving {
             return Vec::new();
         }
 
+        // A pause that fits the rhythm of a client is no cause to wait, or many clients would never be active together.
+        let is_unusual = |it: &Silence<'_>| it.last.has_failed() || view.clock.outlasts(it.since, it.longest);
         let mut silences = view.clients.silences(view.sim);
-        silences
-            .retain(|it| it.last.at < stable_at || it.last.has_failed() && view.clock.is_stable(it.since));
+        silences.retain(|it| it.last.at < stable_at || view.clock.is_stable(it.since) && is_unusual(it));
         silences
     }
 
@@ -250,7 +263,7 @@ impl Watcher for Serving {
 
 /// Returns the verdict on a silent client, once it has had its time.
 fn on_silence(silence: &Silence<'_>, view: &View<'_>) -> Option<Decision> {
-    let Silence { last, since } = *silence;
+    let Silence { last, since, .. } = *silence;
     let is_late = match view.within() {
         // It is awake, and has not recovered from a failure in time.
         Some(_) if last.has_failed() && last.has_woken => view.is_overdue(since),

@@ -257,10 +257,12 @@ fn search(
     threads: usize,
     goes_on: GoesOn<'_>,
 ) -> Explored {
+    // The histories of the search would lack the operations of the set-up.
+    let promises = if sim.has_invoked { &[][..] } else { &experiment.promises };
     exploration(experiment, budget, sim, states, goes_on)
         .threads(threads)
         .properties(timeless(experiment, sim).into_iter().map(Property::borrowed))
-        .promises(experiment.promises.iter().map(Promise::borrowed))
+        .promises(promises.iter().map(Promise::borrowed))
         .search()
 }
 

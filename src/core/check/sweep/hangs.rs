@@ -36,6 +36,7 @@ fn report(subject: &Subject, time: Time) {
 
 fn describe(subject: &Subject, time: Time) -> String {
     let (run, replay) = match subject {
+        Subject::SetUp(seed) => return format!("the set-up of seed {seed} has not returned for {SECONDS}s"),
         Subject::Seed(seed) => (format!("under seed {seed}"), Replay::Seed(*seed)),
         Subject::Case { case, healed } => {
             let duration = Some(*healed - Time::ZERO);

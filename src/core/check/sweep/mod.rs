@@ -134,11 +134,9 @@ impl Sweep<'_> {
         // Under proptest, a sweep is one of many cases, and the others may have operations.
         let is_promise = |name: &str| self.experiment.promises.iter().any(|promise| promise.name() == name);
         let needs_operations = |name: &str| is_promise(name) || self.experiment.phase_of(name).is_some();
-        let is_optional =
-            |name: &str| self.experiment.properties.iter().any(|it| it.is_optional && it.name == name);
         let may_lack_operations =
             |name: &str| replay::is_generated() && needs_operations(name) && !tally.may_hide_violation(name);
-        let is_required = |name: &str| !may_lack_operations(name) && !is_optional(name);
+        let is_required = |name: &str| !may_lack_operations(name) && !self.experiment.is_optional(name);
         let mut verdicts = tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent);
 
         if tally.seeds < SEEDS_FOR_ALL_KINDS {

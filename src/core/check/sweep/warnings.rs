@@ -41,12 +41,10 @@ impl Sweep<'_> {
 
     /// Names the checks that have passed on the evidence of few seeds, or of none.
     fn rare_evidence(&self, tally: &Tally) -> impl Iterator<Item = String> {
-        let is_optional =
-            |name: &str| self.experiment.properties.iter().any(|it| it.is_optional && it.name == name);
         tally.checks.iter().filter_map(move |check| {
             let why = &check.unjudged.as_ref()?.why;
             let is_rare = check.verdict() == Verdict::Holds && check.exercised * FEW_SEEDS < tally.seeds;
-            (is_rare && !is_optional(&check.name)).then(|| {
+            (is_rare && !self.experiment.is_optional(&check.name)).then(|| {
                 format!(
                     "`{}` has a verdict under only {} of {} seeds; otherwise, {why}",
                     check.name, check.exercised, tally.seeds
