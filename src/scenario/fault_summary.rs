@@ -62,7 +62,12 @@ pub(crate) fn lines(
             (Some(_), None) => interval(start, None),
             (Some(repair), Some(end)) => match time_of_repair(&repair, end, &plan) {
                 Some(end) => {
-                    positions.extend(unlisted.get_mut(&(end, metrics.named(&repair))).and_then(Vec::pop));
+                    let repairs = unlisted.entry((end, metrics.named(&repair))).or_default();
+                    // Faults of a node nest, so only the last of their repairs acts.
+                    if matches!(repair, Fault::Restart(_) | Fault::Resume(_)) {
+                        repairs.truncate(1);
+                    }
+                    positions.extend(repairs.pop());
                     interval(start, Some(end))
                 }
                 None => format!("from {}", format_time(start)),

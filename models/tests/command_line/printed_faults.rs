@@ -48,6 +48,7 @@ fn scripted_faults_give_the_same_run() {
         "wipe n0 at 0.5s; wipe n1 at 0.6s for 1s; crash n2 at 1s for 0s",
         "pause n0 at 0.1s for 1s; crash n0 at 0.5s for 0.1s; pause n1 at 0.1s; resume n1 at 1s",
         "crash n0 at 0.5s until 1s; pause n1 at 0.1s until 1s; isolate n2 at 0.2s until 0.5s",
+        "kill n0 at 0.1s until 1s; isolate n1 at 0.2s until 1s; crash n0 at 0.3s until 1s",
         "pause n0 at 0.1s; kill n0 at 0.5s",
         "clock n0 +500ppm at 0.1s; clock n0 -9ppm at 0.2s; clock n0 -2s at 0.3s; set clock n0 at 1s",
         "isolate n0 n1 at 0.1s; loss 12.5% at 0.2s; heal at 1s; isolate n2 at 1s",

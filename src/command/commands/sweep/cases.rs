@@ -52,7 +52,7 @@ fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>
             .replay(&program(), &sweep.plan, row)
             .map(|line| format!("\nreplay  {line}"))
             .unwrap_or_default();
-        let again = failure.again(sweep, row).map(|line| format!("\nagain   {line}")).unwrap_or_default();
+        let again = sweep.again(row, failure).map(|line| format!("\nagain   {line}")).unwrap_or_default();
         let told = finding.document(false).render(None);
         return Outcome::Failure(format!("{summary} ({}){again}{replay}\n\n{told}", finding.summary()));
     }

@@ -2,7 +2,6 @@
 
 use super::measured::Measured;
 use super::plan::Plan;
-use super::state::SweepResults;
 use super::theory;
 use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted, say_aside};
@@ -272,12 +271,6 @@ impl Row {
 }
 
 impl Failure {
-    /// Returns the command that finds it without its file, if it has one.
-    pub(super) fn again(&self, sweep: &SweepResults, row: &Row) -> Option<String> {
-        self.file.as_ref()?;
-        Some(sweep.again_line(row, self.found.finding.seed()))
-    }
-
     /// Returns the command that shows it again: from its file, or else from its seed.
     pub(super) fn replay(&self, program: &str, plan: &Plan, row: &Row) -> Option<String> {
         let seed = self.found.finding.seed().filter(|_| !row.has_other_engine);

@@ -2,7 +2,7 @@
 
 use super::part::Progress;
 use super::plan::Plan;
-use super::row::Row;
+use super::row::{Failure, Row};
 use super::saved::Saved;
 use crate::arguments::command_line;
 use crate::system::interrupt;
@@ -67,6 +67,12 @@ impl SweepResults {
         let (input, varied) = self.plan.input_of(&row.values);
         let flags = self.search_flags.join(" ") + &input.flags(varied);
         command_line(&program(), "sweep", &input.scenario, &flags)
+    }
+
+    /// Returns that command if the failure has a file. Otherwise its replay line needs none.
+    pub(super) fn again(&self, row: &Row, failure: &Failure) -> Option<String> {
+        failure.file.as_ref()?;
+        Some(self.again_line(row, failure.found.finding.seed()))
     }
 
     /// Returns the number of seeds that each row should have.

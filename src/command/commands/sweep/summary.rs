@@ -160,7 +160,7 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
         json["reason"] = json!(reason(finding));
         json["replay"] = json!(of_seed.or_else(|| failure.replay(&program(), &sweep.plan, row)));
         if finding.seed().is_none() {
-            json["again"] = json!(failure.again(sweep, row));
+            json["again"] = json!(sweep.again(row, failure));
         }
         json["failure_file"] = json!(failure.file);
         json["nondeterministic"] = json!(finding.nondeterminism.is_some());

@@ -55,7 +55,7 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
                 document.prose(format!("{DETAIL}{}", failure.found.finding.summary()));
             }
             // One run often violates several checks.
-            if let Some(again) = failure.again(sweep, row)
+            if let Some(again) = sweep.again(row, failure)
                 && last_again.as_ref() != Some(&again)
             {
                 document.command(format!("{DETAIL}again   "), &again);
