@@ -339,6 +339,11 @@ fn a_released_file_still_fails_if_it_needs_an_absent_node_to_start_at_the_repair
     let project = Project::new("late", "");
     project.write("sweep 1 in kept.rs\nengine 8\nproperty billing is down\nseed 0\nwithout `billing`");
     project.fails("late", "fails again: `billing is down`");
+    project.fails("late replay", "`billing is down` is violated");
+
+    project.write(&(project.text() + " for good"));
+    project.fails("late", "under seed 0");
+    project.passes("late replay");
 }
 
 #[test]

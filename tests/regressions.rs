@@ -49,7 +49,7 @@ impl Protocol for Requests {
 
 type User = Client<Requests>;
 
-/// The case leaves out a client. It never starts, so it never finishes its operations.
+/// The case leaves out a client. It restarts when everything heals, and never finishes its operations.
 #[test]
 fn a_saved_failure_passes_when_the_bug_is_gone_though_it_leaves_out_a_client() {
     let folder = root().join("tests/regressions");

@@ -49,7 +49,6 @@ until = "8s"
 #[should_panic(expected = "is violated")]
 fn log_applies_retries_seed_7() {
     use netsplit::fault::Edit;
-    use netsplit::fault::Fault;
     use netsplit::network::Network;
     use netsplit::prelude::*;
     // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
@@ -85,8 +84,8 @@ until = "8s"
     netsplit_command::expect(&netsplit_models::multi_paxos::parameters::MultiPaxos, scenario, 7, "no request is applied twice", |sim| {
         *sim.network_mut() = Network::default();
         sim.set_delay(milliseconds(10));
-        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(3)));
-        sim.schedule(nanoseconds(0), Fault::Crash(NodeId::new(5)));
+        sim.leave_out(NodeId::new(3));
+        sim.leave_out(NodeId::new(5));
         sim.edit(Edit::drop("n0>n4#1").of_kind("Done"));
         sim.only_operations(NodeId::new(4), &[(1, nanoseconds(0))]);
         nanoseconds(0) // The time of the last fault, from which liveness checks count.
@@ -190,7 +189,7 @@ until = "8s"
     });
 }
 
-/// item m2 is outstanding; waited from 16s to 141s.
+/// item m2 is outstanding; waited from 16s to 141s (`within` sets the limit).
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {

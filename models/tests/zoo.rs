@@ -216,7 +216,7 @@ fn a_shrunk_failure_is_replayed_and_shrinks_no_further() {
     let again = netsplit(root(), &["shrink", &file, "--jobs", "1", "--out", &folder]);
     again.assert_code(0).assert_contains("shrunk to 1 altered message");
     let more = netsplit(root(), &["shrink", &file, "--jobs", "3", "--out", &folder]);
-    let case = |output: &Output| output.text().split("\n  again").next().map(str::to_string);
+    let case = |output: &Output| output.text().split("\n  replay").next().map(str::to_string);
     assert_eq!(case(&again), case(&more));
 }
 

@@ -5,7 +5,7 @@ use netsplit::checker::convergence::Convergence;
 use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::fault::Fault;
+use netsplit::fault::{Edit, Fault};
 use netsplit::process::Outcome;
 use netsplit::{nemesis, prelude::*};
 use std::io::{BufRead, BufReader};
@@ -158,6 +158,7 @@ fn looks_away() {
     let mut sim = tickers(0, 2);
     sim.schedule_at_event("ticker fires Tick", None, Fault::Pause(NodeId::new(1)));
     sim.schedule_at_event("ticker fires Tock", None, Fault::Crash(NodeId::new(0)));
+    sim.edit(Edit::drop("n0>n1#1"));
     sim.schedule_when(None, |_| None);
     sim.run_for(seconds(3));
 }
@@ -167,9 +168,11 @@ fn a_test_says_which_events_were_not_checked_or_never_came() {
     let output = subject("looks_away").output().expect("it runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
-    assert_eq!(stderr.matches("warning: tests/library/every_event.rs:").count(), 3, "{stderr}");
+    assert_eq!(stderr.matches("warning: tests/library/every_event.rs:").count(), 4, "{stderr}");
     for text in [
         "the set-up runs the simulation, and no check sees those events",
+        "the events of the set-up were not checked",
+        "`drop n0>n1#1` has no effect",
         "sampled only 1 of 7 events",
         "\"ticker fires Tock\" has not happened: the event never occurs, only with `Tick`",
         "`schedule_when` has not happened",

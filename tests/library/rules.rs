@@ -2,7 +2,7 @@
 
 use netsplit::check::{Property, Sweep, Way};
 use netsplit::explorer::Verdict;
-use netsplit::fault::{Fault, FaultPlan};
+use netsplit::fault::{Edit, Fault, FaultPlan};
 use netsplit::process::Outcome;
 use netsplit::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
@@ -304,6 +304,65 @@ fn a_limit_applies_to_each_client_and_a_timeout_names_it() {
         let time = starved().within(seconds(limit)).report().violation.expect("it starves").time;
         assert!((time - Time::ZERO).as_secs().abs_diff(10 + limit) < 5, "{limit}: {time}");
     }
+}
+
+/// A server that answers only `Ask(0)`, a client that keeps asking for it, and another one that need not return.
+fn beside_a_served_client<F: Future<Output = ()> + Send + 'static>(
+    other: impl FnOnce(Node, NodeId) -> F + Copy + Send + Sync + 'static,
+) -> Sweep<'static> {
+    let scenario = move |seed| -> Simulation {
+        let mut sim = Simulation::new(seed);
+        let answer = async |Ask(ask)| if ask == 0 { Ok(()) } else { std::future::pending().await };
+        let server = sim.add("server", Async::new(move |node| node.server(answer))).id();
+        sim.add_client_running("client", Async::new(move |node| other(node, server)).endless());
+
+        let served = async move |node: Node| {
+            while node.call(server, Ask(0)).await.is_ok() {
+                node.sleep(milliseconds(300)).await;
+            }
+        };
+        sim.add_client_running("client", Async::new(served).endless());
+        sim.edit(Edit::drop("n1>n0#1"));
+        sim
+    };
+    netsplit::check(scenario).seeds(0..1).search_states(0).progress("served")
+}
+
+#[test]
+fn long_timeouts_of_a_client_do_not_extend_a_limit() {
+    let served_at_75_s = async |node: Node, server| {
+        for ask in [1, 1, 1, 0] {
+            _ = node.call(server, Ask(ask)).timeout(seconds(25)).await;
+        }
+    };
+    let verdict = |limit| violation(beside_a_served_client(served_at_75_s).within(seconds(limit)));
+    let late = verdict(30);
+    assert!(late.contains(" is never served, although others are"), "{late}");
+    assert_eq!(verdict(70), "");
+}
+
+#[test]
+fn a_client_that_blocks_after_a_failure_is_silent_but_a_subscriber_is_not() {
+    let unreached = |attempts| {
+        let listens = async move |node: Node, server| {
+            _ = node.call(server, Ask(0)).attempts(attempts).await;
+            node.recv::<()>().await;
+        };
+        let report = beside_a_served_client(listens).report();
+        assert_eq!(report.violation, None);
+        report.unreached
+    };
+    assert_eq!([unreached(1), unreached(2)], [vec!["served"], vec![]]);
+}
+
+#[test]
+fn a_client_that_has_returned_is_not_silent_although_a_task_still_listens() {
+    let gives_up = async |node: Node, server| {
+        node.spawn(node.recv::<()>());
+        _ = node.call(server, Ask(0)).attempts(1).await;
+    };
+    let report = beside_a_served_client(gives_up).report();
+    assert_eq!((report.violation, report.unreached), (None, vec![]));
 }
 
 #[test]

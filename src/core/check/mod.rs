@@ -128,8 +128,8 @@ pub type Check<'a> = Sweep<'a>;
 /// See [`Sweep::search_states`].
 const SEARCH_STATES: usize = 10_000;
 
-const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events; schedule its faults with \
-     `schedule` or `schedule_when` instead, and wait with `set_ready_when`";
+const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events, though their time counts toward \
+     `duration`; schedule its faults with `schedule` or `schedule_when` instead, and wait with `set_ready_when`";
 
 /// Creates a sweep of a scenario. `scenario` creates the simulation for a seed.
 ///

@@ -153,6 +153,8 @@ pub struct Unfinished {
     pub(crate) is_sleeping: bool,
     /// Whether it has asked if the run is draining.
     pub(crate) awaits_drain: bool,
+    /// Whether it is declared to run for ever.
+    pub(crate) is_endless: bool,
 }
 
 /// The part of a fault that the node itself carries out. See [`Process::on_notice`].

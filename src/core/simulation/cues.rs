@@ -285,6 +285,14 @@ impl Engine {
                 warn_once(caller, &format!("the fault at \"{}\" has not happened: {why}", cue.text));
             }
         }
+        for edit in self.inert_edits() {
+            if let Some(caller) = self.edit_callers.get(&edit.address) {
+                warn_once(
+                    caller,
+                    &format!("`{edit}` has no effect: no such message is sent, or it is lost anyway"),
+                );
+            }
+        }
         for trigger in &self.triggers {
             warn_once(
                 trigger.caller,

@@ -35,6 +35,7 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Index;
+use std::panic::Location;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -55,6 +56,8 @@ pub struct Engine {
     /// The number of timers that were set.
     pub(super) timers_set: u64,
     pub(super) edits: BTreeMap<Address, Edit>,
+    /// The line of Rust that has made each edit.
+    pub(super) edit_callers: BTreeMap<Address, &'static Location<'static>>,
     /// Makes further edits during a random walk. Only asked if there are observers, so that other runs pay nothing.
     pub(crate) mishaps: Option<Box<Mishaps>>,
     /// Edits that changed nothing.
@@ -153,6 +156,7 @@ impl Engine {
             counters: Counters::default(),
             timers_set: 0,
             edits: BTreeMap::new(),
+            edit_callers: BTreeMap::new(),
             mishaps: None,
             inert_edits: Vec::new(),
             planned: Vec::new(),
@@ -364,6 +368,7 @@ impl Engine {
     pub fn edit(&mut self, edit: Edit) {
         let address = edit.address;
         assert!(self.edits.insert(address, edit).is_none(), "there is an edit of {address} already");
+        self.edit_callers.insert(address, Location::caller());
     }
 
     /// Like [`edit`](Self::edit), for the edit of a case. It is inert if the scenario edits the same message.
@@ -371,7 +376,7 @@ impl Engine {
         if self.edits.contains_key(&edit.address) {
             self.inert_edits.push(edit);
         } else {
-            self.edit(edit);
+            self.replace_edit(edit);
         }
     }
 

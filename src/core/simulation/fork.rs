@@ -28,6 +28,7 @@ impl Engine {
             counters: self.counters.clone(),
             timers_set: self.timers_set,
             edits: self.edits.clone(),
+            edit_callers: self.edit_callers.clone(),
             mishaps: None,
             inert_edits: self.inert_edits.clone(),
             planned: self.planned.clone(),

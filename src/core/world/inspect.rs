@@ -121,9 +121,14 @@ impl World {
         self.nodes[node.index()].process.as_ref().map_or(&[], |process| process.get().manual_requests())
     }
 
+    /// Returns the state of an async client whose function has not returned.
+    pub(crate) fn running_client(&self, node: NodeId) -> Option<Unfinished> {
+        self.nodes[node.index()].process.as_ref().filter(|_| self.is_client(node))?.get().unfinished()
+    }
+
     /// Returns the state of an async client whose function is still to return.
     pub(crate) fn unfinished_client(&self, node: NodeId) -> Option<Unfinished> {
-        self.nodes[node.index()].process.as_ref().filter(|_| self.is_client(node))?.get().unfinished()
+        self.running_client(node).filter(|state| !state.is_endless)
     }
 
     /// Lists where the tasks of async nodes wait, or returns `None` if there are none.

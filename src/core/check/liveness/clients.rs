@@ -21,7 +21,7 @@ pub(super) struct Clients {
     last_steps: LargeMap<NodeId, (Moment, Duration)>,
 }
 
-/// A client that has a timer but no open operation, and has failed or let a timer pass since it last asked.
+/// A client that still runs without an open operation, and has failed or let a timer pass since it last asked.
 #[derive(Clone, Copy)]
 pub(super) struct Silence<'s> {
     pub(super) last: &'s Ended,
@@ -37,13 +37,22 @@ pub(super) struct Wait {
     /// Whether it has not been served in these phases at all.
     pub(super) is_first: bool,
     failures: usize,
+    /// The time between its operations.
+    pauses: Duration,
     pub(super) last: Operation,
     pub(super) last_invoked: Moment,
 }
 
 impl Wait {
     fn new(operation: &Operation, now: Moment, is_first: bool) -> Wait {
-        Wait { since: now, is_first, failures: 0, last: operation.clone(), last_invoked: now }
+        Wait {
+            since: now,
+            is_first,
+            failures: 0,
+            pauses: Duration::ZERO,
+            last: operation.clone(),
+            last_invoked: now,
+        }
     }
 
     /// Returns the start of the time for which the system is to blame. After only a few failures, the client's pauses do not count.
@@ -51,7 +60,10 @@ impl Wait {
         if self.failures > sim.world().count() {
             return Some(self.since);
         }
-        operations(sim).has_open(self.last.client).then_some(self.last_invoked)
+        if !operations(sim).has_open(self.last.client) {
+            return None;
+        }
+        Some(Moment { time: self.since.time + self.pauses, ..self.last_invoked })
     }
 }
 
@@ -99,6 +111,7 @@ impl Clients {
                 (Step::Invoked, Some(wait)) => {
                     wait.last = operation.clone();
                     wait.last_invoked = now;
+                    wait.pauses += now.time - before.time;
                 }
                 (Step::Failed | Step::Erred | Step::TimedOut, wait) => {
                     wait.into_iter().for_each(|wait| wait.failures += 1)
@@ -125,7 +138,11 @@ impl Clients {
             if !is_due || !world.is_client(client) || !self.counts(last) {
                 continue;
             }
-            if !operations(sim).has_open(client) && !world.timers(client).is_empty() {
+
+            // After a success, a task that only waits for messages may be a subscriber.
+            let is_blocked = || last.has_failed() && world.running_client(client).is_some();
+            let runs = || !world.timers(client).is_empty() || is_blocked();
+            if !operations(sim).has_open(client) && runs() {
                 let (since, longest) = self.last_step(client);
                 silences.push(Silence { last, since, longest });
             }

@@ -131,7 +131,8 @@ impl Clock {
 
     /// Returns whether a wait has as much time or as many events as any system gets.
     pub(super) fn has_waited_longest(&self, since: Moment) -> bool {
-        self.now.events - since.events >= MANY_EVENTS
+        self.is_at_rest()
+            || self.now.events - since.events >= MANY_EVENTS
             || self.now.time - since.time >= self.haste.shorten(LONG_WAIT)
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Only progress after the phase has become stable counts: a system that is stuck may still finish what it had begun.
 
-use super::clients::{Silence, operations};
+use super::clients::{Silence, Wait, operations};
 use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
@@ -189,7 +189,7 @@ impl Serving {
     /// Returns the silent clients that have yet to show that they go on.
     fn silences<'v>(&self, view: &View<'v>, stable_at: Time) -> Vec<Silence<'v>> {
         // While faults last, it is enough that some client is served.
-        if view.clock.is_at_rest() || !view.sim.world().is_whole() && !self.served.is_empty() {
+        if !view.sim.world().is_whole() && !self.served.is_empty() {
             return Vec::new();
         }
 
@@ -197,6 +197,10 @@ impl Serving {
         let is_unusual = |it: &Silence<'_>| it.last.has_failed() || view.clock.outlasts(it.since, it.longest);
         let mut silences = view.clients.silences(view.sim);
         silences.retain(|it| it.last.at < stable_at || view.clock.is_stable(it.since) && is_unusual(it));
+        if view.clock.is_at_rest() {
+            // A timer that is meant never to fire does not keep a client running.
+            silences.retain(|it| it.last.has_failed());
+        }
         silences
     }
 
@@ -220,12 +224,19 @@ impl Watcher for Serving {
         let is_between_operations = self.kinds.is_empty() && !view.clients.news.is_empty();
         let is_worth_a_look = clock.polls() || is_between_operations && self.served.is_empty();
         let is_overdue = self.kinds.values().any(|demand| view.is_overdue(demand.since));
-        is_overdue || self.stable_at.is_some() && is_worth_a_look
+        is_overdue || is_worth_a_look && (self.stable_at.is_some() || view.within().is_some())
     }
 
     fn look(&mut self, view: &View<'_>, _: &mut Memory) -> Option<Decision> {
         let View { sim, clients, .. } = view;
         if let Some(verdict) = self.after_long_series(view).or_else(|| self.on_overdue_kinds(view)) {
+            return Some(verdict);
+        }
+
+        // A limit may be over before the phase is stable.
+        if view.within().is_some()
+            && let Some(verdict) = on_starvation(view)
+        {
             return Some(verdict);
         }
 
@@ -289,7 +300,10 @@ fn on_silence(silence: &Silence<'_>, view: &View<'_>) -> Option<Decision> {
 fn falls_silent(what: &str, since: Moment, view: &View<'_>) -> Decision {
     match view.within() {
         Some(_) => view.violation(what, since),
-        None => inconclusive(Lack::Time, format!("{what}; `within` makes that a violation")),
+        None => inconclusive(
+            Lack::Time,
+            format!("{what}; a client that has finished must return, or stop its timers"),
+        ),
     }
 }
 
@@ -302,18 +316,27 @@ fn while_others_are_served(view: &View<'_>, unwanted: &[&str]) -> Option<Decisio
         return Some(verdict);
     }
 
-    let mut waits = clients.waits().filter(|wait| view.is_long(wait)).peekable();
-    if !sim.world().is_whole() || waits.peek().is_none() {
+    if !sim.world().is_whole() || !clients.waits().any(|wait| view.is_long(wait)) {
         return Some(Decision::Holds);
     }
-    waits.find(|wait| wait.counts_from(sim).is_some_and(|since| view.is_overdue(since))).map(|wait| {
-        let client = sim.world().name(wait.last.client);
-        let operation = view.describe(&wait.last);
-        let waited = view.waited(wait.since);
-        view.ends_badly(format!(
-            "{client} is never served, although others are: it last tries {operation}; {waited}"
-        ))
-    })
+    on_starvation(view)
+}
+
+/// Returns the verdict if a client is overdue after all repairs, although no kind is.
+fn on_starvation(view: &View<'_>) -> Option<Decision> {
+    let View { sim, clients, .. } = view;
+    if !sim.world().is_whole() {
+        return None;
+    }
+    let is_overdue = |wait: &Wait| wait.counts_from(sim).is_some_and(|since| view.is_overdue(since));
+    let wait = clients.waits().find(|wait| is_overdue(wait) && view.is_long(wait))?;
+
+    let client = sim.world().name(wait.last.client);
+    let operation = view.describe(&wait.last);
+    let waited = view.waited(wait.since);
+    Some(view.ends_badly(format!(
+        "{client} is never served, although others are: it last tries {operation}; {waited}"
+    )))
 }
 
 fn name_of(kind: &str) -> String {

@@ -44,6 +44,8 @@ pub struct Kept {
     time: Option<Time>,
     /// The case as it was recorded.
     pub case: Case,
+    /// Whether its absent nodes start at the repairs, as they did up to version 0.1.3. The failure may depend on that.
+    starts_late: bool,
     /// The tie of each fault of the case.
     faults: Vec<Option<Tie>>,
     /// The tie of each edit of the case.
@@ -72,6 +74,16 @@ impl Kept {
         self.faults.iter().chain(&self.edits).flatten()
     }
 
+    /// Returns the case that gives the recorded run.
+    pub(super) fn recorded(&self) -> Case {
+        let mut case = self.case.clone();
+        if self.starts_late {
+            let crash = |node| Spell { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
+            case.faults.splice(..0, std::mem::take(&mut case.absent).into_iter().map(crash));
+        }
+        case
+    }
+
     /// Runs a case that violates `property`, or once did, and ties its faults and edits to the events of that run.
     ///
     /// # Errors
@@ -85,6 +97,7 @@ impl Kept {
             property: one_line(property),
             time: violated.and_then(|check| check.breach).map(|breach| breach.at),
             case: case.clone(),
+            starts_late: false,
             faults: case.faults.iter().map(|spell| timeline.tie_fault(spell)).collect(),
             edits: case.edits.iter().map(|edit| timeline.tie_edit(edit)).collect(),
         })
@@ -106,7 +119,7 @@ impl Kept {
         events: u64,
     ) -> Result<(Option<Again>, Tally), Misfit> {
         let (run, timeline, tally) =
-            run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&self.case) })?;
+            run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&self.recorded()) })?;
         Ok((self.search(experiment, &run, &timeline, events)?, tally))
     }
 
@@ -122,10 +135,7 @@ impl Kept {
         // Other eventual properties may never hold without the nodes and operations that the case leaves out.
         let counts = |check: &&Checked| is_kept(&check.name) || !check.must_hold(When::EventuallyAfterHeal);
         if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
-            return Ok(Some(Again { case: self.case.clone(), check: check.clone() }));
-        }
-        if let Some(again) = self.with_late_starts(experiment) {
-            return Ok(Some(again));
+            return Ok(Some(Again { case: self.recorded(), check: check.clone() }));
         }
         let is_panic = self.property == NO_PANIC || self.property.ends_with(PANICS);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
@@ -165,21 +175,6 @@ impl Kept {
             number += 1;
         }
         check_names(experiment, unseen).map(|()| None)
-    }
-
-    /// Runs the case with crashes in place of its absent nodes, which then start at the repairs. Failures that were kept by version
-    /// 0.1.3 or earlier may depend on that.
-    fn with_late_starts(&self, experiment: &Experiment<'_>) -> Option<Again> {
-        if self.case.absent.is_empty() {
-            return None;
-        }
-        let mut case = self.case.clone();
-        let crash = |node| Spell { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
-        case.faults.splice(..0, std::mem::take(&mut case.absent).into_iter().map(crash));
-
-        let (run, ..) = run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&case) }).ok()?;
-        let check = run.checks.into_iter().find(|it| !it.holds() && one_line(&it.name) == self.property);
-        check.map(|check| Again { case, check })
     }
 }
 

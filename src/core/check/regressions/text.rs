@@ -23,6 +23,9 @@ use std::time::Duration;
 /// The first words of lines that do not affect a run.
 const REMARKS: [&str; 6] = ["test", "target", "sweep", "engine", "how", "digest"];
 
+/// Ends a line such as "without `a`". Files of version 0.1.3 and earlier lack it, and their absent nodes start at the repairs.
+const FOR_GOOD: &str = " for good";
+
 const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 1.5s\", an edit such as \"drop `a`>`b`#4 \
                              (Accept)\", or a line that begins with `when`, `seed`, `delay of all`, `without` or `operations of`";
 
@@ -123,7 +126,8 @@ impl Kept {
         let head = Case { base: self.case.base, ..Case::default() }.to_string().lines().count();
         let mut ties = std::iter::repeat_n(&None, head).chain(&self.faults).chain(&self.edits);
         for line in self.case.to_string().lines() {
-            lines.push(with_names(line, world));
+            let suffix = if line.starts_with("without ") && !self.starts_late { FOR_GOOD } else { "" };
+            lines.push(with_names(line, world) + suffix);
             lines.extend(ties.next().and_then(|tie| Some(tie.as_ref()?.text(world))));
         }
         lines.join("\n") + "\n"
@@ -161,7 +165,9 @@ impl Kept {
             _ => {
                 let rest = with_ids(rest, world)?;
                 let words: Vec<&str> = [word].into_iter().chain(rest.split_whitespace()).collect();
-                read_line(&mut self.case, &words.join(" ")).ok_or(EXPECTED_LINE)?;
+                let line = words.join(" ");
+                self.starts_late |= word == "without" && !line.ends_with(FOR_GOOD);
+                read_line(&mut self.case, line.trim_end_matches(FOR_GOOD)).ok_or(EXPECTED_LINE)?;
                 if self
                     .case
                     .faults

@@ -12,7 +12,7 @@ use crate::judging::judge::{Breach, Checked};
 use crate::judging::promise::Ended;
 use crate::judging::property::{Memory, Property, When};
 use crate::observe::cause::Cause;
-use crate::observe::story::{Moment, Topic, mentions};
+use crate::observe::story::{Moment, Story, Topic, mentions};
 use crate::simulation::Engine;
 use crate::world::World;
 
@@ -43,7 +43,7 @@ impl Ending<'_> {
         let case = self.case.filter(|case| case.items() <= MAX_ITEMS);
 
         // The words and the nodes of the violation. A panic cannot be asked again, so its message has ids.
-        let Breach { how, moments, .. } = violated.breach.clone().unwrap_or_default();
+        let Breach { how, at, moments, .. } = violated.breach.clone().unwrap_or_default();
         let property = experiment.properties.iter().find(|property| property.name == violated.name);
         let reason = property.and_then(|property| Reason::of(property, memory, world));
         let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };
@@ -55,13 +55,19 @@ impl Ending<'_> {
         named.extend(world.ids().filter(|node| mentions(&how, world.name(*node))));
 
         // The part of the run that it is about.
-        let parts = self.folded();
-        let Focus { shown, lines, ends } = events.at_responses(&moments, &parts).unwrap_or_else(|| {
-            let mut involved = property.map(|property| needed(property, memory, world)).unwrap_or_default();
-            involved.extend(blamed.iter().copied());
-            events.at_end(&involved, violated.must_hold(When::Always), world)
-        });
         let mut story = events.story.clone();
+        if !moments.is_empty() {
+            // A replay learns of a wrong history only at its end.
+            story.end_at(at);
+        }
+        let parts = self.folded();
+        let Focus { shown, lines, ends } =
+            events.at_responses(&story, &moments, &parts).unwrap_or_else(|| {
+                let mut involved =
+                    property.map(|property| needed(property, memory, world)).unwrap_or_default();
+                involved.extend(blamed.iter().copied());
+                events.at_end(&story, &involved, violated.must_hold(When::Always), world)
+            });
         story.fold(parts.clone(), &lines);
 
         // The events. A property of the user may read the state of a part.
@@ -150,12 +156,17 @@ struct Focus {
 impl Events {
     /// Focuses on the responses that clients got at these moments, and on their senders outside of `parts`.
     /// Returns `None` if there are none.
-    fn at_responses(&self, moments: &[(NodeId, Time)], parts: &Map<NodeId, String>) -> Option<Focus> {
+    fn at_responses(
+        &self,
+        story: &Story,
+        moments: &[(NodeId, Time)],
+        parts: &Map<NodeId, String>,
+    ) -> Option<Focus> {
         let mut focus = Focus::default();
         for &(client, time) in moments.iter().filter(|moment| !self.pending.contains(moment)) {
-            let end = self.story.lines_until(time);
+            let end = story.lines_until(time);
             focus.ends.entry(client).and_modify(|known| *known = end.max(*known)).or_insert(end);
-            if let Some((line, server, handled)) = self.story.last_received(client, end) {
+            if let Some((line, server, handled)) = story.last_received(client, end) {
                 focus.lines.insert(line);
                 focus.shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
             }
@@ -165,7 +176,7 @@ impl Events {
     }
 
     /// Focuses on these nodes at the end of the run, and on the last event if that violated the check.
-    fn at_end(&self, involved: &Set<NodeId>, is_by_event: bool, world: &World) -> Focus {
+    fn at_end(&self, story: &Story, involved: &Set<NodeId>, is_by_event: bool, world: &World) -> Focus {
         let last = self.handled.last().map_or(0, |(_, line)| *line);
         let changed = self.handled.iter().rev().take_while(|(_, line)| *line == last).copied();
         let mut shown: Map<NodeId, usize> = involved.iter().map(|node| (*node, usize::MAX)).collect();
@@ -173,7 +184,7 @@ impl Events {
 
         // If something did not happen, any node may be the reason.
         let ends = world.ids().filter(|node| !is_by_event || shown.contains_key(node));
-        let ends = ends.map(|node| (node, self.story.len())).collect();
+        let ends = ends.map(|node| (node, story.len())).collect();
         Focus { shown, lines: is_by_event.then_some(last).into_iter().collect(), ends }
     }
 }

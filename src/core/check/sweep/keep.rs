@@ -15,7 +15,11 @@ impl Sweep<'_> {
     /// Saves the smallest case of a finding next to the test, or says why it cannot.
     #[track_caller]
     pub(super) fn keep(&self, finding: &Finding, place: &Place) {
-        announce(self.try_keep(finding, place));
+        let saved = self.try_keep(finding, place);
+        if saved.is_ok() && std::thread::current().name().is_none() {
+            warn(&format!("the kept failure runs only under --exact or nextest: {UNNAMED}"));
+        }
+        announce(saved);
     }
 
     fn try_keep(&self, finding: &Finding, place: &Place) -> Result<PathBuf, String> {

@@ -24,8 +24,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-pub(super) const UNNAMED: &str =
-    "the sweep runs in a thread without the name of a test; set one with `std::thread::Builder::name`";
+pub(super) const UNNAMED: &str = "the sweep runs in a thread without the name of its test; give it that name with `std::thread::Builder::name`";
 
 /// The number of a line of a file, and what is wrong with it.
 type Flaw = (usize, String);
@@ -175,7 +174,7 @@ impl Sweep<'_> {
         }
 
         match self.read_kept(text) {
-            Ok(kept) => Ok(self.reported(&kept.case, Some(&kept.property), place)),
+            Ok(kept) => Ok(self.reported(&kept.recorded(), Some(&kept.property), place)),
             Err((line, problem)) => panic!("netsplit: {file}:{line}: {problem}"),
         }
     }
@@ -198,7 +197,7 @@ impl Sweep<'_> {
         }
         let mut kept = self.read_kept(text)?;
         if is_old(text) {
-            kept = Kept::new(&self.experiment, &kept.case, &kept.property)
+            kept = Kept::new(&self.experiment, &kept.recorded(), &kept.property)
                 .map_err(|misfit| locate(text, misfit))?;
         }
         let events = match is_own {
@@ -223,7 +222,7 @@ impl Sweep<'_> {
 
         let Some(Again { case, check }) = again else { return Ok(None) };
         let is_same = one_line(&check.name) == kept.property;
-        let which = if case == kept.case { "as recorded" } else { "a neighbour of the recorded one" };
+        let which = if case == kept.recorded() { "as recorded" } else { "a neighbour of the recorded one" };
         let mut finding = Finding::new(&self.experiment, None, case, check);
 
         // The file is no regression test for another property, or for another sweep.

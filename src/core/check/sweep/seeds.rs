@@ -43,7 +43,8 @@ impl Sweep<'_> {
         let stop = if counts_all { Stop::Never } else { Stop::AtFirst };
         let run = |_, trial: &Trial<'_>| self.count(&Trial { stop, ..*trial }, counts_faults.load(Relaxed));
 
-        let (log, seeds) = (ProgressLog::of_test(harness::label()), AtomicU64::new(0));
+        let log = ProgressLog::of_test(harness::label());
+        let seeds = AtomicU64::new(0);
         let progress = |_| log.tick(|seconds| format!("{} seeds in {seconds}s", seeds.load(Relaxed)));
         let mut report = |_, event: Event<Counted>| {
             // The summary has the first line of each remark.

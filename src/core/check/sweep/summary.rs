@@ -106,7 +106,7 @@ impl Sweep<'_> {
             ),
             (Lack::Operations, Some((run, invoked))) if !needs.is_empty() => format!(
                 ": the history has no {needs}. Under seed {lowest}, {}. If this is intended, call \
-                 allow_empty_history() on the `Promise`",
+                 allow_empty_history() on the `Promise`, or {allow}",
                 run.sim.observer(invoked).describe(run.sim.world()),
             ),
             (Lack::Repair, _) => {
@@ -130,6 +130,9 @@ impl Sweep<'_> {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
         parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
+        if (self.experiment.scenario)(self.seeds.start).stepped {
+            parts.push("the events of the set-up were not checked".to_string());
+        }
         if self.check_interval > 1 {
             parts.push(format!("checks of the whole world sampled only 1 of {} events", self.check_interval));
         }

@@ -155,6 +155,12 @@ impl Story {
         Story { is_whole: true, ..Story::default() }
     }
 
+    /// Forgets what has happened after `time`.
+    pub(crate) fn end_at(&mut self, time: Time) {
+        self.lines.truncate(self.lines_until(time));
+        self.sent_at.retain(|_, sent| *sent <= time);
+    }
+
     /// Returns whether a node handles an event in this line.
     pub(crate) fn is_event(&self, line: usize) -> bool {
         self.lines[line].handler().is_some()

@@ -99,7 +99,7 @@ impl Executor {
     }
 
     pub(super) fn unfinished(&self) -> Option<Unfinished> {
-        self.runtime.as_ref().filter(|_| !self.is_done && !self.program.is_endless)?.unfinished()
+        self.runtime.as_ref().filter(|_| !self.is_done)?.unfinished(self.program.is_endless)
     }
 
     pub(super) fn is_frozen(&self) -> bool {

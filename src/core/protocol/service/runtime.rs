@@ -360,7 +360,7 @@ impl Runtime {
     }
 
     /// Returns the state of the main function, which must not have returned, unless it is evidently not meant to.
-    pub(super) fn unfinished(&self) -> Option<Unfinished> {
+    pub(super) fn unfinished(&self, is_endless: bool) -> Option<Unfinished> {
         let main = self.tasks.get(0)?;
 
         // A server is meant to wait for messages for ever.
@@ -382,6 +382,7 @@ impl Runtime {
         }
         Some(Unfinished {
             steps,
+            is_endless,
             at: waiters.first()?.0.at,
             awaits_drain: self.awaits_drain,
             is_sleeping: waiters.iter().any(|(_, sleeps)| *sleeps),
