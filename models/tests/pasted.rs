@@ -319,7 +319,7 @@ fn calls_are_linearizable_seed_0() {
     .run();
 }
 
-/// it does not hold at 0.211s.
+/// it does not hold at 0.21s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn a_namesake_fails_after_healing_seed_0() {

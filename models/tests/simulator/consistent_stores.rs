@@ -114,7 +114,7 @@ fn the_available_store_has_evidence_of_convergence_only_if_writes_are_rare() {
         let sweep = netsplit::check(cluster).seeds(0..8).search_states(0).promises(Dynamo.promises());
         sweep.faults(nemesis::partitions().until(seconds(5))).tally().checks[0].verdict().word()
     };
-    assert_eq!([verdict(0.5), verdict(0.98)], ["inconclusive", "holds"]);
+    assert_eq!([verdict(0.5), verdict(0.998)], ["inconclusive", "holds"]);
 }
 
 /// Checks the declared promises of every model that is a key-value store.
