@@ -37,7 +37,8 @@ fn is_charged_once(billing: &Async<u64>) -> bool {
 fn assert_fails(name: &str, sweep: Sweep<'_>) {
     let panic = catch_unwind(AssertUnwindSafe(|| sweep.run())).expect_err("the sweep fails");
     let target = Path::new(TEMPORARY).parent().unwrap().display().to_string();
-    let report = panic.downcast::<String>().unwrap().replace(" --release", "");
+    let report =
+        panic.downcast::<String>().unwrap().replace(" --release", "").replace(" --include-ignored", "");
     assert_snapshot(name, &report.replace(&target, "target").replace("cargo nextest run", "cargo test"));
 }
 

@@ -252,10 +252,12 @@ fn judge_promise(
     let is_repaired = world.is_whole() && !sim.keeps_failing();
     let counts = || promise.holds_before() || is_repaired || matches!(judge(now), Ok(Some(_)));
     match judge(healed) {
-        Ok(None) if !promise.is_exercised(seen, healed) => (
-            verdict(None),
-            Some(Lack::Operations.because("the history has no finished operation for it to compare")),
-        ),
+        Ok(None) if !promise.is_exercised(seen, healed) => {
+            // No later error explains what an optional promise needs.
+            let needs =
+                if promise.is_optional { &promise.needs } else { "finished operation for it to compare" };
+            (verdict(None), Some(Lack::Operations.because(format!("the history has no {needs}"))))
+        }
         Ok(Some(_)) if sim.has_partial_history => unjudged(Lack::Readable.because(
             "the history lacks the operations of the set-up, and is inconsistent without them; let clients begin after the set-up, \
              or wait with `set_ready_when`",
