@@ -123,7 +123,10 @@ impl World {
 
     /// Returns the state of an async client whose function has not returned.
     pub(crate) fn running_client(&self, node: NodeId) -> Option<Unfinished> {
-        self.nodes[node.index()].process.as_ref().filter(|_| self.is_client(node))?.get().unfinished()
+        if !self.is_client(node) {
+            return None;
+        }
+        self.nodes[node.index()].process.as_ref()?.get().unfinished()
     }
 
     /// Returns the state of an async client whose function is still to return.

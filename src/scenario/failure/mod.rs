@@ -105,7 +105,8 @@ impl Counterexample {
         let trial = Trial { interrupted: Some(shrinking.is_cancelled), ..Trial::case(&shrunk.case) };
         let again = finding.memo.confirm(|| runner.run(&trial, &Observe::STORY))?;
         let is_cancelled = (shrinking.is_cancelled)();
-        match again.violation_of(check).filter(|_| !is_cancelled) {
+        let violated = if is_cancelled { None } else { again.violation_of(check) };
+        match violated {
             Some(violated) => {
                 shrunk.failure = Failure::of(violated);
                 file.set_shrunk(&shrunk.case, &again.digest, violated);

@@ -130,7 +130,7 @@ impl Sweep<'_> {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
         parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
-        if (self.experiment.scenario)(self.seeds.start).stepped {
+        if tally.has_events_in_set_up {
             parts.push("the events of the set-up were not checked".to_string());
         }
         if self.check_interval > 1 {

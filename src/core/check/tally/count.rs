@@ -32,7 +32,9 @@ impl Tally {
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Tally), Checked> {
         let mut requests = None;
+        let mut has_events_in_set_up = false;
         let (run, evidence) = experiment.run_with_evidence(trial, reporting, &mut |sim| {
+            has_events_in_set_up |= sim.stepped;
             observe(sim);
             requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
         })?;
@@ -52,6 +54,7 @@ impl Tally {
                 .as_ref()
                 .is_some_and(|it| it.ends_in_errors())
                 .then_some(trial.seed),
+            has_events_in_set_up,
             absent_types: evidence.absent_types,
             unfinished: unfinished.map(|node| world.name(node).to_string()).collect(),
             ..Tally::of_run(trial.seed, checks)

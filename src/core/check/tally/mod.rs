@@ -55,6 +55,9 @@ pub struct Tally {
     /// The lowest seed whose last successes are all errors that nobody has classified.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) ends_in_errors: Option<u64>,
+    /// Whether the set-up of any run has executed events, which no check has seen.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) has_events_in_set_up: bool,
     /// The process types that properties have looked up in vain.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) absent_types: Set<&'static str>,
@@ -132,6 +135,7 @@ impl Tally {
         self.unfinished.extend(other.unfinished.iter().cloned());
 
         self.ends_in_errors = self.ends_in_errors.into_iter().chain(other.ends_in_errors).min();
+        self.has_events_in_set_up |= other.has_events_in_set_up;
         self.requests.merge(&other.requests);
         self.caveats.merge(&other.caveats);
         self.assertions.merge(&other.assertions);

@@ -99,7 +99,10 @@ impl Executor {
     }
 
     pub(super) fn unfinished(&self) -> Option<Unfinished> {
-        self.runtime.as_ref().filter(|_| !self.is_done)?.unfinished(self.program.is_endless)
+        if self.is_done {
+            return None;
+        }
+        self.runtime.as_ref()?.unfinished(self.program.is_endless)
     }
 
     pub(super) fn is_frozen(&self) -> bool {
