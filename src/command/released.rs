@@ -1,8 +1,16 @@
-//! Reads the tallies in the parts of earlier releases.
+//! Reads the parts of earlier releases.
 
 use netsplit::promise::Promise;
 use netsplit_scenario::file::Scenario;
 use serde_json::{Value as Json, json};
+
+/// Returns whether this built-in scenario has got its `deadline` after version 0.1.3. Its saved runs keep their own.
+pub(crate) fn has_new_deadline(scenario: &Scenario) -> bool {
+    let is_own = scenario.text.find(&["deadline"]).is_some_and(|value| !scenario.text.is_set(value.start));
+    is_own
+        && ["multi_paxos_leader", "queue_outage", "redlock_wait", "tcp_router"]
+            .contains(&scenario.name.as_str())
+}
 
 /// Adds the number of seeds that have exercised each check, and returns whether it was missing.
 ///

@@ -126,7 +126,7 @@ pub use check::timed;
 pub use consistency::history;
 #[doc(hidden)]
 pub use {
-    base::{clock, fingerprint, node, random, sorted, table, time},
+    base::{clock, fingerprint, node, random, sorted, table, time, units},
     check::shrink,
     judging::{judge, promise, property},
     network::{links, topology},

@@ -83,6 +83,13 @@ impl<'p> Field<'p> {
         Field { alias: Some(alias), ..self }
     }
 
+    /// Removes the fields that scenarios cannot set.
+    #[doc(hidden)]
+    pub fn with_keys(mut fields: Vec<Self>) -> Vec<Self> {
+        fields.retain(|field| !field.name.is_empty());
+        fields
+    }
+
     /// Describes the parameter with its current value.
     #[doc(hidden)]
     pub fn describe(self) -> Parameter {
@@ -157,7 +164,7 @@ macro_rules! parameters {
     (
         $(#[$attribute:meta])*
         $visibility:vis struct $name:ident {
-            $($(#[doc = $help:literal])+ $field:ident: $type:ident = $default:expr,)+
+            $($(#[doc = $help:literal])+ $field:ident $(as $key:literal)?: $type:ident = $default:expr,)+
         }
     ) => {
         $(#[$attribute])*
@@ -176,9 +183,10 @@ macro_rules! parameters {
             // Compiled where the model is registered, which need not be an optimized crate.
             #[inline]
             fn fields(&mut self) -> Vec<$crate::parameters::Field<'_>> {
-                vec![$($crate::parameters!(
-                    @$type stringify!($field), concat!($($help),+), &mut self.$field
-                ),)+]
+                // `as` gives a field another key in scenarios, or none, so that it can replace a released one.
+                $crate::parameters::Field::with_keys(vec![$($crate::parameters!(
+                    @$type [$($key,)? stringify!($field)][0], concat!($($help),+), &mut self.$field
+                ),)+])
             }
         }
     };

@@ -184,12 +184,15 @@ impl Runner {
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
         search::fit_nemesis(&mut experiment);
         let content = &scenario.content;
-        let metrics = Metrics::default()
-            .with_deadline(content.deadline)
+        let mut metrics = Metrics::default()
+            .with_late_outcomes()
             .with_warm_up(content.warm_up)
             .with_overload(content.overload)
             .with_prices(model.prices())
             .with_latency_label(model.latency(scenario));
+        if let Some(deadline) = content.deadline {
+            metrics = metrics.with_deadline(deadline);
+        }
         let runner = Runner {
             model: model.clone(),
             scenario: scenario.clone(),

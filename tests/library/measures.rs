@@ -43,10 +43,11 @@ fn open() -> Arrivals {
     Arrivals::Open(milliseconds(100).into())
 }
 
-/// Measures 20 s of a server, `n0`, with one patient client, `n1`. Each fault has its second.
+/// Measures 20 s of a server, `n0`, with one patient client, `n1`, under a deadline of 3.2 s. Each fault has its second.
 fn measure(work: Work, arrivals: Arrivals, faults: &[(u64, Fault)]) -> Measures {
     let mut sim = Simulation::new(1);
-    let (metrics, digest) = (sim.observe(Metrics::default()), sim.observe_digest());
+    let (metrics, digest) =
+        (sim.observe(Metrics::default().with_deadline(milliseconds(3_200))), sim.observe_digest());
     let server = server(&mut sim);
     client(&mut sim, server, work, arrivals, seconds(100));
     faults.iter().for_each(|(at, fault)| sim.schedule(seconds(*at), fault.clone()));
@@ -68,17 +69,91 @@ fn a_frozen_server_is_unavailable_although_every_operation_succeeds() {
     let server = NodeId::new(0);
     let measures =
         measure(Work::Read(0), closed(), &[(5, Fault::Pause(server)), (10, Fault::Resume(server))]);
-    assert_eq!(measures.operations_served.value(), Some(1.0));
+    assert_eq!((measures.latencies.len() as u64, measures.late_answers.part), (measures.invoked, 1));
     assert_near(measures.availability(), 0.75);
     assert_near(Some(measures.longest_outage.as_secs_f64()), 5.0);
 }
 
 #[test]
-fn pauses_stall_operations_even_if_most_operations_meet_one() {
-    let server = NodeId::new(0);
-    let pauses = [0, 5, 10, 15].map(|at| [(at, Fault::Pause(server)), (at + 4, Fault::Resume(server))]);
-    let measures = measure(Work::Read(0), Arrivals::Closed(milliseconds(500).into()), pauses.as_flattened());
-    assert!(measures.availability().is_some_and(|it| (0.19..0.22).contains(&it)), "{measures:?}");
+fn the_default_deadline_is_a_second_or_the_timeout_of_each_client() {
+    let mut sim = Simulation::new(1);
+    let metrics = sim.observe(Metrics::default());
+    let server = server(&mut sim);
+    client(&mut sim, server, Work::Read(3_000), open(), seconds(5));
+    let hasty = ClientOptions { arrivals: open(), attempts: 100, ..ClientOptions::default() };
+    sim.add_client_running(
+        "hasty",
+        Client::with_workload(Rpc::default(), Same(Work::Read(1_500)), server, hasty),
+    );
+    sim.run_for(seconds(2));
+
+    let metrics = sim.drain(metrics);
+    assert_eq!(metrics.deadlines().to_string(), "within 1 s to 5 s");
+    assert_eq!(metrics.measures().availability(), Some(0.5));
+    assert_eq!((metrics.deadline(), metrics.overall().late), (None, 0), "as released");
+    assert_eq!(metrics.with_deadline(None).measures().availability(), Some(1.0));
+}
+
+/// Calls its server every 100 ms.
+#[derive(Clone, Debug, Hash)]
+struct Caller(NodeId);
+
+impl Process for Caller {
+    type Message = ();
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.set_timer((), milliseconds(100));
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<Self>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        ctx.call(self.0, Work::Read(0)).timeout(seconds(2)).attempts(100).open_loop().then(|_, _| ());
+        self.on_start(ctx);
+    }
+}
+
+#[test]
+fn the_same_requests_give_the_same_measures_whoever_makes_them() {
+    let measure = |add_client: &dyn Fn(&mut Simulation, NodeId)| {
+        let mut sim = Simulation::new(1);
+        let metrics = sim.observe(Metrics::default());
+        let server = server(&mut sim);
+        add_client(&mut sim, server);
+        sim.schedule(seconds(5), Fault::Pause(server));
+        sim.schedule(seconds(12), Fault::Resume(server));
+        sim.run_for(seconds(20));
+        sim.drain(metrics).measures()
+    };
+
+    let client = measure(&|sim, server| {
+        let options = ClientOptions {
+            arrivals: open(),
+            timeout: seconds(2),
+            attempts: 100,
+            ..ClientOptions::default()
+        };
+        sim.add_client_running(
+            "client",
+            Client::with_workload(Rpc::default(), Same(Work::Read(0)), server, options),
+        );
+    });
+    let process =
+        measure(&|sim, server| _ = sim.add_part(|sim| sim.add_client_running("client", Caller(server))));
+    let mut spawned = measure(&|sim, server| {
+        let ask = async move |node: Node| loop {
+            node.sleep(milliseconds(100)).await;
+            node.spawn(node.call(server, Work::Read(0)).timeout(seconds(2)).attempts(100));
+        };
+        sim.add_client_running("client", Async::new(ask));
+    });
+
+    assert_near(client.availability(), 0.75);
+    assert_eq!(client, process);
+    // Without `open_loop`, only the choice between the two fractions differs.
+    assert_eq!(std::mem::take(&mut spawned.closed_loops), 1);
+    assert_eq!(client, spawned);
 }
 
 #[test]

@@ -146,7 +146,7 @@ fn every_figure_has_its_title_axes_and_faults() {
             "crash replica-0",
             "partition",
         ],
-        &["Title", "Time (s)", "Availability (%)", "crash replica-0"],
+        &["Title", "Time (s)", "Requests answered within 1 s (%)", "crash replica-0"],
         &["Title", "Time (s)", "Throughput (ops/s)", "crash replica-0"],
         &["Title", "Time (s)", ">Queue length<", "crash replica-0"],
     ];
@@ -186,7 +186,7 @@ fn the_data_of_a_figure_is_complete_and_exact() {
         "invoked_s,waited_ms,outcome\n0,80.5,ok\n0.5,3,failed\n1.5,120,ok\n1.6,120,ok\n1.7,250,unknown\n\
          3.1,200.000001,ok\n3.2,3800,open\n"
     );
-    assert_eq!(availability.csv, "window_start_s,share\n0,0.5\n1,0.6666666666666666\n3,1\n");
+    assert_eq!(availability.csv, "window_start_s,share\n0,0.5\n1,0.6666666666666666\n3,0.5\n");
     assert!(availability.svg().contains("gaps: nothing finished"), "from 2s to 3s there is no operation");
 }
 
@@ -238,7 +238,7 @@ fn availability_counts_operations_that_succeed_within_the_deadline() {
     let all = run.figures(seconds(60))[2].clone();
     run.metrics = run.metrics.with_deadline(milliseconds(150));
     let figure = run.figures(seconds(60))[2].clone();
-    assert!(figure.svg().contains("Availability within 150ms (%)"));
+    assert!(figure.svg().contains("Requests answered within 150 ms (%)"));
     let first = |figure: &Drawing| -> f64 {
         let line = figure.csv.lines().nth(1).expect("a first window");
         line.split_once(',').expect("two columns").1.parse().expect("a share")
@@ -325,12 +325,17 @@ fn a_figure_says_if_it_has_only_one_window() {
 
 #[test]
 fn availability_says_if_it_has_no_deadline() {
-    let says_so = |metrics| {
-        let figure = preset("availability").draw(&metrics, "Title", seconds(9), seconds(1));
-        figure.expect("a figure").svg().contains("No deadline")
+    let says_so = |deadline| {
+        let figure = preset("availability").draw(
+            &a_minute().metrics.with_deadline(deadline),
+            "Title",
+            seconds(9),
+            seconds(1),
+        );
+        figure.expect("a figure").svg().contains("without a deadline")
     };
-    assert!(says_so(Metrics::default()));
-    assert!(!says_so(Metrics::default().with_deadline(seconds(1))));
+    assert!(says_so(None));
+    assert!(!says_so(Some(seconds(1))));
 }
 
 #[test]

@@ -102,7 +102,7 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
   const isNear = (duration, error) => Math.abs((operation.to - operation.from) / nanoseconds(duration) - 1) <= error;
   expect(isNear(took, 0.0005), "another duration");
   if (/\bp\d/.test(label)) expect(operation.isOk && isNear(value, 0.01), "another latency");
-  if (/availability/.test(label) && !/stalled/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
+  if (/availability|served/.test(label) && !/missed its deadline/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
   if (!/stale reads/.test(label)) return operation;
 
   const [write] = missedBy(operation, operations).sort((a, b) => a.to - b.to);

@@ -256,6 +256,7 @@ impl Proposer {
         if self.operation.is_none() {
             self.operation = Some(operation);
             ctx.invoke(operation, "learn what is chosen");
+            ctx.report_timeout(operation, self.timeout);
         }
     }
 

@@ -135,6 +135,7 @@ impl Worker {
         if self.wanted.is_none() {
             self.wanted = Some(self.request);
             ctx.invoke(self.request, Lock);
+            ctx.report_timeout(self.request, self.options.patience);
         }
         ctx.broadcast(self.stores.clone(), Message::Acquire((ctx.id(), self.request)));
         ctx.set_timer(Timer::GiveUp, self.options.patience);

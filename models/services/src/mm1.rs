@@ -26,7 +26,7 @@ pub mod parameters;
 mod theory;
 
 pub use jobs::Job;
-pub use load::{Rate, ThinkTime};
+pub use load::{ArrivalRate, Rate, ThinkTime};
 pub use parameters::{Mm1, Parameters, System};
 
 use netsplit::client::RequestId;

@@ -99,7 +99,7 @@ fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
     names.sort();
     let files = |figure: &str| ["csv", "pdf", "png", "svg"].map(|ending| format!("{figure}.{ending}"));
     let figures = ["availability", "latency-over-time"].map(files).concat();
-    let others = [".netsplit", "index.html", "summary.json"].map(String::from).to_vec();
+    let others = [".netsplit", "index.html", "operations.csv", "summary.json"].map(String::from).to_vec();
     let mut expected = [figures, others].concat();
     expected.sort();
     assert_eq!(names, expected.iter().map(OsString::from).collect::<Vec<_>>());
@@ -149,7 +149,7 @@ fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apar
         json["metrics"]["availability"][name].as_f64().unwrap_or_else(|| panic!("{name} in {json}"))
     };
     let (without, with) = (json("duration=60s"), json("deadline=200ms"));
-    assert_eq!(share(&without, "deadline_ms"), 10_000.0);
+    assert_eq!(share(&without, "deadline_ms"), 1_000.0);
     assert_eq!(share(&with, "deadline_ms"), 200.0);
     assert!(share(&with, "share") < share(&without, "share"), "{without} {with}");
     assert_eq!((share(&without, "late"), share(&with, "late") > 0.0), (0.0, true));
@@ -158,7 +158,7 @@ fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apar
     assert!((share(&with, "unknown_share") - share(&without, "unknown_share")).abs() < 0.001);
     assert_eq!(without["digest"], with["digest"]);
     let said = netsplit(root(), &["run", BLOCKING, "--set", "deadline=1s"]).stdout;
-    assert!(said.contains(" % of operations within 1s; "), "{said}");
+    assert!(said.contains(" % of the requests answered within 1 s; "), "{said}");
 }
 
 #[test]
@@ -424,7 +424,7 @@ fn a_stale_read_violates_a_store_that_promises_to_be_linearizable() {
 fn an_operation_that_hangs_until_the_end_is_late() {
     let folder = empty_directory("hangs");
     let scenario = "model = \"abd\"\nduration = \"30s\"\ndeadline = \"1s\"\n[parameters.client]\n\
-                    timeout = \"60s\"\n[[faults]]\nat = \"5s\"\ncrash = \"replica\"\n";
+                    timeout = \"1h\"\n[[faults]]\nat = \"5s\"\ncrash = \"replica\"\n";
     fs::write(folder.join("hangs.toml"), scenario).expect("a file");
     let json = netsplit(root(), &["run", &folder.join("hangs.toml").to_string_lossy(), "--json"]).json();
     assert_eq!(json["metrics"]["availability"]["late"], 3, "{}", json["metrics"]);

@@ -114,7 +114,7 @@ fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
     let name = "latency-against-arrivals-exponential";
     let medians = column(&read(&out, &format!("{name}.csv")), "p50_ms");
     assert!(medians[0] < 100.0 && medians[1] > 1_000.0, "{medians:?}");
-    assert!(read(&out, &format!("{name}.svg")).contains("Time to processing (ms)"));
+    assert!(read(&out, &format!("{name}.svg")).contains("Time to processing (s)"));
     assert!(read(&out, "latency-against-load.csv").ends_with(",processing\n"));
     assert!(column(&read(&out, "confirmation-against-arrivals-exponential.csv"), "p50_ms")[1] < 20.0);
 

@@ -1,5 +1,6 @@
 //! Tests of the command, run like users run it.
 
+mod availability;
 mod clients;
 mod command;
 mod course;
@@ -44,6 +45,7 @@ mod space_time;
 mod support;
 mod sweep;
 mod tallies;
+mod time_scales;
 mod variables;
 mod verdicts;
 

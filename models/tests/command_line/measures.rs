@@ -34,15 +34,16 @@ fn only_a_growing_backlog_is_an_overload_and_a_period_is_no_bias() {
 }
 
 #[test]
-fn an_outage_lasts_as_long_as_its_crash_although_clients_are_answered_in_the_end() {
-    for (arguments, crash) in
-        [("queue_outage --seeds 1000..1001", 10_000.0), ("two_phase_commit_blocking --seeds 3..4", 4_000.0)]
+fn an_outage_lasts_until_answers_are_in_time_again() {
+    // The consumer is down for 10 s. Then 400 messages shrink by 43 a second, to the 83 that it can process within the deadline.
+    for (arguments, expected) in
+        [("queue_outage --seeds 1000..1001", 17_400.0), ("two_phase_commit_blocking --seeds 3..4", 4_000.0)]
     {
         let outage =
             sweep(arguments).expect(arguments)[0]["metrics"]["measures"]["longest_outage_ms"]["value"]
                 .as_f64();
         assert!(
-            outage.is_some_and(|outage| (0.9..1.2).contains(&(outage / crash))),
+            outage.is_some_and(|outage| (0.9..1.2).contains(&(outage / expected))),
             "{arguments}: {outage:?}"
         );
     }

@@ -62,6 +62,30 @@ fn the_figures_of_a_finished_sweep_are_redrawn() {
     }
 }
 
+#[test]
+fn earlier_availability_is_not_pooled_in_silence() {
+    let directory = copy("mixed").join("2f4886f");
+    let merge =
+        |parts| netsplit_line(&directory, &format!("merge {parts} --no-shrink --search-states 0 --json"));
+    let earlier = merge("part-1 part-2");
+    earlier.assert_contains("whose availability can hide outages");
+    assert_eq!(earlier.json()["rows"][0]["metrics"]["deadline_ms"], 10_000.0);
+
+    netsplit_line(&directory, "sweep variables.toml --seeds 0..4 --part 2/2 --no-shrink --out new");
+    assert_eq!(merge("part-1 new").json()["rows"][0]["warnings"][0], "mixed-versions");
+}
+
+#[test]
+fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
+    let directory = copy("built-in").join("2f4886f");
+    for saved in ["queue", "leader"] {
+        netsplit_line(&directory, &format!("merge {saved} --plot availability --out redrawn")).assert_code(0);
+        let [then, now] = [saved, "redrawn"]
+            .map(|it| fs::read_to_string(directory.join(it).join("availability.csv")).expect(it));
+        assert_eq!(then, now);
+    }
+}
+
 /// Digests and the positions of stalls depend on the machine's `/bin/sh`, so these files are not replayed.
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -149,7 +149,7 @@ fn errors_name_the_formula_and_its_line() {
         ("= n + 1", "= n / 4", "it.toml:17, where the formula `n / 4` is 0.5: participants: "),
         ("= n + 1", "= n / 0", "it.toml:17: the formula `n / 0`: its value is inf"),
         ("= patience", "= n", "it.toml:18, where the formula `n` is 2: vote_timeout: "),
-        ("= patience", "= 1 / delay", "it.toml:18: the formula `1 / delay`: its value is a rate"),
+        ("= patience", "= 1 / delay", "it.toml:18, where the formula `1 / delay` is \"200/s\": vote_timeout"),
         ("= patience", "patience", "it.toml:18, where `patience` is a text, since a formula begins with =: "),
         ("n = 2", "attempts = 9\nn = 2", "it.toml:9: the variable attempts does not set the parameter"),
         ("n = 2", "other.a = { hops = 1 }\nn = 2", "the variable other also sets hops"),

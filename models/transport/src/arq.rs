@@ -95,6 +95,7 @@ impl Sender {
         {
             self.on_line = Some(self.next);
             ctx.invoke(self.next, ());
+            ctx.report_timeout(self.next, self.parameters.timeout);
             self.next += 1;
         }
         if self.on_line.is_some() {

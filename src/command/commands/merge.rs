@@ -1,7 +1,8 @@
 //! `netsplit merge`: adds up the parts of a sweep, and reports them like a sweep on one machine. Of a finished
 //! sweep, it only draws the figures again.
 
-use super::sweep::row::Figures;
+use super::sweep::plan::Plan;
+use super::sweep::row::{Figures, Row};
 use crate::Exit;
 use crate::arguments::PlotOptions;
 use crate::commands::sweep::figures;
@@ -64,9 +65,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     let has_scenario = |(_, part): &&(PathBuf, Progress)| part.plan().input.scenario.is_file();
     let sample = parts.values().find(has_scenario).or(parts.values().next());
     let (first, sample) = sample.context("there is no part among these files and directories")?;
-    let plan = &sample.plan().with_consent(&options.consent);
-    let mut rows = plan.rows(models, Figures::Later, &options.report.plots)?;
-    sample.check_same(first, &Progress::new(plan, &rows, sample.part())?, "the scenario as it is now")?;
+    let (ref plan, mut rows) = restore(models, first, sample, &options.consent, &options.report.plots)?;
     sample.warn_of_engine(first);
     let directory = options.report.directory(plan, &rows)?;
     for (path, part) in parts.values() {
@@ -95,7 +94,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
 fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Options) -> Result<Exit> {
     let Options { report: options, consent, .. } = options;
-    let (path, plan) = (directory.join(FINISHED), &finished.plan().with_consent(consent));
+    let path = directory.join(FINISHED);
     ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
     ensure!(
         options.junit.is_none(),
@@ -104,8 +103,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     );
     inputs::record(&path);
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
-    let mut rows = plan.rows(models, Figures::Later, &plots)?;
-    finished.check_same(&path, &Progress::new(plan, &rows, finished.part())?, "the scenario as it is now")?;
+    let (ref plan, mut rows) = restore(models, &path, finished, consent, &plots)?;
     finished.add_runs(&path, &mut rows)?;
 
     let target = options.out.as_deref().unwrap_or(directory);
@@ -129,6 +127,28 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
         ));
     }
     Ok(Exit::Success)
+}
+
+/// Returns the plan of a saved sweep, and its rows without runs. Fails if its scenario has changed.
+fn restore(
+    models: &Models,
+    path: &Path,
+    saved: &Progress,
+    consent: &Consent,
+    plots: &PlotOptions,
+) -> Result<(Plan, Vec<Row>)> {
+    let with_rows = |plan: Plan| -> Result<_> {
+        let rows = plan.rows(models, Figures::Later, plots)?;
+        saved.check_same(path, &Progress::new(&plan, &rows, saved.part())?, "the scenario as it is now")?;
+        Ok((plan, rows))
+    };
+
+    let mut plan = saved.plan().with_consent(consent);
+    with_rows(plan.clone()).or_else(|error| {
+        // Up to version 0.1.3, the times of `mm1` did not follow its service time.
+        plan.input.set.0.push("times_follow={}".to_string());
+        with_rows(plan).map_err(|_| error)
+    })
 }
 
 /// Returns the files of parts among these files, and in these directories.

@@ -68,7 +68,8 @@ fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Re
         (options.out.as_deref().map(Directory::for_page).transpose()?, None)
     } else {
         let scenario = options.plots.apply(saved.scenario(models, &[], &warn)?)?;
-        let (directory, names) = options.directory(&scenario, &["index.html", "reads.csv"])?;
+        let (directory, names) =
+            options.directory(&scenario, &["index.html", "operations.csv", "reads.csv"])?;
         (directory, Some((scenario, names)))
     };
     let trace = options.trace.open(&saved.runner)?;

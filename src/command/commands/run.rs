@@ -24,7 +24,7 @@ use netsplit::check::finding::Finding;
 use netsplit::check::tally::{Extent, Verdict};
 use netsplit::judge::Checked;
 use netsplit::metrics::{Band, Gauge, Level, Measures, Metrics, Side, gauge_label, percentile};
-use netsplit::plot::sweep::{Runs, Warning};
+use netsplit::plot::sweep::{Basis, Runs, Warning};
 use netsplit::plot::{self, Measure};
 use netsplit::process::Outcome;
 use netsplit::simulation::Engine;
@@ -50,7 +50,7 @@ pub(crate) struct Options {
     /// The seed [default: the seed of the scenario]
     #[arg(long)]
     pub(super) seed: Option<u64>,
-    /// Write the trace viewer, the plots of the scenario, a summary, the failure, and the logs and files of programs into this directory
+    /// Write the trace viewer, the plots of the scenario, a summary, a table of the operations, the failure, and the logs and files of programs into this directory
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
     #[command(flatten)]
@@ -130,7 +130,8 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = options.plots.apply(options.input.read(models, &[])?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = &*runner.scenario;
-    let (mut directory, names) = options.directory(scenario, &["index.html", "summary.json", "reads.csv"])?;
+    let (mut directory, names) =
+        options.directory(scenario, &["index.html", "summary.json", "operations.csv", "reads.csv"])?;
     let trace = options.trace.open(&runner)?;
     let seed = options.seed.unwrap_or(scenario.content.seed);
     let observe = match &trace {
@@ -154,14 +155,16 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         })
     });
 
+    let runs = as_runs(&finished);
+    let basis = Basis::of([&runs]);
     let verdicts = runner.verdicts(&finished.tally, Extent::Sample);
     if !options.json {
         say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
         if let Some(Counterexample { finding, .. }) = &mut found {
-            print_failure(&runner, finding, &finished, options.verbose);
+            print_failure(&runner, finding, &finished, basis, options.verbose);
             say_replay(saved.as_deref(), &command);
         } else {
-            print_summary(&runner, &finished, options.verbose);
+            print_summary(&runner, &finished, basis, options.verbose);
             say("");
             print_verdicts(&runner, &finished);
             gaps::print(&verdicts.gaps);
@@ -169,7 +172,6 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     }
 
     gaps::warn_of_unused_keys(&[&finished.tally]);
-    let runs = as_runs(&finished);
     runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
     let has_trouble = found.is_some() || Operations::of(&finished.metrics).has_trouble();
     timeouts::too_short(&runner, has_trouble).inspect(|warning| warn(warning));
@@ -217,12 +219,18 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Tells a failure. The whole run follows only if it is the one that was told, or on request.
-fn print_failure(runner: &Runner, finding: &mut Finding, finished: &Finished, is_verbose: bool) {
+fn print_failure(
+    runner: &Runner,
+    finding: &mut Finding,
+    finished: &Finished,
+    basis: Basis,
+    is_verbose: bool,
+) {
     tell(runner, finding, is_verbose);
     if is_verbose || finding.shrunk.is_none() {
         say("\nThe whole run:");
         print_verdicts(runner, finished);
-        return print_summary(runner, finished, is_verbose);
+        return print_summary(runner, finished, basis, is_verbose);
     }
 
     outcome::print_of_shrunk(runner, finding.trial(), finished);
@@ -244,6 +252,9 @@ pub(super) fn add_figures(directory: &mut Directory, scenario: &Scenario, finish
     }
     for warning in scenario.absent_types(&finished.metrics) {
         warn(&warning);
+    }
+    if !finished.metrics.operations().is_empty() {
+        directory.add("operations.csv", finished.metrics.operations_csv())?;
     }
     let staleness = finished.metrics.staleness();
     if staleness.stale_share().is_some() {
@@ -307,11 +318,13 @@ pub(super) fn summary_json(
         "metrics": {
             "operations": Operations::of(metrics).json(),
             "latency": latencies_json(&measures),
+            "latency_is_lower_bound": runs.is_lower_bound(),
             "latency_label": metrics.latency_label(),
             "availability": {
-                "deadline_ms": metrics.deadline().map(|deadline| deadline.as_secs_f64() * 1e3),
+                "deadline_ms": metrics.deadlines().limit().map(|deadline| deadline.as_secs_f64() * 1e3),
                 "share": overall.availability(),
                 "late": overall.late,
+                "late_answers": measures.late_answers.part,
                 "unknown_share": overall.unknown_share(),
                 "value": measures.availability(),
                 "closed_loop": measures.closed_loops > 0,
@@ -389,7 +402,7 @@ fn staleness_json(staleness: &Staleness) -> Option<serde_json::Value> {
     }))
 }
 
-fn print_operations(scenario: &Scenario, metrics: &Metrics) {
+fn print_operations(scenario: &Scenario, metrics: &Metrics, basis: Basis) {
     let measures = metrics.measures();
     let rate = rate(measures.throughput().unwrap_or_default());
     say_under("operations", [format!("{}; {rate}", Operations::of(metrics))]);
@@ -416,28 +429,30 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics) {
     let line = |measures: &Measures, label: &str| {
         let ranks: String =
             latencies(measures).map(|(name, it)| format!("{name} {}   ", rounded(it))).collect();
-        (!ranks.is_empty()).then(|| format!("{ranks}({label})"))
+        let unfinished = match measures.unfinished {
+            0 => String::new(),
+            count => format!("; lower bounds: {count} of {} had not ended", measures.invoked),
+        };
+        (!ranks.is_empty()).then(|| format!("{ranks}({label}{unfinished})"))
     };
     let durations = metrics.durations();
-    let durations = durations.iter().filter_map(|(name, it)| match (*name, it.unfinished) {
-        (QUEUED, _) => line(it, "publish to processing"),
-        (_, 0) => line(it, name),
-        (_, unfinished) => line(it, &format!("{name}; {unfinished} of {} had not ended", it.invoked)),
-    });
+    let durations = durations
+        .iter()
+        .filter_map(|(name, it)| line(it, if *name == QUEUED { "publish to processing" } else { name }));
     say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(durations));
     say_under("conflicts", (measures.conflicts > 0).then(|| format!("{} writes", measures.conflicts)));
     say_under("waiting", longest_waits(metrics));
 
+    let availability = availability(&measures, basis);
     if metrics.is_estimated() {
         say_under(
             "available",
             ["not measured: the traffic is not decoded; see `netsplit guide program-checks`".to_string()],
         );
-        let estimates =
-            availability(scenario, &measures).into_iter().map(|line| format!("{line} (estimate)"));
+        let estimates = availability.into_iter().map(|line| format!("{line} (estimate)"));
         return say_under("answered", estimates);
     }
-    say_under("available", availability(scenario, &measures));
+    say_under("available", availability);
     say_under(
         "by side",
         metrics.sides().iter().map(|(band, sides)| by_side(metrics, &metrics.bands()[*band], sides)),
@@ -460,13 +475,14 @@ fn longest_waits(metrics: &Metrics) -> impl Iterator<Item = String> {
 }
 
 /// Describes the time and the operations that were served. The one that counts as availability comes first.
-fn availability(scenario: &Scenario, measures: &Measures) -> Vec<String> {
+fn availability(measures: &Measures, basis: Basis) -> Vec<String> {
+    let fraction = |served, measure| format!("{} of the {}", percent(served), basis.label(&[measure]));
     let time = measures.time_served.value().map(|served| match measures.longest_outage {
-        Duration::ZERO => format!("{} of the time", percent(served)),
-        outage => format!("{} of the time; longest outage {}", percent(served), rounded(outage)),
+        Duration::ZERO => fraction(served, Measure::TimeServed),
+        outage => format!("{}; longest outage {}", fraction(served, Measure::TimeServed), rounded(outage)),
     });
     let operations = measures.operations_served.value().map(|served| {
-        let mut line = format!("{} of operations{}", percent(served), scenario.content.within());
+        let mut line = fraction(served, Measure::OperationsServed);
         for (fraction, name) in [
             (measures.refused, "correctly refused"),
             (measures.errors, "errors"),
@@ -479,15 +495,15 @@ fn availability(scenario: &Scenario, measures: &Measures) -> Vec<String> {
         line
     });
     let lines = if measures.closed_loops > 0 { [time, operations] } else { [operations, time] };
-    lines.into_iter().flatten().collect()
+    lines.into_iter().flatten().chain(basis.notes()).collect()
 }
 
-fn print_summary(runner: &Runner, finished: &Finished, is_verbose: bool) {
+fn print_summary(runner: &Runner, finished: &Finished, basis: Basis, is_verbose: bool) {
     let metrics = &finished.metrics;
     outcome::print_in_summary(runner, finished);
 
     if !metrics.operations().is_empty() {
-        print_operations(&runner.scenario, metrics);
+        print_operations(&runner.scenario, metrics, basis);
     }
     let staleness = metrics.staleness();
     if let Some(share) = staleness.stale_share() {
@@ -543,11 +559,11 @@ fn print_verdicts(runner: &Runner, finished: &Finished) {
 fn by_side(metrics: &Metrics, band: &Band, sides: &[Side; 2]) -> String {
     let [smaller, larger] = sides.each_ref().map(|side| {
         let during = band.from.max(metrics.start())..band.to.unwrap_or(metrics.end());
-        let available = metrics
-            .of_clients(&side.clients)
-            .measures_during(during)
+        let measures = metrics.of_clients(&side.clients).measures_during(during);
+        let whole = if measures.closed_loops > 0 { "time" } else { "requests" };
+        let available = measures
             .availability()
-            .map_or("nothing finished".to_string(), |it| format!("{} available", percent(it)));
+            .map_or("nothing finished".to_string(), |it| format!("{} of the {whole}", percent(it)));
         match side.clients.len() {
             1 => format!("{available} for 1 client"),
             count => format!("{available} for {count} clients"),

@@ -2,7 +2,8 @@
 
 use netsplit::metrics::Metrics;
 use netsplit::process::Outcome;
-use netsplit_scenario::file::format_long;
+use netsplit::time::{format_span, nanoseconds_of};
+use netsplit::units::TimeUnit;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -66,15 +67,10 @@ pub(crate) fn three_digits(number: f64) -> String {
     format!("{number:.decimals$}")
 }
 
-/// Formats a rate per second. A slow one gets the shortest unit of time in which it is at least one.
+/// Formats a rate per second. A slow one gets a longer unit of time.
 pub(crate) fn rate(per_second: f64) -> String {
-    let (unit, seconds) = match per_second {
-        0.0 | 0.1.. => ("second", 1.0),
-        _ if per_second * 60.0 >= 1.0 => ("minute", 60.0),
-        _ if per_second * 3_600.0 >= 1.0 => ("hour", 3_600.0),
-        _ => ("day", 86_400.0),
-    };
-    format!("{} per {unit}", three_digits(per_second * seconds))
+    let unit = TimeUnit::of_rate(per_second);
+    format!("{} per {}", three_digits(per_second * unit.seconds), unit.name)
 }
 
 /// Formats a fraction as a percentage. Only all is 100.00 %, and only nothing is 0.00 %.
@@ -85,9 +81,13 @@ pub(crate) fn percent(fraction: f64) -> String {
 
 /// Formats a duration with four significant digits.
 pub(crate) fn rounded(span: Duration) -> String {
-    let nanoseconds = netsplit::time::nanoseconds_of(span);
-    let is_days = span.as_secs() >= 86_400;
-    let unit =
-        if is_days { 60_000_000_000 } else { 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3)) };
-    format_long(Duration::from_nanos((nanoseconds + unit / 2) / unit * unit))
+    let unit = TimeUnit::of_duration(span.as_secs_f64());
+    if unit.seconds > 1.0 {
+        let count = span.as_secs_f64() / unit.seconds;
+        return format!("{}{}", format!("{count:.3e}").parse().unwrap_or(count), unit.symbol);
+    }
+
+    let nanoseconds = nanoseconds_of(span);
+    let grain = 10u64.pow(nanoseconds.max(1).ilog10().saturating_sub(3));
+    format_span(Duration::from_nanos((nanoseconds + grain / 2) / grain * grain))
 }

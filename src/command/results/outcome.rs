@@ -3,7 +3,6 @@
 use crate::system::terminal::{report, say, say_under};
 use crate::system::{interrupt, progress};
 use netsplit::check::experiment::Trial;
-use netsplit::time::format_span;
 use netsplit_scenario::file::format_long;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 
@@ -36,7 +35,7 @@ pub(crate) fn print_in_summary(runner: &Runner, finished: &Finished) {
 
     let warm_up = runner.scenario.content.warm_up;
     if !warm_up.is_zero() {
-        say_under("warm-up", [format!("the measures leave out the first {}", format_span(warm_up))]);
+        say_under("warm-up", [format!("the measures leave out the first {}", format_long(warm_up))]);
     }
 }
 

@@ -7,8 +7,9 @@ use netsplit::check::experiment::Trial;
 use netsplit::metrics::Metrics;
 use netsplit::page::{Reading, Run, Stop};
 use netsplit::plot::Measure;
-use netsplit::plot::sweep::Runs;
+use netsplit::plot::sweep::{Basis, Runs};
 use netsplit::time::{Time, parse_span};
+use netsplit::units::TimeUnit;
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::slider::SliderEntry;
@@ -37,6 +38,7 @@ struct Curves<'e> {
     /// The named duration that they measure.
     of: Option<&'e str>,
     y_label: Option<&'e str>,
+    basis: Basis,
 }
 
 /// A slider whose keys are valid.
@@ -82,19 +84,25 @@ impl<'s> Slider<'s> {
             all.push(Measured { value, runner, finished });
         }
 
+        let runs = Vec::from_iter(all.iter().map(pooled));
+
         // As in a sweep, the latency of a queue is the time to processing.
-        let is_queue = measures[0].quantity() == "latency" && pooled(&all[0]).durations().contains(&QUEUED);
+        let is_queue = measures[0].quantity() == "latency" && runs[0].durations().contains(&QUEUED);
         let of = entry.of.as_deref().or(is_queue.then_some(QUEUED));
-        let curves = Curves { measures, of, y_label: entry.y_label.as_deref() };
-        let stop = |(measured, x): (&Measured, f64)| Stop {
+        let curves = Curves { measures, of, y_label: entry.y_label.as_deref(), basis: Basis::of(&runs) };
+        let values =
+            runs.iter().flat_map(|runs| curves.measures.iter().filter_map(|it| curves.value(runs, it)));
+        let (unit, size) = unit(&curves.measures[0], values.max().unwrap_or(0));
+
+        let stop = |((measured, runs), x): ((&Measured, &Runs), f64)| Stop {
             x_label: entry.x_label.clone().unwrap_or(key.replace('_', " ")),
             y_label: curves.axis(),
-            unit: unit(&curves.measures[0]).0,
+            unit: unit.clone(),
             value: measured.value.clone(),
             x,
-            readings: curves.readings(measured),
+            readings: curves.readings(measured, runs, size),
         };
-        let stops = Vec::from_iter(all.iter().zip(positions(&all)).map(stop));
+        let stops = Vec::from_iter(all.iter().zip(&runs).zip(positions(&all)).map(stop));
         if stops.iter().flat_map(|stop| &stop.readings).all(|reading| reading.y.is_none()) {
             return Err(scenario.error(entry.vary.span(), format!("slider: {}", why_empty(&all, entry))));
         }
@@ -117,18 +125,24 @@ fn measures(entry: &SliderEntry) -> Result<Vec<Measure>, String> {
     let measures: Vec<Measure> = entry.y.iter().map(named).collect::<Result<_, _>>()?;
     match &measures[..] {
         [] => Ok(vec![Measure::Mean]),
-        [first, others @ ..] if others.iter().all(|other| unit(other) == unit(first)) => Ok(measures),
+        [first, others @ ..] if others.iter().all(|other| unit(other, 0) == unit(first, 0)) => Ok(measures),
         _ => Err("the measures of y have different units; keep those of one".to_string()),
     }
 }
 
-/// Returns the unit of a measure, and how many billionths it has.
-fn unit(measure: &Measure) -> (&'static str, f64) {
+/// Returns the unit for the values of a measure up to `max`, and its size. Both numbers are billionths.
+fn unit(measure: &Measure, max: u64) -> (String, f64) {
     match measure.quantity() {
-        "latency" | "downtime" => ("ms", 1e6),
-        "fraction" => ("%", 1e7),
-        "rate" | "conflicts" => ("per second", 1e9),
-        _ => ("", 1e9),
+        "latency" | "downtime" => {
+            let unit = TimeUnit::of_duration(max as f64 / 1e9);
+            (unit.symbol.to_string(), 1e9 * unit.seconds)
+        }
+        "rate" | "conflicts" => {
+            let unit = TimeUnit::of_rate(max as f64 / 1e9);
+            (format!("per {}", unit.name), 1e9 / unit.seconds)
+        }
+        "fraction" => ("%".to_string(), 1e7),
+        _ => (String::new(), 1e9),
     }
 }
 
@@ -159,7 +173,16 @@ impl Curves<'_> {
         self.of.map_or("latency", |name| if name == QUEUED { "time to processing" } else { name })
     }
 
+    /// Returns the label of the axis, which states the deadline of an availability.
     fn axis(&self) -> String {
+        let served = Vec::from_iter(self.measures.iter().filter(|it| it.is_availability()).cloned());
+        if served.is_empty() {
+            return self.quantity();
+        }
+        format!("{}: {}", self.quantity(), self.basis.label(&served))
+    }
+
+    fn quantity(&self) -> String {
         match (self.y_label, &self.measures[..]) {
             (Some(label), _) => label.to_string(),
             (None, [only]) => self.label(only),
@@ -176,18 +199,21 @@ impl Curves<'_> {
         }
     }
 
-    fn readings(&self, measured: &Measured) -> Vec<Reading> {
-        let runs = pooled(measured);
+    fn value(&self, runs: &Runs, measure: &Measure) -> Option<u64> {
+        let value = self.of.map_or_else(|| runs.value(measure), |name| runs.value_of(name, measure));
+        Some(value?.median)
+    }
+
+    /// Returns the values of a run, in a unit of `size` billionths.
+    fn readings(&self, measured: &Measured, runs: &Runs, size: f64) -> Vec<Reading> {
         let predictions = measured.runner.model.theory(&measured.runner.scenario);
         let reading = |measure: &Measure| {
-            let (_, size) = unit(measure);
-            let value = self.of.map_or_else(|| runs.value(measure), |name| runs.value_of(name, measure));
             let theory = predictions
                 .iter()
                 .find(|it| it.measure == measure.to_string() && it.of.as_deref() == self.of);
             Reading {
                 label: self.label(measure),
-                y: value.map(|value| value.median as f64 / size),
+                y: self.value(runs, measure).map(|value| value as f64 / size),
                 theory: theory.map(|theory| theory.value * 1e9 / size).filter(|theory| theory.is_finite()),
             }
         };

@@ -4,6 +4,7 @@ pub(crate) mod caught;
 pub mod clock;
 #[cfg(feature = "checker")]
 pub(crate) mod components;
+pub(crate) mod csv;
 pub mod distribution;
 pub mod fingerprint;
 pub(crate) mod index;
@@ -18,6 +19,7 @@ pub(crate) mod sort;
 pub mod sorted;
 pub mod table;
 pub mod time;
+pub mod units;
 
 use std::fmt;
 

@@ -17,6 +17,7 @@ pub(super) fn write(json: &mut Json, metrics: &Metrics) {
         ("availability", &|json| json.or_null(whole.availability())),
         ("isEstimated", &|json| json.plain(metrics.is_estimated())),
         ("isOfTime", &|json| json.plain(whole.closed_loops > 0)),
+        ("deadline", &|json| json.text(&metrics.deadlines().to_string())),
         ("refused", &|json| json.plain(whole.refused.part)),
         ("outage", &|json| json.plain(nanoseconds_of(whole.longest_outage))),
         ("latency", &|json| json.text(metrics.latency_label())),

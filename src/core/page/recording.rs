@@ -569,6 +569,9 @@ impl Observer for Recording {
     }
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(timeout) = fact.downcast_ref() {
+            self.metrics.add_timeout(node, timeout);
+        }
         if let Some(prefixes) = fact.downcast_ref() {
             self.naming.take();
             self.prefixes.clone_from(prefixes);

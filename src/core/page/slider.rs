@@ -9,7 +9,7 @@ pub struct Stop {
     pub x_label: String,
     pub y_label: String,
     /// The unit of the vertical axis, such as `ms`.
-    pub unit: &'static str,
+    pub unit: String,
     /// The value of the key that the slider sets.
     pub value: String,
     pub x: f64,
@@ -31,7 +31,7 @@ pub(super) fn write_stop(json: &mut Json, stop: Option<&Stop>) {
     json.object(&[
         ("xLabel", &|json| json.text(&stop.x_label)),
         ("yLabel", &|json| json.text(&stop.y_label)),
-        ("unit", &|json| json.text(stop.unit)),
+        ("unit", &|json| json.text(&stop.unit)),
         ("value", &|json| json.text(&stop.value)),
         ("x", &|json| json.plain(stop.x)),
         ("readings", &|json| json.list(&stop.readings, write_reading)),

@@ -16,6 +16,11 @@ pub(super) struct Keys<'a>(
 );
 
 impl Keys<'_> {
+    /// Returns whether the data may choose the unit. A label and a range are written for the usual one.
+    pub fn leave_unit_open(&self) -> bool {
+        matches!(self, Keys(_, None, None, _, None))
+    }
+
     /// Returns the size of the unit in the values of a chart, and its symbol.
     pub fn unit(&self, quantity: &Quantity) -> Result<(f64, String), String> {
         let size = |unit: Unit| unit.seconds().unwrap_or(if unit == Unit::Percent { 0.01 } else { 1.0 });
@@ -29,7 +34,8 @@ impl Keys<'_> {
             }
             Unit::Multiple(factor) => Err(format!("{name}_unit is {factor}: expected a number above 0")),
             unit if unit.seconds().is_some() == usual.seconds().is_some() => {
-                Ok((size(unit), unit.symbol().into()))
+                let period = quantity.per.map_or(1.0, |(_, unit)| size(unit));
+                Ok((size(unit) / period, unit.symbol().into()))
             }
             _ if usual.seconds().is_some() => {
                 Err(format!("{name}_unit: expected a unit of time, such as ms"))
@@ -40,8 +46,9 @@ impl Keys<'_> {
 
     pub fn label(&self, quantity: &Quantity) -> Result<String, String> {
         let (_, symbol) = self.unit(quantity)?;
-        let usual = format!("{} ({symbol})", quantity.label);
-        Ok(self.1.unwrap_or(if symbol.is_empty() { &quantity.label } else { &usual }).to_string())
+        let name = quantity.name();
+        let usual = if symbol.is_empty() { name } else { format!("{name} ({symbol})") };
+        Ok(self.1.map_or(usual, str::to_string))
     }
 }
 

@@ -1,19 +1,18 @@
 //! The data of a figure as series of points, which runs and sweeps produce, and which `frame` draws.
 
+use super::basis::Basis;
 use super::colour::{BLACK, Colour};
 use super::empty::Missing;
 use super::measure::Measure;
 use super::spot::Datum;
 use super::values::Unit;
 use super::variables::Variables;
-use crate::base::time::{Duration, Time, format_span, seconds};
+use crate::base::time::Time;
+use crate::base::units::TimeUnit;
 use crate::observe::metrics::Band;
 
 /// The width of a line.
 pub(super) const LINE: i32 = 3;
-
-/// The deadline of scenarios that set none. Labels do not name it.
-const USUAL_DEADLINE: Duration = seconds(10);
 
 /// A value with the ends of its confidence band, of which an open one is infinite. Durations are in seconds.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -138,6 +137,8 @@ pub(super) struct Quantity {
     pub key: String,
     /// Whether the key's values are per second.
     pub is_rate: bool,
+    /// For an axis of rates, the numerator and the denominator of its unit, as in `ops/s`.
+    pub per: Option<(&'static str, Unit)>,
     /// Values of the key that the axis shows although they have no point.
     pub without_points: Vec<f64>,
     pub unit: Unit,
@@ -165,6 +166,7 @@ impl Quantity {
             label: capitalized(label),
             key: String::new(),
             is_rate: false,
+            per: None,
             without_points: Vec::new(),
             unit,
             includes: vec![0.0],
@@ -187,10 +189,27 @@ impl Quantity {
         }
     }
 
-    /// Returns the unit of a time axis that is too long for seconds.
-    pub fn long_unit(&self) -> Option<Unit> {
-        let end = self.includes.last().filter(|_| self.form == Form::Time)?;
-        [Unit::Days, Unit::Hours].into_iter().find(|unit| Some(end / 3.0) >= unit.seconds())
+    /// Returns an axis of `events` per second.
+    pub fn rate(label: &str, events: &'static str, form: Form) -> Quantity {
+        Quantity { per: Some((events, Unit::Seconds)), ..Quantity::new(label, Unit::Fraction, form) }
+    }
+
+    /// Chooses the unit of durations or rates from their values.
+    pub fn fit(&mut self, values: impl Iterator<Item = f64>) {
+        let max = values.chain(self.includes.iter().copied()).filter(|it| it.is_finite()).fold(0.0, f64::max);
+        if let Some((_, unit)) = &mut self.per {
+            *unit = Unit::of(TimeUnit::of_rate(max));
+        } else if self.unit == Unit::Milliseconds || self.unit == Unit::Seconds && max >= 600.0 {
+            self.unit = Unit::of(TimeUnit::of_duration(max));
+        }
+    }
+
+    /// Returns the label, with the unit if that is a rate.
+    pub fn name(&self) -> String {
+        match self.per {
+            Some((events, unit)) => format!("{} ({events}/{})", self.label, unit.symbol()),
+            None => self.label.clone(),
+        }
     }
 
     pub fn share(label: &str) -> Quantity {
@@ -208,29 +227,29 @@ impl Quantity {
         Quantity::new(&label, Unit::Milliseconds, Form::Wide)
     }
 
-    /// Returns the axis of measures of one quantity. Operations that miss the deadline are unavailable.
-    pub fn of(measures: &[Measure], deadline: Option<Duration>) -> Quantity {
+    /// Returns the axis of measures of one quantity.
+    pub fn of(measures: &[Measure], basis: Basis) -> Quantity {
         let label = if let [only] = measures { only.label() } else { String::new() };
-        let within = deadline.filter(|deadline| *deadline != USUAL_DEADLINE).map(format_span);
-        let within = within.map(|deadline| format!(" within {deadline}")).unwrap_or_default();
         let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
         match (measures.first().map_or("gauge", Measure::quantity), &*label) {
             ("latency", _) => Quantity::latency(measures, "latency"),
-            ("rate", "") => plain("operations per second", Form::Linear),
-            ("rate", _) => plain(&format!("{label} (ops/s)"), Form::Linear),
+            ("rate", "") => Quantity::rate("rate", "ops", Form::Linear),
+            ("rate", _) => Quantity::rate(&label, "ops", Form::Linear),
             ("downtime", _) => Quantity::new(
                 if label.is_empty() { "duration" } else { &label },
                 Unit::Milliseconds,
                 Form::Wide,
             ),
-            ("conflicts", _) => plain("conflicting writes per second", Form::Linear),
+            ("conflicts", _) => Quantity::rate("conflicts", "writes", Form::Linear),
             ("cost", _) => plain(format!("{label} per operation").trim(), Form::Linear),
             ("fraction", "") if !measures.iter().all(Measure::is_good) => Quantity::share("fraction"),
             ("fraction", _) if !measures[0].is_good() => {
                 Quantity { includes: vec![0.0, 0.01], ..Quantity::share(&label) }
             }
-            ("fraction", "" | "availability") => Quantity::share(&format!("availability{within}")),
-            ("fraction", _) => Quantity::share(&format!("availability{within}, {label}")),
+            ("fraction", _) if matches!(measures, [Measure::SmallerSide | Measure::LargerSide]) => {
+                Quantity::share(&format!("{}, {label}", basis.label(measures)))
+            }
+            ("fraction", _) => Quantity::share(&basis.label(measures)),
             (_, "") => plain("count", Form::Whole),
             _ => plain(&label, Form::Whole),
         }
@@ -251,6 +270,8 @@ pub(super) struct Panel {
 pub(super) enum Caption {
     /// It says what is measured, unless the description has its own label for that.
     Method(String),
+    /// Like `Method`, but no label replaces it.
+    Definition(String),
     Note(String),
     Warning(String),
 }
@@ -332,6 +353,7 @@ pub(super) fn significant(value: f64, digits: usize) -> f64 {
 }
 
 /// Formats a latency in seconds with three significant digits.
-pub(super) fn milliseconds(latency: f64) -> String {
-    format!("{} ms", significant(latency * 1e3, 3))
+pub(super) fn latency_text(latency: f64) -> String {
+    let unit = TimeUnit::of_duration(latency);
+    format!("{} {}", significant(latency / unit.seconds, 3), unit.symbol)
 }

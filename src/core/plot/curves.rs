@@ -142,6 +142,6 @@ fn height(amount: Amount, axis: &Quantity, unit: f64) -> Result<f64, String> {
     } else if amount.has_power(power_of_axis) && axis.unit != Unit::Percent {
         Ok(amount.value)
     } else {
-        Err(format!("the result is {}, which the axis `{}` cannot show", amount.kind(), axis.label))
+        Err(format!("the result is {}, which the axis `{}` cannot show", amount.kind(), axis.name()))
     }
 }

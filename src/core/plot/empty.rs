@@ -44,7 +44,7 @@ impl Missing {
             Missing::Recovery => "a fault after the warm-up, and operations that succeed after it",
             Missing::Costs => "a scenario without figures.operations",
             Missing::Successes | Missing::Outcomes => {
-                "clients whose operations succeed: programs must have `client = true` and send requests over \
+                "clients whose operations succeed within `duration`: programs must have `client = true` and send requests over \
                  TCP, or print a history"
             }
             Missing::Durations => "a duration that starts after the warm-up",

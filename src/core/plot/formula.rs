@@ -136,8 +136,8 @@ impl<'a> Reader<'a> {
         let mut ahead = Reader { rest: self.rest.trim_start(), lookup: self.lookup };
         let unit = ahead.name();
         let nanoseconds = nanoseconds_in(unit).filter(|_| sign == "/" && !ahead.takes("("))?;
-        // A letter such as `d` is more often a variable that is not defined.
-        if (self.lookup)(unit).is_some() || !["ms", "s", "min", "h"].contains(&unit) {
+        // Except as in `3/d`, the letter `d` is more often a variable that is not defined.
+        if (self.lookup)(unit).is_some() || unit == "d" && self.rest != "d" {
             return None;
         }
         self.rest = ahead.rest;

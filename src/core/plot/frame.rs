@@ -56,11 +56,17 @@ fn blank(plot: &Plot, scale: f64) -> Result<Canvas, String> {
 }
 
 fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>) -> Result<Painted, String> {
-    // A range, a reference and a label are written for the usual unit.
-    let is_free = plot.x_range.is_none() && plot.reference.is_none() && plot.x_label.is_none();
-    let x_unit = plot.x_unit.or(chart.x.long_unit().filter(|_| is_free));
-    let x_keys = Keys('x', plot.x_label.as_deref(), x_unit, plot.x_scale, plot.x_range);
+    let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
+
+    // References are written for the usual units.
+    let points = || chart.series.iter().flat_map(|series| &series.points);
+    if plot.reference.is_none() && x_keys.leave_unit_open() {
+        chart.x.fit(points().map(|point| point.x.middle));
+    }
+    if plot.reference.is_none() && y_keys.leave_unit_open() {
+        chart.y.fit(points().map(|point| point.y.middle));
+    }
     let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
 
     name_single_line(chart, plot);

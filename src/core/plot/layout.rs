@@ -221,6 +221,7 @@ impl Layout<'_> {
         for caption in &chart.captions {
             match caption {
                 Caption::Method(text) => method.extend(self.y_keys.1.is_none().then(|| text.clone())),
+                Caption::Definition(text) => method.push(text.clone()),
                 Caption::Note(text) => others.push((text.clone(), BLACK)),
                 Caption::Warning(text) => others.push((text.clone(), VERMILLION.map(|part| part / 4 * 3))),
             }

@@ -1,6 +1,6 @@
 //! The lines that the charts of a run and of a sweep have in common: distributions, and measures over time.
 
-use super::chart::{Chart, Mark, Point, Quantity, Series, milliseconds};
+use super::chart::{Chart, Mark, Point, Quantity, Series, latency_text};
 use super::colour::BLACK;
 use super::drawing::PlotError;
 use super::measure::Measure;
@@ -51,10 +51,10 @@ pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) ->
         series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
             let latency = at_rank(rank / 100.0)?.as_secs_f64();
             let point = Point::new(latency, rank / 100.0 * succeeded);
-            Some(Series::new(format!("p{rank} {}", milliseconds(latency)), Mark::Named, BLACK, vec![point]))
+            Some(Series::new(format!("p{rank} {}", latency_text(latency)), Mark::Named, BLACK, vec![point]))
         }));
     }
-    Chart::new(Quantity::of(&[Measure::Latency], None), Quantity::share("operations completed"), series, csv)
+    Chart::new(Quantity::latency(&[], "latency"), Quantity::share("operations completed"), series, csv)
 }
 
 /// Returns the column of measures over time, and how many billionths its unit has.

@@ -126,12 +126,15 @@ impl Measure {
         }
     }
 
+    /// Returns whether it is a fraction of served time or operations.
+    #[doc(hidden)]
+    pub fn is_availability(&self) -> bool {
+        matches!(self, Availability | SmallerSide | LargerSide | TimeServed | OperationsServed)
+    }
+
     /// Returns whether higher values are better.
     pub(super) fn is_good(&self) -> bool {
-        matches!(
-            self,
-            Load | Throughput | Availability | SmallerSide | LargerSide | TimeServed | OperationsServed
-        )
+        matches!(self, Load | Throughput) || self.is_availability()
     }
 
     /// Returns its name in a legend.

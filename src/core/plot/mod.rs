@@ -9,6 +9,7 @@
 
 mod axis;
 mod bands;
+mod basis;
 mod canvas;
 mod chart;
 mod colour;

@@ -38,7 +38,7 @@ pub(super) fn axes_of(
 ) -> [Wanted; 2] {
     let wanted = |letter, quantity: &Quantity, label: &Option<String>, unit| {
         let labels =
-            format!("{letter} {} {} {}", quantity.key, quantity.label, label.as_deref().unwrap_or_default());
+            format!("{letter} {} {} {}", quantity.key, quantity.name(), label.as_deref().unwrap_or_default());
         Wanted { letter, words: words(&labels), own_columns: None, usual_unit: quantity.unit, unit }
     };
     let header = Vec::from_iter(chart.csv.lines().next().unwrap_or_default().split(','));
@@ -229,7 +229,7 @@ mod tests {
     fn read(text: &str) -> Result<(Vec<(f64, f64)>, String), String> {
         let x = Quantity::new("replicas", Unit::Fraction, Form::Whole);
         let csv = "replicas,mean_ms,mean_low_ms,mean_high_ms\n".to_string();
-        let chart = Chart::new(x, Quantity::of(&[Measure::Mean], None), Vec::new(), csv);
+        let chart = Chart::new(x, Quantity::latency(&[Measure::Mean], "latency"), Vec::new(), csv);
 
         let mut warnings = Vec::new();
         let axes = axes_of(&chart, [&None; 2], (1.0, 0.001));

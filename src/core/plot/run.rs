@@ -3,15 +3,16 @@
 use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
-use super::drawing::{Drawing, PlotError, csv_cell};
+use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
 use super::lines::{cdf, cumulative, each_named, gap, time_column};
 use super::measure::Measure;
 use super::presets::complete;
-use super::sweep::{Runs, SweepData};
+use super::sweep::{Basis, Runs, SweepData};
 use super::values::Kind;
 use super::variables::Variables;
 use super::windows;
+use crate::base::csv::csv_cell;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::protocol::process::Outcome;
@@ -78,7 +79,7 @@ impl Plot {
             ([Measure::Latency], _) => each_operation(metrics, end),
             ([Measure::Gauge(_) | Measure::Gauges, ..], _) => gauges(metrics, y, end)?,
             _ if window.is_zero() => return Err(PlotError::EmptyWindow),
-            _ => by_window(metrics, y, end, window),
+            _ => by_window(metrics, y, end, window, alone.basis()),
         };
         chart = chart.or_empty(y, metrics.operations().iter().any(|operation| operation.responded.is_some()));
         if kind != Kind::Cdf {
@@ -115,6 +116,10 @@ impl Plot {
         chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
         chart.scopes[0].variables = variables.clone();
         chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
+        chart.captions.extend(alone.availability(&it));
+        if !has_points {
+            chart.captions.extend(alone.unfinished(&it));
+        }
         chart.captions.extend(alone.cautions(&it));
         draw(chart, &it.plot, name, title)
     }
@@ -168,12 +173,12 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
         series.push(Series::new(name, mark, colour, if sides.is_empty() { all } else { Vec::new() }));
         series.extend(sides.iter().map(|((_, side), colour)| Series::new("", mark, *colour, points(side))));
     }
-    let y = Quantity { label: "Response time".to_string(), ..Quantity::of(&[Measure::Latency], None) };
+    let y = Quantity { label: "Response time".to_string(), ..Quantity::latency(&[], "latency") };
     Chart::new(Quantity::time("time", end.as_seconds()), y, series, csv)
 }
 
 /// Returns a line for each measure. Availability alone has one for each side of a partition.
-fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> Chart {
+fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basis: Basis) -> Chart {
     let wider = windows::widened(window, end - Time::ZERO);
     let window = wider.unwrap_or(window);
 
@@ -202,7 +207,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration) -> C
     series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
 
     let time = Quantity::time("time", end.as_seconds());
-    let mut chart = Chart::new(time, Quantity::of(y, metrics.deadline()), series, csv);
+    let mut chart = Chart::new(time, Quantity::of(y, basis), series, csv);
     chart.captions.extend(windows::caption(window, wider.is_some(), end - Time::ZERO));
     chart
 }
@@ -225,5 +230,5 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
         let name = if y.len() > 1 { gauge.label() } else { String::new() };
         series.push(Series::new(name, Mark::Line(0), line_colour(index, y.len()), points));
     }
-    Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, None), series, csv))
+    Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, Basis::default()), series, csv))
 }

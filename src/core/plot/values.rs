@@ -1,6 +1,7 @@
 //! The types of the values in a description, and how they are read from text.
 
 use crate::base::time::nanoseconds_in;
+use crate::base::units::TimeUnit;
 
 /// The form of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +79,10 @@ const UNITS: [(&str, Unit); 8] = [
 ];
 
 impl Unit {
+    pub(super) fn of(unit: TimeUnit) -> Unit {
+        UNITS.iter().find(|(symbol, _)| *symbol == unit.symbol).expect("axes have all units of time").1
+    }
+
     pub(super) fn symbol(self) -> &'static str {
         UNITS[..7].iter().find(|(_, unit)| *unit == self).map_or("", |(symbol, _)| symbol)
     }

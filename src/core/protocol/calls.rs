@@ -46,6 +46,7 @@ pub(crate) struct Open {
     pub(crate) timeout: Duration,
     pub(crate) attempts: u32,
     pub(crate) backoff: Backoff,
+    pub(crate) is_open_loop: bool,
     pub(crate) then: Then,
     attempt: u32,
     /// The index of the server that was asked.
@@ -81,7 +82,18 @@ impl Open {
             panic!("call: there is no node {server}: there are {nodes}");
         }
         let (timeout, backoff, then) = (seconds(1), Backoff::default(), Then::Wake(0));
-        Open { request, servers, timeout, attempts: 1, backoff, then, attempt: 1, server: 0, redirects: 0 }
+        Open {
+            request,
+            servers,
+            timeout,
+            attempts: 1,
+            backoff,
+            is_open_loop: false,
+            then,
+            attempt: 1,
+            server: 0,
+            redirects: 0,
+        }
     }
 }
 
@@ -126,6 +138,11 @@ impl Calls {
             past.replies.push(replies);
         }
         core.request(Other::Invoke { operation: number, value: call.request.operation().0 });
+        core.report_timeout(number, call.timeout);
+        if call.is_open_loop {
+            core.mark(RequestId { client: core.id, operation: number }, Mark::OpenLoop);
+        }
+
         self.active().open.insert(number, call);
         self.active().ask(number, mail, core);
     }

@@ -217,6 +217,7 @@ impl<P: Process> Driver<P> {
                 | Other::Caveat(..)
                 | Other::Resume
                 | Other::Timing(_)
+                | Other::Timeout(_)
                 | Other::Mark(..) => None,
             },
         }

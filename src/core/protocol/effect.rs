@@ -62,6 +62,16 @@ impl Mark {
     }
 }
 
+/// The deadline of operations, unless one is set or their client's timeout is longer.
+pub(crate) const DEFAULT_DEADLINE: Duration = Duration::from_secs(1);
+
+/// The time for which a client waits for one attempt of an operation. Observers get it as a fact.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct AttemptTimeout {
+    pub operation: u64,
+    pub timeout: Duration,
+}
+
 /// The kind of a limit on what a run says about a real system. See [`Context::caveat`](crate::process::Context::caveat).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
@@ -136,6 +146,7 @@ pub(crate) enum Other {
     /// The last effect, after a sync that must not block its node. When the sync is complete, the world hands the process the message [`Synced`].
     Resume,
     Mark(RequestId, Mark),
+    Timeout(AttemptTimeout),
     Timing(Timing),
 }
 
@@ -250,6 +261,13 @@ impl Core<'_> {
     pub(crate) fn mark(&mut self, operation: RequestId, mark: Mark) {
         if mark.is_recorded(self.environment.observed(), self.environment.position().is_some()) {
             self.request(Other::Mark(operation, mark));
+        }
+    }
+
+    #[inline]
+    pub(crate) fn report_timeout(&mut self, operation: u64, timeout: Duration) {
+        if timeout > DEFAULT_DEADLINE && self.environment.observed() {
+            self.request(Other::Timeout(AttemptTimeout { operation, timeout }));
         }
     }
 

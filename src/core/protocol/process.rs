@@ -554,4 +554,12 @@ impl<P: Process> Context<'_, P> {
     pub fn mark(&mut self, operation: RequestId, mark: Mark) {
         self.core.mark(operation, mark);
     }
+
+    /// Tells [`Metrics`](crate::metrics::Metrics) how long this node waits for one attempt of an operation that it has invoked.
+    /// If that is over a second, it is the operation's default [deadline](crate::guide::measures). `Duration::MAX` means none.
+    ///
+    /// It sets no timer. A [`Client`](crate::client::Client) and calls report their timeouts themselves.
+    pub fn report_timeout(&mut self, operation: u64, timeout: Duration) {
+        self.core.report_timeout(operation, timeout);
+    }
 }

@@ -133,6 +133,11 @@ impl Engine {
                     .iter_mut()
                     .for_each(|observer| observer.observe_mark(self.now, operation, mark));
             }
+            Other::Timeout(timeout) => {
+                self.observers
+                    .iter_mut()
+                    .for_each(|observer| observer.observe_fact(self.now, node, &timeout));
+            }
             Other::Invoke { operation, ref value } => {
                 self.has_invoked = true;
                 self.record(What::Invoked { client: node, operation, value: &**value });

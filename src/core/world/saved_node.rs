@@ -39,8 +39,9 @@ impl World {
         (process, &node.storage, node.is_paused()).hash(&mut hasher);
 
         // A search that continues an observed run may find marks among the held effects.
-        let is_state =
-            |effect: &&Effect| !matches!(effect, Effect::Other(Other::Mark(..) | Other::Timing(_)));
+        let is_state = |effect: &&Effect| {
+            !matches!(effect, Effect::Other(Other::Mark(..) | Other::Timeout(_) | Other::Timing(_)))
+        };
         let held = node.held().map(|held| held.iter().filter(is_state));
         held.clone().map(Iterator::count).hash(&mut hasher);
         held.into_iter().flatten().for_each(|effect| feed(effect, mail, &mut hasher));
@@ -81,6 +82,6 @@ fn feed_other(other: &Other, hasher: &mut Fingerprinter) {
         Other::Gauge { name, value } => (name, value).hash(hasher),
         Other::Caveat(kind, what) => (kind, what).hash(hasher),
         Other::Disk(event) => event.hash(hasher),
-        Other::Resume | Other::Mark(..) | Other::Timing(_) | Other::Fact(_) => {}
+        Other::Resume | Other::Mark(..) | Other::Timeout(_) | Other::Timing(_) | Other::Fact(_) => {}
     }
 }

@@ -124,6 +124,7 @@ impl Client {
         request.body["msg_id"] = json!(self.operation);
         let message = line(&ctx.name(ctx.id()), &ctx.name(self.server), request.body.take());
         ctx.invoke(self.operation, ClientEvent::new(request.f, &request.value));
+        ctx.report_timeout(self.operation, self.test.time_out);
         ctx.send(self.server, Packet::line(message));
         ctx.set_timer(ClientTimer::TimeOut, self.test.time_out);
         self.open = Some(request);

@@ -7,7 +7,7 @@ use super::entries::{
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
 use super::grade::GradeEntry;
-use super::keys::{Key, section, some_span};
+use super::keys::{Key, section, some_span, span_or_none};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
 use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
@@ -17,7 +17,7 @@ use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
 use netsplit::network::Probability;
-use netsplit::time::{format_span, seconds, span};
+use netsplit::time::span;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use toml::Spanned;
@@ -79,15 +79,18 @@ section! {
         /// The figures that `--out` writes: presets, or tables with the keys of `[[plots]]`. Default: none for a run; for a sweep, those against the varied key and all suitable presets.
         #[serde(default)]
         pub plots: Vec<Spanned<toml::Value>>,
-        /// The width of a window in figures over time. Default: `"1s"`, and whole hours in runs of more than a million seconds.
-        #[serde(default = "one_second", with = "span")]
-        pub availability_window: Duration,
-        /// Slower operations count as unavailable. Default: `"10s"`.
-        #[serde(default = "ten_seconds", deserialize_with = "some_span")]
+        /// The width of a window in figures over time. Default: `"1s"`, or a round width that gives 2 to 1,000 windows.
+        #[serde(default, deserialize_with = "some_span")]
+        pub availability_window: Option<Duration>,
+        /// Slower operations count as unavailable, unless it is `"none"`. Default: `"1s"`, or the client's timeout for one attempt if that is longer.
+        #[serde(default, deserialize_with = "span_or_none")]
         pub deadline: Option<Duration>,
         /// The first part of `duration`, which measures leave out. Default: `"0s"`.
         #[serde(default, with = "span")]
         pub warm_up: Duration,
+        /// A parameter and its default: `{ service_time = "10ms" }`, or `{}` for none. If a flag changes its mean, `duration`, `warm_up` and `availability_window` change in proportion, unless flags set them.
+        #[serde(default)]
+        pub(super) times_follow: BTreeMap<String, Distribution>,
         /// `true` also measures the calls of nodes that are not clients.
         #[serde(default)]
         pub server_calls: bool,
@@ -159,12 +162,6 @@ section! {
 }
 
 impl Content {
-    /// Returns ` within DEADLINE`, or nothing for the default deadline.
-    pub fn within(&self) -> String {
-        let deadline = self.deadline.filter(|_| self.deadline != ten_seconds());
-        deadline.map(|deadline| format!(" within {}", format_span(deadline))).unwrap_or_default()
-    }
-
     /// Returns the top-level keys. `--set` takes any other key for a parameter of the model.
     pub fn names() -> Vec<&'static str> {
         Content::KEYS.iter().map(|(name, _)| *name).collect()
@@ -178,15 +175,6 @@ fn no_model() -> Spanned<String> {
 
 fn one() -> u64 {
     1
-}
-
-fn one_second() -> Duration {
-    seconds(1)
-}
-
-/// A person who waits for longer gives up.
-fn ten_seconds() -> Option<Duration> {
-    Some(seconds(10))
 }
 
 section! {

@@ -6,6 +6,7 @@ use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::metrics::{Limit, Metrics};
 use netsplit::plot::sweep::Key;
+use netsplit::plot::sweep::default_window;
 use netsplit::plot::{Drawing, Plot, PlotError};
 use std::path::Path;
 use std::time::Duration;
@@ -193,13 +194,10 @@ impl Scenario {
     /// Returns the width of a window in figures over time. Fails if they would have too many.
     pub fn window(&self) -> Result<Duration> {
         let Content { availability_window: window, duration, .. } = self.content;
+        let window = window.unwrap_or(default_window(duration));
         let windows = duration.as_nanos() / window.as_nanos();
         if windows <= MAX_WINDOWS {
             return Ok(window);
-        }
-        if self.text.find(&["availability_window"]).is_none() {
-            // Runs of weeks get about a thousand windows of whole hours.
-            return Ok(Duration::from_secs(duration.as_secs().div_ceil(3_600_000) * 3_600));
         }
 
         let [window, duration] = [window, duration].map(format_long);

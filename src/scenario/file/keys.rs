@@ -41,6 +41,15 @@ pub(super) fn some_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Op
     span::deserialize(deserializer).map(Some)
 }
 
+/// Deserializes a duration, or `"none"` as `Duration::MAX`.
+pub(super) fn span_or_none<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+    let value = toml::Value::deserialize(deserializer)?;
+    if value.as_str() == Some("none") {
+        return Ok(Some(Duration::MAX));
+    }
+    some_span(value).map_err(|error| serde::de::Error::custom(format!("{}, or \"none\"", error.message())))
+}
+
 /// Deserializes a text, or a list of texts.
 pub(super) fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]

@@ -29,6 +29,7 @@ pub mod slider;
 pub mod steps;
 pub mod tasks;
 mod text_files;
+mod time_scale;
 pub(crate) mod unused;
 mod variables;
 pub mod volumes;
@@ -133,8 +134,9 @@ impl Scenario {
         }
         let mut text = Text::new(text);
         // Settings can only be applied to valid TOML.
-        parse::<toml::Table>(&text, file)?;
+        let original: toml::Table = parse(&text, file)?;
         variables::apply(&mut text, file, settings)?;
+        time_scale::apply(&mut text, file, &original)?;
         Ok(text)
     }
 
@@ -256,7 +258,7 @@ impl Scenario {
             );
             return Err(scenario.setting_error(&["warm_up"], &problem));
         }
-        for (name, span) in [("availability_window", Some(availability_window)), ("deadline", deadline)] {
+        for (name, span) in [("availability_window", availability_window), ("deadline", deadline)] {
             if span.is_some_and(|span| span.is_zero()) {
                 let problem = format!("{name} is 0: expected a duration such as \"1s\"");
                 return Err(scenario.setting_error(&[name], &problem));
@@ -553,8 +555,8 @@ mod tests {
         let parsed = Scenario::parse("template.toml".to_string(), String::new(), text.clone(), &[], matrix);
         parsed.map(|_| ()).expect("a valid scenario");
         let table: toml::Table = text.parse().expect("valid TOML");
-        // The first four take the place of a model, and the last one is for tests of programs.
-        let others = ["nodes", "files", "compose", "without", "grade"];
+        // The first four take the place of a model, `grade` is for tests of programs, and the last one for queues.
+        let others = ["nodes", "files", "compose", "without", "grade", "times_follow"];
         assert!(
             Content::names().iter().filter(|key| !others.contains(key)).all(|key| table.contains_key(*key)),
             "{table:?}"

@@ -389,8 +389,11 @@ fn literal(amount: Amount) -> Result<String, String> {
             format_span(Duration::from_nanos((value.abs() * 1e9).round() as u64))
         ));
     }
+    if amount.has_power(-1.0) {
+        return Ok(format!("\"{value}/s\""));
+    }
     if !amount.has_power(0.0) {
-        return Err(format!("its value is {}: expected a number or a duration", amount.kind()));
+        return Err(format!("its value is {}: expected a number, a duration or a rate", amount.kind()));
     }
 
     // Weights and fractions take six decimals. Only probabilities can be smaller than that allows.

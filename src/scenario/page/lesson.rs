@@ -5,7 +5,7 @@ use crate::file::Scenario;
 use crate::file::tasks::{Condition, TaskEntry};
 use crate::runner::{Finished, reason};
 use anyhow::Result;
-use netsplit::metrics::{Gauge, percentile};
+use netsplit::metrics::{Gauge, Metrics, percentile};
 use netsplit::node::{NodeId, role_of};
 use netsplit::page::{Point, Price, Task};
 use netsplit::time::{Time, format_span};
@@ -191,7 +191,7 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
                 Condition::AtMost(name, most) => (name, measures.get(&**name).unwrap_or(&0.0) <= most),
             };
             reached &= is_true;
-            now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0)));
+            now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0), &finished.metrics));
         }
         let TaskEntry { text, hints, solution, max_changes, .. } = entry;
         let (text, hints, solution) = (text.trim().replace('\n', " "), hints.clone(), solution.clone());
@@ -201,10 +201,13 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
 }
 
 /// Describes the value of a measure: `median latency: 20.3 ms`.
-fn with_unit(name: &str, value: f64) -> String {
+fn with_unit(name: &str, value: f64, metrics: &Metrics) -> String {
     match name {
-        "successful" => format!("successful in time: {value} %"),
-        "availability" => format!("{name}: {value} %"),
+        "successful" => format!("successful {}: {value} %", metrics.deadlines()),
+        "availability" => {
+            let whole = if metrics.measures().closed_loops > 0 { "time" } else { "requests" };
+            format!("{name} {}: {value} % of the {whole}", metrics.deadlines())
+        }
         "median latency" | "longest latency" | "longest outage" => format!("{name}: {value} ms"),
         _ => format!("{name}: {}", grouped(value as u64)),
     }
@@ -266,7 +269,8 @@ mod tests {
 
     #[test]
     fn measures_have_their_units() {
-        assert_eq!(with_unit("successful", 80.7), "successful in time: 80.7 %");
+        let with_unit = |name, value| with_unit(name, value, &Metrics::default());
+        assert_eq!(with_unit("successful", 80.7), "successful within 1 s: 80.7 %");
         assert_eq!(with_unit("longest latency", 87.0), "longest latency: 87 ms");
         assert_eq!(with_unit("messages", 5000.0), "messages: 5,000");
     }

@@ -141,6 +141,7 @@ impl Producer {
         let partition = key % self.options.partitions;
         self.sequence += 1;
         self.open.insert(self.sequence, Open { key, partition, in_doubt: false });
+        // It reports no timeout: as a deadline, Kafka's default of 30 s for a batch would hide every failover.
         ctx.invoke(self.sequence, Send { key });
         let id = RequestId { client: ctx.id(), operation: self.sequence };
         ctx.mark(id, Mark::Queued);

@@ -122,6 +122,7 @@ impl Client {
         let (operation, partition) = (self.last, self.last % self.options.partitions);
         self.open.insert(operation);
         ctx.invoke(operation, partition);
+        ctx.report_timeout(operation, self.options.request_timeout);
         let inputs = self.inputs.entry(partition).or_default();
         inputs.records.push_back(RequestId { client: ctx.id(), operation });
         if inputs.in_flight == 0 {

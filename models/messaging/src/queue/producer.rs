@@ -137,6 +137,7 @@ impl Producer {
         self.sequence += 1;
         self.open.insert(self.sequence, Open { number: 0, publications: 0 });
         ctx.invoke(self.sequence, ());
+        ctx.report_timeout(self.sequence, self.options.timeout);
 
         let id = MessageId { client: ctx.id(), operation: self.sequence };
         ctx.mark(id, Mark::OpenLoop);

@@ -208,6 +208,7 @@ impl Process for Publisher {
                 self.last += 1;
                 let id = RequestId { client: ctx.id(), operation: self.last };
                 ctx.invoke(self.last, self.options.routing_key(id).clone());
+                ctx.report_timeout(self.last, self.options.confirm_timeout);
                 ctx.mark(id, Mark::OpenLoop);
                 ctx.mark(id, Mark::Queued);
                 self.publish(self.last, 1, false, ctx);

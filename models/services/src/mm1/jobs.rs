@@ -79,6 +79,7 @@ impl Protocol for Requests {
     type Message = Message;
     type Operation = Job;
     type Response = Ending;
+    const HAS_DEADLINE: bool = false;
 
     fn request(&self, id: RequestId, job: &Job) -> Message {
         Message::Request(id, *job)

@@ -3,6 +3,7 @@
 use netsplit::distribution::Decimal;
 use netsplit::time::{format_span, parse_span};
 use serde::{Deserialize, Serialize};
+use std::str::FromStr;
 use std::time::Duration;
 
 const NONE: &str = "none";
@@ -30,13 +31,64 @@ impl From<ThinkTime> for String {
     }
 }
 
-/// The jobs per second of all clients.
+/// The jobs of all clients in any unit of time. It is parsed from a text such as `12/h`, `3/10min`, or `50` for a second.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Written", into = "Written")]
+pub struct ArrivalRate(Option<String>);
+
+impl ArrivalRate {
+    pub(super) fn per_second(&self) -> Option<f64> {
+        let text = self.0.as_ref()?.replace(" per ", "/");
+        let (jobs, period) = text.split_once('/').unwrap_or((&text, "s"));
+        let jobs: f64 = jobs.trim().parse().ok()?;
+
+        let period = period.trim();
+        let count = if period.starts_with(char::is_alphabetic) { "1" } else { "" };
+        let period = parse_span(&format!("{count}{period}")).ok()?;
+        Some(jobs / period.as_secs_f64())
+    }
+}
+
+impl FromStr for ArrivalRate {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<ArrivalRate, String> {
+        if text == NONE {
+            return Ok(ArrivalRate(None));
+        }
+        let rate = ArrivalRate(Some(text.to_string()));
+        match rate.per_second() {
+            Some(_) => Ok(rate),
+            None => Err(format!("`{text}` is no rate: expected jobs per unit of time, such as 50/s or 12/h")),
+        }
+    }
+}
+
+impl TryFrom<Written> for ArrivalRate {
+    type Error = String;
+
+    fn try_from(written: Written) -> Result<ArrivalRate, String> {
+        match written {
+            Written::Number(number) => number.to_string().parse(),
+            Written::Text(text) => text.parse(),
+        }
+    }
+}
+
+impl From<ArrivalRate> for Written {
+    fn from(ArrivalRate(text): ArrivalRate) -> Written {
+        let text = text.unwrap_or(NONE.to_string());
+        text.parse().map_or(Written::Text(text), Written::Number)
+    }
+}
+
+/// The jobs per second of all clients. [`ArrivalRate`] also holds slow rates exactly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Written", into = "Written")]
 pub struct Rate(pub Option<Decimal>);
 
 #[derive(Serialize, Deserialize)]
-#[serde(untagged, expecting = "expected jobs per second, such as 50")]
+#[serde(untagged, expecting = "expected jobs per unit of time, such as 50/s or 12/h")]
 enum Written {
     Number(f64),
     Text(String),
@@ -46,14 +98,7 @@ impl TryFrom<Written> for Rate {
     type Error = String;
 
     fn try_from(written: Written) -> Result<Rate, String> {
-        let number = match written {
-            Written::Number(number) => number,
-            Written::Text(text) if text == NONE => return Ok(Rate(None)),
-            Written::Text(text) => {
-                let number = text.trim_end_matches("/s").trim().parse();
-                number.map_err(|_| format!("`{text}` is no rate: expected jobs per second, such as 50"))?
-            }
-        };
+        let Some(number) = ArrivalRate::try_from(written)?.per_second() else { return Ok(Rate(None)) };
         Decimal::try_from(number).map(|rate| Rate(Some(rate))).map_err(|error| error.to_string())
     }
 }

@@ -14,6 +14,7 @@ use netsplit::check::seeds::Part;
 use netsplit::check::tally::Tally;
 use netsplit::fingerprint::fingerprint;
 use netsplit::plot::sweep::Examples;
+use netsplit_scenario::file::Scenario;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -52,6 +53,9 @@ struct Sweep {
     /// The same, but without comments and everything else that no run depends on. netsplit 0.1.0 did not save it.
     #[serde(default)]
     meaning_fingerprint: Option<String>,
+    /// The same for the built-in scenarios as they were released.
+    #[serde(skip)]
+    released_fingerprint: Option<String>,
 }
 
 /// One of the other lines.
@@ -77,9 +81,20 @@ const SHOWN: [&str; 5] = ["allow", "description", "moments", "plots", "point"];
 
 /// Returns the text of a valid scenario without comments, layout, and keys that no run depends on.
 fn meaning(scenario: &str) -> String {
+    without(scenario, &SHOWN)
+}
+
+fn without(scenario: &str, keys: &[&str]) -> String {
     let mut table: toml::Table = scenario.parse().unwrap_or_default();
-    SHOWN.iter().for_each(|key| drop(table.remove(*key)));
+    keys.iter().for_each(|key| drop(table.remove(*key)));
     table.to_string()
+}
+
+fn released_meaning(scenario: &Scenario) -> String {
+    if released::has_new_deadline(scenario) {
+        return scenario.text_with_requests(|text| without(&meaning(text), &["deadline"]));
+    }
+    scenario.text_with_requests(meaning)
 }
 
 impl Progress {
@@ -87,13 +102,10 @@ impl Progress {
     pub(crate) fn new(plan: &Plan, rows: &[Row], part: Part) -> Result<Progress> {
         let seeds = plan.seeds.end - plan.seeds.start;
         let runs = seeds.checked_mul(rows.len() as u64).context("--seeds: too many runs")?;
-        let of_rows = |what: fn(&str) -> String| {
+        let of_rows = |what: fn(&Scenario) -> String| {
             let of_row = |row: &Row| {
                 let scenario = &row.runner.scenario;
-                (
-                    scenario.text_with_requests(what),
-                    scenario.matrix.as_ref().map(|matrix| matrix.text.clone()),
-                )
+                (what(scenario), scenario.matrix.as_ref().map(|matrix| matrix.text.clone()))
             };
             format!("{:032x}", fingerprint(&rows.iter().map(of_row).collect::<Vec<_>>()))
         };
@@ -102,8 +114,9 @@ impl Progress {
             engine: netsplit::ENGINE,
             parts: part.of,
             plan: plan.clone(),
-            scenario_fingerprint: of_rows(str::to_string),
-            meaning_fingerprint: Some(of_rows(meaning)),
+            scenario_fingerprint: of_rows(|scenario| scenario.text_with_requests(str::to_string)),
+            meaning_fingerprint: Some(of_rows(|scenario| scenario.text_with_requests(meaning))),
+            released_fingerprint: Some(of_rows(released_meaning)),
         };
         Ok(Progress { sweep, part: part.number, runs: part.share(0..runs), finished: 0, plots: Vec::new() })
     }
@@ -145,7 +158,8 @@ impl Progress {
     /// may have begun it.
     pub(crate) fn check_same(&self, path: &Path, other: &Progress, of: &str) -> Result<()> {
         let has_same_meaning = self.sweep.meaning_fingerprint.is_some()
-            && self.sweep.meaning_fingerprint == other.sweep.meaning_fingerprint;
+            && [&other.sweep.meaning_fingerprint, &other.sweep.released_fingerprint]
+                .contains(&&self.sweep.meaning_fingerprint);
         let [this, other] = [self, other].map(|progress| json!(progress.sweep));
         let differs = |key: &&String| match key.as_str() {
             "scenario" | "others" | "set" | "meaning_fingerprint" | "netsplit" | "engine" => false,
@@ -178,7 +192,14 @@ impl Progress {
 
             let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
             row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
-            row.merge(&tally, &parse(path, &line)?);
+            let measured: Measured = parse(path, &line)?;
+            if measured.runs.has_earlier_availability() {
+                static TOLD: std::sync::Once = std::sync::Once::new();
+                let why =
+                    "an earlier version, whose availability can hide outages; sweep again to correct it";
+                TOLD.call_once(|| say_aside(&format!("note: {} was saved by {why}", path.display())));
+            }
+            row.merge(&tally, &measured);
             // The seeds of another engine may give other runs.
             if let Some(examples) = row.examples.as_mut().filter(|_| self.sweep.engine == netsplit::ENGINE) {
                 examples.merge(parse::<SavedExamples>(path, &line)?.examples);

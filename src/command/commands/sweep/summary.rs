@@ -109,7 +109,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
                 "p50_ms": over_seeds(p50, nanoseconds_as_milliseconds),
                 "p99_ms": over_seeds(p99, nanoseconds_as_milliseconds),
             },
-            "deadline_ms": row.runner.scenario.content.deadline.map(milliseconds),
+            "deadline_ms": deadline_ms(runs),
             "availability_per_seed": over_seeds(availability_per_seed(runs), billionths_as_share),
             "smaller_side_availability_per_seed": over_seeds(runs.sides()[0], billionths_as_share),
             "larger_side_availability_per_seed": over_seeds(runs.sides()[1], billionths_as_share),
@@ -252,7 +252,8 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     text
 }
 
-/// Returns the last columns of the CSV, each with its cell: the measures with the ends of their bands, and the warnings.
+/// Returns the last columns of the CSV, each with its cell: the measures with the ends of their bands, the warnings, and the
+/// meaning of availability.
 fn pooled_cells(stated: &[Stated], runs: &Runs) -> Vec<(String, String)> {
     let mut cells = Vec::new();
     for ((column, unit), value) in stated.iter().map(|it| (it.column(), it.value(runs))) {
@@ -265,7 +266,14 @@ fn pooled_cells(stated: &[Stated], runs: &Runs) -> Vec<(String, String)> {
         );
     }
     cells.push(("warnings".to_string(), Vec::from_iter(runs.warnings().iter().map(Warning::name)).join(" ")));
+    cells.push(("deadline_ms".to_string(), deadline_ms(runs).map(|it| it.to_string()).unwrap_or_default()));
+    let whole = if runs.has_closed_loops() { "time" } else { "requests" };
+    cells.push(("availability_of".to_string(), whole.to_string()));
     cells
+}
+
+fn deadline_ms(runs: &Runs) -> Option<f64> {
+    runs.deadlines()?.limit().map(milliseconds)
 }
 
 /// Returns the names of all that the models of the rows count.
@@ -294,9 +302,12 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let first_rows = rows.iter().take(sweep.plan.others.len() + 1);
     let mut names = Vec::from_iter(first_rows.map(|row| row.runner.scenario.name.as_str()));
     names.dedup();
+    let times = |row: &Row| (row.runner.scenario.content.duration, row.runner.scenario.content.warm_up);
     match names[..] {
-        [_] => say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds),
-        // Each scenario has its own duration and description.
+        [_] if rows.iter().all(|row| times(row) == times(&rows[0])) => {
+            say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds)
+        }
+        // The rows have their own durations or descriptions.
         _ => say(&format!("{}  ({seeds}, engine {})\n", names.join(", "), netsplit::ENGINE)),
     }
 
@@ -401,16 +412,19 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
     let line = |stated: Stated| {
         let value = stated.value(runs)?;
         let is_brief = match stated.measure {
-            Measure::Availability | Measure::SmallerSide | Measure::LargerSide | Measure::StaleReads => true,
+            Measure::SmallerSide | Measure::LargerSide | Measure::StaleReads => true,
             Measure::Gauge(_) | Measure::Conflicts => true,
             Measure::Mean => stated.of.as_ref().is_some_and(|name| name != QUEUED),
-            Measure::TimeServed => !runs.has_closed_loops(),
+            Measure::TimeServed | Measure::OperationsServed => true,
             Measure::LongestOutage | Measure::Refused | Measure::Errors | Measure::Unanswered => {
                 value.median > 0
             }
             _ => false,
         };
-        let text = with_band(Some(value), stated.text).filter(|_| is_brief || is_verbose)?;
+        if !is_brief && !is_verbose {
+            return None;
+        }
+        let text = with_band(Some(value), |value| stated.text(value))?;
         Some(format!("{} {text}", stated.label))
     };
     Stated::for_readers(std::slice::from_ref(row)).into_iter().filter_map(line).collect()

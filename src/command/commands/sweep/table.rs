@@ -1,7 +1,7 @@
 //! The table that `netsplit sweep` prints: a line for each row of the sweep, and the columns in which the rows differ.
 
 use super::row::Row;
-use super::values::{DETAIL, PROCESSING, Stated, latency, method, with_band};
+use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, latency, method, with_band};
 use crate::results::operations::percent;
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
@@ -61,10 +61,12 @@ pub(crate) fn print_brief(rows: &[Row]) {
         cell.replace_range(cell.find(" [").unwrap_or(cell.len()).., mark);
     }
     let has_errors = columns.iter().any(|column| column.figure == "errors");
+    let is_below_all = |column: &Column| column.cells.iter().any(|cell| *cell != percent(1.0));
+    let has_unserved = columns.iter().any(|column| column.figure == SERVED && is_below_all(column));
     let has_outage = |column: &Column| match column.figure {
         // Without the second, the fractions would not add up.
         "errors" | "unanswered" => has_errors,
-        _ => column.name.starts_with("available") && column.cells.iter().any(|cell| *cell != percent(1.0)),
+        figure => figure == SERVED && has_unserved,
     };
     columns.sort_by_key(|column| {
         (
@@ -79,7 +81,7 @@ pub(crate) fn print_brief(rows: &[Row]) {
     }
     columns.truncate(fitting(&keys, &columns));
     say_columns(&keys, &columns);
-    if columns.iter().any(|column| ["availability", "latency"].contains(&column.figure)) {
+    if columns.iter().any(|column| [SERVED, "availability", "latency"].contains(&column.figure)) {
         explain(rows, columns.iter().flat_map(|column| &column.cells));
     }
     say("  --verbose adds confidence intervals and all other measures");
@@ -144,8 +146,11 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         of_operations("open", &|row| Some(row.measured.operations.open.to_string())),
     ];
     for stated in Stated::for_readers(rows) {
-        let cell = |row: &Row| with_band(stated.value(&row.measured.runs), stated.text);
+        let cell = |row: &Row| with_band(stated.value(&row.measured.runs), |value| stated.text(value));
         columns.push(column(&stated.label, &cell).of(stated.figure));
+    }
+    if basis(rows).is_uneven {
+        columns.push(column("answered", &|row| Some(row.measured.runs.deadlines()?.to_string())).of(VERDICT));
     }
     let gauges: BTreeSet<&str> =
         rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect();

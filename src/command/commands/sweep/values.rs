@@ -4,7 +4,8 @@ use super::row::Row;
 use crate::results::operations::{QUEUED, percent, rounded, three_digits};
 use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
-use netsplit::plot::sweep::{OverSeeds, Runs, Warning, share_text};
+use netsplit::plot::sweep::{Basis, OverSeeds, Runs, Warning, share_text};
+use netsplit::units::TimeUnit;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ pub(super) struct Stated {
     pub(super) measure: Measure,
     /// The named duration that it describes in place of the latency.
     pub(super) of: Option<String>,
-    pub(super) text: fn(u64) -> String,
+    /// The seconds to which a printed rate refers, and else 1.
+    scale: u64,
     /// A part of the names of the figures that show it, or [`DETAIL`].
     pub(super) figure: &'static str,
 }
@@ -25,9 +27,24 @@ pub(super) const DETAIL: &str = "(detail)";
 /// Marks the latency of a queue that includes its waiting. It comes before all other measures.
 pub(super) const PROCESSING: &str = "(processing)";
 
+/// Marks the two fractions of availability.
+pub(super) const SERVED: &str = "(served)";
+
 impl Stated {
     fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
-        Stated { label: label.to_string(), text: text_of(&measure), measure, of: None, figure }
+        Stated { label: label.to_string(), scale: 1, measure, of: None, figure }
+    }
+
+    /// Gives a rate the unit of time that suits these rows.
+    fn per_unit(self, rows: &[Row]) -> Stated {
+        let highest = rows.iter().filter_map(|row| Some(self.value(&row.measured.runs)?.median)).max();
+        let unit = TimeUnit::of_rate(highest.unwrap_or(0) as f64 / 1e9);
+        Stated { label: format!("{} per {}", self.label, unit.name), scale: unit.seconds as u64, ..self }
+    }
+
+    /// Formats one of its values.
+    pub(super) fn text(&self, value: u64) -> String {
+        text_of(&self.measure)(value.saturating_mul(self.scale))
     }
 
     /// Returns the measures of these rows, in the order of the columns of `sweep.csv`.
@@ -40,22 +57,23 @@ impl Stated {
         };
 
         let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
+        let of_time = if basis(rows).has_closed_loops { SERVED } else { DETAIL };
         // Most closed forms are about the mean.
         let has_theory = !rows[0].runner.model.theory(&rows[0].runner.scenario).is_empty();
         let mut all = vec![
-            new("ok per second", Measure::Throughput, "throughput"),
-            new("invoked per second", Measure::Load, DETAIL),
+            new("ok", Measure::Throughput, "throughput").per_unit(rows),
+            new("invoked", Measure::Load, DETAIL).per_unit(rows),
             new("mean", Measure::Mean, if has_theory { "latency" } else { DETAIL }),
             new("p50", Measure::P50, "latency"),
             new("p90", Measure::P90, DETAIL),
             new("p99", Measure::P99, "latency"),
-            new(&format!("available{}{estimate}", within(rows)), Measure::Availability, "availability"),
+            new("available", Measure::Availability, "availability"),
             new("on smaller side", Measure::SmallerSide, "availability"),
             new("on larger side", Measure::LargerSide, "availability"),
             new("stale reads", Measure::StaleReads, "availability"),
             new("longest outage", Measure::LongestOutage, "availability"),
-            new("time served", Measure::TimeServed, DETAIL),
-            new("operations served", Measure::OperationsServed, DETAIL),
+            new(&format!("time served{estimate}"), Measure::TimeServed, of_time),
+            new(&format!("requests served{estimate}"), Measure::OperationsServed, SERVED),
             unless_zero("refused", Measure::Refused, "availability"),
             unless_zero("errors", Measure::Errors, "errors"),
             unless_zero("late or unanswered", Measure::Unanswered, "unanswered"),
@@ -74,7 +92,7 @@ impl Stated {
             durations.iter().filter(|name| **name != QUEUED).flat_map(|name| Stated::of_duration(name)),
         );
         all.extend(
-            Some(unless_zero("conflicts per second", Measure::Conflicts, "conflicts"))
+            Some(unless_zero("conflicts", Measure::Conflicts, "conflicts").per_unit(rows))
                 .filter(|it| it.figure != DETAIL),
         );
         all
@@ -96,6 +114,15 @@ impl Stated {
     /// Returns the same in the order of a table.
     pub(super) fn for_readers(rows: &[Row]) -> Vec<Stated> {
         let mut all = Stated::all(rows);
+
+        // The two fractions take the place of `availability`, which is one of them.
+        let is_fraction =
+            |it: &mut Stated| matches!(it.measure, Measure::TimeServed | Measure::OperationsServed);
+        let fractions = Vec::from_iter(all.extract_if(.., is_fraction));
+        let place =
+            all.iter().position(|it| it.measure == Measure::Availability).expect("it is always stated");
+        all.splice(place..=place, fractions);
+
         all.sort_by_key(|stated| {
             (stated.of.as_deref() != Some(QUEUED), matches!(stated.measure, Measure::Gauge(_)))
         });
@@ -146,7 +173,7 @@ pub(super) fn text_of(measure: &Measure) -> fn(u64) -> String {
 }
 
 /// Returns a value with its confidence band in brackets.
-pub(super) fn with_band(value: Option<OverSeeds>, text: fn(u64) -> String) -> Option<String> {
+pub(super) fn with_band(value: Option<OverSeeds>, text: impl Fn(u64) -> String) -> Option<String> {
     let OverSeeds { median, band } = value?;
     let end = |end: u64| if end == OverSeeds::OPEN { "open".to_string() } else { text(end) };
     let band = band.map(|(low, high)| format!(" [{}, {}]", text(low), end(high)));
@@ -177,10 +204,8 @@ fn mean(billionths: u64) -> String {
     }
 }
 
-/// Returns ` within DEADLINE` if all rows have the same deadline, and it is not the default.
-fn within(rows: &[Row]) -> String {
-    let first = rows[0].runner.scenario.content.within();
-    if rows.iter().all(|row| row.runner.scenario.content.within() == first) { first } else { String::new() }
+pub(super) fn basis(rows: &[Row]) -> Basis {
+    Basis::of(rows.iter().map(|row| &row.measured.runs))
 }
 
 fn is_estimated(rows: &[Row]) -> bool {
@@ -188,22 +213,40 @@ fn is_estimated(rows: &[Row]) -> bool {
 }
 
 /// Says what availability and latency measure in these rows, if they have operations.
-pub(super) fn method(rows: &[Row]) -> Option<String> {
+pub(super) fn method(rows: &[Row]) -> Vec<String> {
     let all = || rows.iter().map(|row| &row.measured.runs).filter(|runs| runs.operations() > 0);
     let mut latencies = Vec::from_iter(all().filter_map(Runs::latency_label));
     latencies.sort_unstable();
     latencies.dedup();
-    let basis = match all().filter(|runs| runs.has_closed_loops()).count() {
-        0 => "of operations",
-        closed if closed == all().count() => "of the time",
-        _ => "of the time for closed-loop clients, else of operations",
-    };
-    let estimate = if is_estimated(rows) { " with any answer, even an error" } else { "" };
+    if latencies.is_empty() {
+        return Vec::new();
+    }
+
+    let basis = basis(rows);
+    let mut served =
+        basis.with_deadline(if is_estimated(rows) { "any answer, even an error," } else { "answered" });
+    if basis.is_uneven {
+        served += ", depending on the row";
+    }
+    if all().any(|runs| runs.value(&Measure::SmallerSide).is_some()) {
+        served += match (basis.has_closed_loops, basis.has_open_loops) {
+            (true, true) => "; sides: time served in closed loops, else requests",
+            (true, false) => "; sides: time served",
+            (false, _) => "; sides: requests served",
+        };
+    }
     let other = if all().any(|runs| runs.value_of_processing(&Measure::P50).is_some()) {
         "other latencies"
     } else {
         "latency"
     };
-    (!latencies.is_empty())
-        .then(|| format!("available: % {basis}{estimate}; {other}: {}", latencies.join(", or ")))
+
+    let mut lines = vec![format!("served: {served}; {other}: {}", latencies.join(", or "))];
+    lines.extend(basis.notes());
+    if all().any(Runs::is_lower_bound) {
+        lines.push(
+            "some operations outlasted the cool-down: they count as unanswered, and latencies are lower bounds".to_string(),
+        );
+    }
+    lines
 }

@@ -160,7 +160,6 @@ impl Metrics {
             details: Details { is_unfinished: end.is_none(), ..Details::default() },
             answer: Answer::Ok,
             until: start,
-            is_stalled: false,
         }
     }
 }

@@ -21,9 +21,9 @@ impl Fraction {
     }
 
     #[inline]
-    pub(super) fn add(&mut self, amount: u64, is_part: bool) {
-        self.whole = self.whole.saturating_add(amount);
-        self.part = self.part.saturating_add(if is_part { amount } else { 0 });
+    pub(super) fn add(&mut self, is_part: bool) {
+        self.whole += 1;
+        self.part += u64::from(is_part);
     }
 }
 
@@ -45,7 +45,10 @@ pub struct Measures {
     pub errors: Fraction,
     /// The operations that got no answer in time.
     pub unanswered: Fraction,
-    /// The nanoseconds in which clients were served, added up over the clients.
+    /// The fraction of successes and correct refusals that came after the deadline.
+    pub late_answers: Fraction,
+    /// The nanoseconds in which the latest operation of a client is one that is served, added up over the clients. Beyond
+    /// 584 years, both numbers are scaled down.
     pub time_served: Fraction,
     /// The longest time for which one client was not served.
     pub longest_outage: Duration,
@@ -57,9 +60,9 @@ pub struct Measures {
     pub closed_loops: u64,
     /// The number of [conflicting](crate::process::Mark::Conflicting) writes.
     pub conflicts: u64,
-    /// For a named duration, the number of those that still run. `latencies` has their time so far.
+    /// The number of those that still run after the drain. For a named duration, `latencies` has their time so far.
     pub unfinished: u64,
-    /// The sum of these times.
+    /// The sum of their times so far.
     pub(crate) unfinished_time: Duration,
     /// The number of operations that `time_served` is based on.
     pub(crate) probes: u64,

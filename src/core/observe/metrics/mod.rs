@@ -1,8 +1,9 @@
 //! Metrics of a run: outcomes and latencies of operations, messages and syncs, gauges and faults.
 //!
 //! Metrics keep every operation instead of a histogram. So percentiles are exact, and plots can use any window.
-//! An operation takes about 90 bytes.
+//! An operation takes about 100 bytes.
 
+mod deadline;
 mod durations;
 mod gauge;
 mod indices;
@@ -13,10 +14,11 @@ mod operations;
 mod prediction;
 mod selection;
 mod sides;
-mod stalls;
+mod table;
 mod timeline;
 mod visibility;
 
+pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level, gauge_label};
 pub use measures::{Fraction, Measures};
@@ -87,7 +89,8 @@ pub struct Outcomes {
     pub from: Time,
     /// Operations that succeeded in time.
     pub ok: u64,
-    /// Operations that succeeded after their deadline, or are open and past it. Zero if there is no deadline.
+    /// Operations that succeeded after their deadline, or are open and past it. Zero unless a deadline is
+    /// [set](Metrics::with_deadline).
     pub late: u64,
     /// Operations that failed.
     pub failed: u64,
@@ -118,7 +121,11 @@ impl Outcomes {
 /// An observer that records the operations of clients, and counts messages and syncs.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
+    /// The deadline that was set, where `Duration::MAX` is none.
     deadline: Option<Duration>,
+    has_late_outcomes: bool,
+    /// The longest finite timeout that a client has reported.
+    longest_timeout: Duration,
     /// The end of the warm-up.
     start: Time,
     /// The part of a run of programs between its start-up and the wait for its checks.
@@ -127,6 +134,8 @@ pub struct Metrics {
     latency_label: Option<&'static str>,
     /// The time of the last record.
     last: Time,
+    /// When a recorded operation last ended or was processed, also in the drain.
+    last_outcome: Time,
     pub(crate) drain: Option<Drain>,
     names: Map<NodeId, String>,
     clients: Vec<NodeId>,
@@ -147,8 +156,6 @@ pub struct Metrics {
     selected_types: Option<Vec<String>>,
     limits: Vec<Limit>,
     bands: Vec<Band>,
-    /// The indices of the faults that can stop a service, and do not just slow it.
-    stoppages: Vec<usize>,
     leaders: Vec<Band>,
     /// The faults in force, with their indices in `bands`.
     in_force: InForce<usize>,
@@ -165,16 +172,6 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Sets the deadline of operations: one that takes longer counts as [late](Outcomes::late). There is none
-    /// by default.
-    ///
-    /// The deadline can also be set after the run.
-    #[must_use]
-    pub fn with_deadline(mut self, deadline: impl Into<Option<Duration>>) -> Self {
-        self.deadline = deadline.into();
-        self
-    }
-
     /// Leaves the first part of the run out of all totals, but not out of values over time. Set it before the run.
     #[must_use]
     pub fn with_warm_up(mut self, warm_up: Duration) -> Self {
@@ -230,11 +227,6 @@ impl Metrics {
         let mut staleness = self.staleness.clone();
         staleness.retain_reads(|read| read.invoked >= self.start());
         staleness
-    }
-
-    /// Returns the deadline of operations.
-    pub fn deadline(&self) -> Option<Duration> {
-        self.deadline
     }
 
     /// Returns all operations, in the order of invocation.
@@ -326,7 +318,7 @@ impl Metrics {
 
     /// Returns the outcomes of all operations after the warm-up.
     pub fn overall(&self) -> Outcomes {
-        self.outcomes_of(self.measured_operations())
+        self.outcomes_of(self.detailed().filter(|(operation, _)| operation.invoked >= self.start))
     }
 
     /// Returns the time of the last record, or the end that was [set](Self::ended).
@@ -350,9 +342,10 @@ impl Metrics {
         let width = nanoseconds_of(window);
         let index = |operation: &Operation| operation.invoked.as_nanoseconds() / width;
         let windows = self.operations.chunk_by(|a, b| index(a) == index(b));
+        let mut detailed = self.detailed();
         let outcomes = |operations: &[Operation]| Outcomes {
             from: Time::from_nanoseconds(index(&operations[0]) * width),
-            ..self.outcomes_of(operations)
+            ..self.outcomes_of(detailed.by_ref().take(operations.len()))
         };
         windows.map(outcomes).collect()
     }
@@ -362,13 +355,17 @@ impl Metrics {
         nodes.iter().map(|node| self.names[node].as_str()).collect::<Vec<_>>().join(" ")
     }
 
-    fn outcomes_of<'a>(&self, operations: impl IntoIterator<Item = &'a Operation>) -> Outcomes {
+    fn outcomes_of(&self, operations: impl Iterator<Item = (Operation, Details)>) -> Outcomes {
         let mut outcomes = Outcomes::default();
-        for operation in operations {
+        for (operation, mut details) in operations {
+            if !self.has_late_outcomes {
+                // This leaves only a deadline that was set.
+                details.timeout = Duration::MAX;
+            }
             *match operation.responded.map(|(_, outcome)| outcome) {
                 Some(Outcome::Failed) => &mut outcomes.failed,
                 Some(Outcome::Unknown) => &mut outcomes.unknown,
-                Some(Outcome::Ok) | None if self.is_late(operation) => &mut outcomes.late,
+                Some(Outcome::Ok) | None if self.is_late(&operation, &details) => &mut outcomes.late,
                 Some(Outcome::Ok) => &mut outcomes.ok,
                 None => &mut outcomes.open,
             } += 1;
@@ -515,17 +512,6 @@ impl Metrics {
         {
             self.partitions.push((self.bands.len(), links.clone()));
         }
-        if matches!(
-            fault,
-            Fault::Partition(_)
-                | Fault::Crash(_)
-                | Fault::Kill(_)
-                | Fault::Terminate { .. }
-                | Fault::Pause(_)
-        ) && begins.is_some()
-        {
-            self.stoppages.push(self.bands.len());
-        }
         self.bands.extend(begins.map(|label| Band { label, from: time, to: None }));
         ended.into_iter().for_each(|band| self.bands[band].to = Some(time));
     }
@@ -587,7 +573,9 @@ impl Observer for Metrics {
     }
 
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
-        if let Some(report) = fact.downcast_ref() {
+        if let Some(timeout) = fact.downcast_ref() {
+            self.add_timeout(node, timeout);
+        } else if let Some(report) = fact.downcast_ref() {
             for write in self.visibility.report(time, node, report) {
                 self.mark(time, write, Mark::Conflicting);
             }
@@ -616,8 +604,9 @@ mod tests {
             invoked: at(invoked),
             responded: responded.map(|(time, outcome)| (at(time), outcome)),
         };
+        let details = vec![Details::default(); operations.len()];
         let operations = operations.iter().map(operation).collect();
-        Metrics { operations, last: at(last), ..Metrics::default() }
+        Metrics { operations, details, last: at(last), ..Metrics::default() }
     }
 
     fn at(span: u64) -> Time {

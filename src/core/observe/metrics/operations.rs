@@ -7,9 +7,9 @@ use crate::observe::record::{Observer, Record};
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Mark, Outcome};
 
-/// Operations are followed for at least this long, so that a short deadline does not cut off the tail of their latencies.
+/// The drain of a short run follows operations for at least this long.
 const MIN_PATIENCE: Duration = seconds(10);
-/// A deadline of days means "none". It is followed for this long, or for as long as the run has lasted.
+/// Timeouts and backlogs extend a drain up to this limit.
 const MAX_PATIENCE: Duration = seconds(600);
 
 /// The facts about an operation that only measures need.
@@ -19,12 +19,14 @@ pub(crate) struct Details {
     pub(super) number: u64,
     /// The number of its type.
     pub kind: u32,
+    /// The timeout of one attempt, or zero unless it exceeds the default deadline.
+    pub(super) timeout: Duration,
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
     pub(super) is_estimated: bool,
     pub is_conflicting: bool,
-    /// Whether it is a named duration that still runs.
+    /// Whether it is a named duration that still runs, or an operation whose client still waits after the drain.
     pub is_unfinished: bool,
     /// When it was first processed, if `times_processed` is above zero.
     pub processed: Time,
@@ -42,7 +44,9 @@ pub(crate) enum Answer {
     Ok,
     Refused,
     Error,
-    /// None came before the deadline, or before the client gave up.
+    /// It succeeded or was refused after the deadline.
+    Late,
+    /// None came before the client or the drain gave up.
     Missing,
     /// One may still come in time.
     Pending,
@@ -60,7 +64,6 @@ pub(crate) struct Probe {
     pub answer: Answer,
     /// The end of the time for which it stands.
     pub until: Time,
-    pub is_stalled: bool,
 }
 
 impl Probe {
@@ -137,6 +140,7 @@ impl Metrics {
         let is_open = |index: &usize| self.operations[*index].responded.is_none();
         let Some(index) = self.indices.get(id).filter(is_open) else { return };
         self.operations[index].responded = Some((record.time, outcome));
+        self.last_outcome = record.time;
 
         let earlier = self.staleness.reads().len();
         self.staleness.observe(record);
@@ -153,6 +157,7 @@ impl Metrics {
             Mark::Processed => {
                 if details.times_processed == 0 {
                     details.processed = time;
+                    self.last_outcome = time;
                 }
                 details.times_processed += 1;
             }
@@ -190,18 +195,28 @@ impl Metrics {
         self.staleness.retain_reads(|_| false);
     }
 
-    /// Returns for how long a drain follows an operation.
+    /// Returns when the client of an operation next crashed or paused.
+    #[inline]
+    pub(super) fn next_halt(&self, operation: &Operation) -> Option<Time> {
+        let halts = self.halts.get(&operation.client)?;
+        halts.get(halts.partition_point(|halt| *halt <= operation.invoked)).copied()
+    }
+
+    /// Returns for how long a drain follows an operation at least. It ignores the deadline, which must not change any latency.
     fn patience(&self) -> Duration {
-        let duration = self.last - Time::ZERO;
-        self.deadline.unwrap_or(duration).clamp(MIN_PATIENCE, MAX_PATIENCE.max(duration))
+        self.longest_timeout.clamp(MIN_PATIENCE, MAX_PATIENCE).max(self.last - Time::ZERO)
+    }
+
+    /// Returns whether a drain has given up on an operation.
+    #[inline]
+    pub(super) fn is_given_up(&self, operation: &Operation) -> bool {
+        operation.responded.is_none() && self.waited(operation) > self.patience()
     }
 
     /// Returns whether an operation has missed its deadline, or a drain has given up on it.
     #[inline]
-    pub(super) fn is_late(&self, operation: &Operation) -> bool {
-        let waited = self.waited(operation);
-        self.deadline.is_some_and(|deadline| waited > deadline)
-            || operation.responded.is_none() && waited > self.patience()
+    pub(super) fn is_late(&self, operation: &Operation, details: &Details) -> bool {
+        self.waited(operation) > self.deadline_of(details) || self.is_given_up(operation)
     }
 
     /// Returns the index of the last unfinished one of the first `count` operations, and when a drain gives up on it.
@@ -212,6 +227,10 @@ impl Metrics {
             let is_waiting = |(_, outcome)| is_queued && times_processed == 0 && outcome != Outcome::Failed;
             self.operations[*index].responded.is_none_or(is_waiting)
         })?;
-        Some((index, (self.operations[index].invoked + self.patience()).after(1)))
+        let invoked = self.operations[index].invoked;
+
+        // The drain also goes on while a backlog is being answered.
+        let by_backlog = (self.last_outcome + MIN_PATIENCE).min(invoked + MAX_PATIENCE);
+        Some((index, (invoked + self.patience()).max(by_backlog).after(1)))
     }
 }

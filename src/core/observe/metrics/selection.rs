@@ -65,7 +65,6 @@ impl Metrics {
     }
 
     /// Returns the name of each type, by its number.
-    #[cfg(feature = "plot")]
     pub(crate) fn type_names(&self) -> Vec<&str> {
         self.types.names().iter().map(|name| if name.is_empty() { "unnamed" } else { name }).collect()
     }

@@ -18,7 +18,7 @@ impl Metrics {
     /// [`bands`](Metrics::bands). One-way partitions have no sides.
     pub fn sides(&self) -> Vec<(usize, [Side; 2])> {
         let sides = self.partitions.iter().map(|(band, links)| {
-            let during = |operation: &&Operation| {
+            let during = |operation: &Operation| {
                 let Band { from, to, .. } = self.bands[*band];
                 operation.invoked >= from && to.is_none_or(|to| operation.invoked < to)
             };
@@ -27,9 +27,9 @@ impl Metrics {
             let sides = groups.map(|group| {
                 let clients: Vec<NodeId> =
                     self.clients.iter().filter(|client| group.contains(client)).copied().collect();
-                let operations = self.operations.iter().filter(during);
+                let operations = self.detailed().filter(|(operation, _)| during(operation));
                 let outcomes =
-                    self.outcomes_of(operations.filter(|operation| clients.contains(&operation.client)));
+                    self.outcomes_of(operations.filter(|(operation, _)| clients.contains(&operation.client)));
                 Side { clients, outcomes }
             });
             (*band, sides)

@@ -4,8 +4,7 @@
 //! until its client invokes the next one.
 
 use super::operations::{Answer, Probe};
-use super::stalls::{self, Stoppages};
-use super::{Details, Measures, Metrics, Operation, slot};
+use super::{Details, Fraction, Measures, Metrics, Operation, slot};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::protocol::process::Outcome;
 use std::ops::Range;
@@ -45,15 +44,19 @@ impl Metrics {
         operations: impl IntoIterator<Item = (Operation, Details)>,
         end: Time,
     ) -> Timeline {
-        let probe = |(operation, details): (Operation, Details)| Probe {
-            client: operation.client,
-            invoked: operation.invoked,
-            ended: self.end_of(&operation),
-            outcome: operation.responded.map(|(_, outcome)| outcome),
-            details,
-            answer: self.answer(&operation, &details),
-            until: end,
-            is_stalled: false,
+        let probe = |(operation, mut details): (Operation, Details)| {
+            // A client that has crashed or paused asks for no service.
+            let halt = self.next_halt(&operation);
+            details.is_unfinished = halt.is_none() && self.is_given_up(&operation);
+            Probe {
+                client: operation.client,
+                invoked: operation.invoked,
+                ended: self.end_of(&operation),
+                outcome: operation.responded.map(|(_, outcome)| outcome),
+                details,
+                answer: self.answer(&operation, &details),
+                until: halt.unwrap_or(Time::MAX),
+            }
         };
         self.timeline_of_probes(operations.into_iter().map(probe).collect(), end)
     }
@@ -72,12 +75,7 @@ impl Metrics {
         // If no client has a second operation, as in Paxos, each stands for the rest of the run.
         let has_repeats = clients.iter().any(|own| own.len() > 1);
         if has_repeats {
-            let stoppages = Stoppages::of(self.stoppages.iter().map(|index| &self.bands[*index]));
-            for own in &mut clients {
-                let halts = self.halts.get(&own[0].client).map_or(&[][..], Vec::as_slice);
-                divide_time(own, halts);
-                stalls::mark(own, &stoppages);
-            }
+            clients.iter_mut().for_each(|own| divide_time(own));
         }
         Timeline { probes, end, has_repeats, closed_loops }
     }
@@ -87,7 +85,8 @@ impl Metrics {
         match operation.responded.map(|(_, outcome)| outcome) {
             Some(Outcome::Failed) if !details.is_refused => Answer::Error,
             Some(Outcome::Unknown) => Answer::Missing,
-            _ if self.is_late(operation) => Answer::Missing,
+            None if self.is_late(operation, details) => Answer::Missing,
+            Some(_) if self.is_late(operation, details) => Answer::Late,
             Some(Outcome::Failed) => Answer::Refused,
             Some(Outcome::Ok) => Answer::Ok,
             None => Answer::Pending,
@@ -95,32 +94,40 @@ impl Metrics {
     }
 }
 
-/// Divides the time of a client among its operations. A client that has finished, crashed or paused asks for no service.
-fn divide_time(own: &mut [&mut Probe], halts: &[Time]) {
+/// Divides the time of a client among its operations. After the last one, it has finished once its longest pause is over.
+fn divide_time(own: &mut [&mut Probe]) {
     let mut longest_pause = 0;
     for index in 0..own.len() {
-        let Probe { invoked, ended, .. } = *own[index];
+        let ended = own[index].ended;
         let next = own.get(index + 1).map_or_else(|| ended.after(longest_pause), |next| next.invoked);
         longest_pause = longest_pause.max(next.nanoseconds_since(ended));
-
-        let halt = halts.get(halts.partition_point(|halt| *halt <= invoked));
-        own[index].until = halt.map_or(next, |halt| next.min(*halt));
+        own[index].until = own[index].until.min(next);
     }
 }
 
 /// The measures of an interval. Latencies and outages are in nanoseconds, since converting each to a `Duration` takes long.
 #[derive(Clone, Default)]
 pub(crate) struct Counted {
-    /// They lack `latencies` and `longest_outage`.
+    /// They lack `latencies`, `longest_outage` and `time_served`.
     pub measures: Measures,
     /// Sorted.
     pub latencies: Vec<u64>,
     pub longest_outage: u64,
+    /// The time in which clients were served, and all their time. With many clients, years exceed 64 bits.
+    time: [u128; 2],
 }
 
 impl Counted {
+    /// Returns the time served in a unit of so many nanoseconds, or in a longer one if it would not fit.
+    pub fn time_served(&self, unit: u128) -> Fraction {
+        let unit = unit.max(self.time[1].div_ceil(u64::MAX.into()));
+        let [part, whole] = self.time.map(|time| (time / unit) as u64);
+        Fraction { part, whole }
+    }
+
     fn into_measures(self) -> Measures {
         Measures {
+            time_served: self.time_served(1),
             latencies: self.latencies.into_iter().map(Duration::from_nanos).collect(),
             longest_outage: Duration::from_nanos(self.longest_outage),
             ..self.measures
@@ -140,13 +147,16 @@ impl Counted {
             measures.unfinished_time += Duration::from_nanos(probe.waited());
         }
         if let Some(is_stale) = probe.details.is_stale {
-            measures.stale_reads.add(1, is_stale);
+            measures.stale_reads.add(is_stale);
         }
         if probe.answer != Answer::Pending {
-            measures.operations_served.add(1, probe.is_served());
-            measures.refused.add(1, probe.answer == Answer::Refused);
-            measures.errors.add(1, probe.answer == Answer::Error);
-            measures.unanswered.add(1, probe.answer == Answer::Missing);
+            measures.operations_served.add(probe.is_served());
+            measures.refused.add(probe.answer == Answer::Refused);
+            measures.errors.add(probe.answer == Answer::Error);
+            measures.unanswered.add(matches!(probe.answer, Answer::Late | Answer::Missing));
+        }
+        if probe.is_served() || probe.answer == Answer::Late {
+            measures.late_answers.add(probe.answer == Answer::Late);
         }
     }
 }
@@ -202,27 +212,24 @@ impl Timeline {
             if probe.outcome == Some(Outcome::Ok) && is_inside(probe.ended) {
                 windows[locate(probe.ended).0].measures.completed += 1;
             }
-            if probe.answer == Answer::Pending && !probe.is_stalled || probe.until <= probe.invoked {
+            if probe.answer == Answer::Pending || probe.until <= probe.invoked {
                 continue;
             }
 
-            let served_from = match probe.is_served() {
-                true if probe.is_stalled => probe.ended,
-                true => probe.invoked,
-                false => Time::MAX,
-            };
+            let is_served = probe.is_served();
             let outage = slot(&mut outages, probe.client.index());
             let until = probe.until.min(end);
             let mut from = probe.invoked.max(start);
             while from < until {
                 let (index, end_of_window) = locate(from);
-                let is_served = from >= served_from;
-                let to = until.min(end_of_window).min(if is_served { Time::MAX } else { served_from });
+                let to = until.min(end_of_window);
                 *outage = if is_served { 0 } else { *outage + to.nanoseconds_since(from) };
 
                 let window = &mut windows[index];
                 window.longest_outage = window.longest_outage.max(*outage);
-                window.measures.time_served.add(to.nanoseconds_since(from), is_served);
+                let time = u128::from(to.nanoseconds_since(from));
+                window.time[0] += if is_served { time } else { 0 };
+                window.time[1] += time;
                 window.measures.probes += 1;
                 from = to;
             }

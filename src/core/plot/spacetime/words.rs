@@ -1,6 +1,7 @@
 //! The texts of a space-time diagram, fitted to their space.
 
 use crate::base::time::Time;
+use crate::base::units::TimeUnit;
 use crate::observe::fields::{fields, tuple};
 use crate::observe::record::kind_of;
 use crate::page::sequence::{Message, When};
@@ -64,13 +65,16 @@ pub(super) fn lines(text: &str, width: i32) -> Vec<String> {
     lines.iter().map(|line| shorten(&line.replace('\u{a0}', " "), SMALL, width.max(8 * EM))).collect()
 }
 
-/// Returns the labels of the time axis: milliseconds, with as many decimals as tell the instants apart.
+/// Returns the labels of the time axis: milliseconds or a longer unit, with as many decimals as tell the instants apart.
 pub(super) fn times(instants: &[When]) -> Vec<String> {
-    let milliseconds = |time: &Time| time.as_nanoseconds() as f64 / 1e6;
+    let times = instants.iter().filter_map(|when| if let When::At(time) = when { Some(*time) } else { None });
+    let length = times.clone().max().unwrap_or(Time::ZERO) - times.min().unwrap_or(Time::ZERO);
+    let unit = TimeUnit::of_duration(length.as_secs_f64().max(1.0));
+    let number = |time: &Time| time.as_nanoseconds() as f64 / (unit.seconds * 1e9);
     let with = |decimals: usize| {
         Vec::from_iter(instants.iter().map(|when| match when {
             When::Earlier => "earlier".to_string(),
-            When::At(time) => format!("{:.decimals$} ms", milliseconds(time)),
+            When::At(time) => format!("{:.decimals$} {}", number(time), unit.symbol),
             When::Later => "in flight".to_string(),
         }))
     };

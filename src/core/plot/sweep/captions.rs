@@ -1,12 +1,15 @@
 //! The lines below a figure: what it measures, and why it may mislead.
 
+use super::compare::lacks_latencies;
 use super::data::SweepData;
 use super::runs::Runs;
 use super::trend::Warning;
-use crate::base::time::format_span;
+use crate::base::units::in_words;
+use crate::plot::basis::Basis;
 use crate::plot::chart::Caption;
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
+use crate::plot::values::Kind;
 use crate::plot::windows;
 
 /// With more settings than this, a warning counts them instead of naming them.
@@ -46,19 +49,6 @@ impl SweepData<'_> {
         if measures().any(|it| it.quantity() == "latency") && !latencies.is_empty() {
             parts.push(format!("Latency: {}.", latencies.join(", or ")));
         }
-        let has_availability = measures()
-            .any(|it| matches!(it, Measure::Availability | Measure::SmallerSide | Measure::LargerSide));
-        if has_availability && self.settings.iter().any(|runs| runs.has_closed_loops()) {
-            let which = if self.settings.iter().all(|runs| runs.has_closed_loops()) {
-                ""
-            } else {
-                " with closed loops"
-            };
-            parts.push(format!("Availability{which}: fraction of time in which clients are served."));
-        }
-        if has_availability && self.settings.iter().all(|runs| runs.deadline.is_none()) {
-            parts.push("No deadline: late answers count as served.".to_string());
-        }
         if measures().any(|it| *it == Measure::Recovery) {
             parts.push("Recovery: from a fault to the first success of a later request.".to_string());
         }
@@ -66,9 +56,53 @@ impl SweepData<'_> {
             && !first.warm_up.is_zero()
             && self.settings.iter().all(|it| it.pooled.method.warm_up == first.warm_up)
         {
-            parts.push(format!("Warm-up: {}.", format_span(first.warm_up)));
+            parts.push(format!("Warm-up: {}.", in_words(first.warm_up)));
         }
         (!parts.is_empty()).then(|| Caption::Method(parts.join(" ")))
+    }
+
+    pub(in crate::plot) fn basis(&self) -> Basis {
+        Basis::of(self.settings.iter().copied())
+    }
+
+    /// States the meaning of availability and its deadline, as far as the axes do not.
+    pub(in crate::plot) fn availability(&self, it: &Complete) -> Option<Caption> {
+        let basis = self.basis();
+        let measures = || it.y.iter().chain([&it.x]);
+        let shown = Vec::from_iter(measures().filter(|it| it.is_availability()).cloned());
+        let has_usual_label = it.plot.y_label.is_none() || it.kind == Kind::HeatMap;
+        let is_on_axis = has_usual_label && it.y.iter().all(Measure::is_availability);
+        let has_hollow_points = it.y[0].quantity() == "latency"
+            && !it.is_over_time()
+            && !matches!(it.kind, Kind::Cdf | Kind::Points)
+            && self.settings.iter().any(|runs| lacks_latencies(runs));
+
+        let mut parts = Vec::new();
+        if !shown.is_empty() {
+            if !is_on_axis {
+                parts.push(format!("Availability: {}.", basis.label(&shown)));
+            }
+        } else if has_hollow_points {
+            parts.push(format!("Available: {}.", basis.label(&[Measure::Availability])));
+        } else if measures().any(|it| matches!(it, Measure::Unanswered | Measure::LongestOutage)) {
+            parts.push(format!("Served: {}.", basis.with_deadline("answered")));
+        } else {
+            return None;
+        }
+
+        if basis.has_closed_loops && basis.has_open_loops && shown.contains(&Measure::Availability) {
+            parts.push("Closed loops show time, and open loops requests.".to_string());
+        }
+        if basis.is_uneven {
+            parts.push("The settings differ in their deadline.".to_string());
+        }
+        if self.settings.iter().any(|runs| runs.has_earlier_availability()) {
+            parts.push(
+                "An earlier version saved these runs, and also counted some waits during faults as outages."
+                    .to_string(),
+            );
+        }
+        (!parts.is_empty()).then(|| Caption::Definition(parts.join(" ")))
     }
 
     /// Names the settings in which a fault had no recovery.
@@ -85,8 +119,12 @@ impl SweepData<'_> {
         })
     }
 
-    /// Names the settings in which durations that had not ended matter.
-    pub(super) fn unfinished(&self) -> Option<Caption> {
+    /// Names the settings in which operations or durations that had not ended matter.
+    pub(in crate::plot) fn unfinished(&self, it: &Complete) -> Option<Caption> {
+        if it.y.iter().chain([&it.x]).all(|measure| measure.quantity() != "latency") {
+            return None;
+        }
+
         let settings = self.settings.iter().filter(|runs| runs.pooled.all.is_lower_bound());
         let counts = Vec::from_iter(settings.map(|runs| {
             let label = self.label(runs, None);

@@ -5,15 +5,16 @@ use super::data::{Key, SweepData};
 use super::groups::STAGES;
 use super::runs::Runs;
 use super::{theory, words};
+use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Duration;
 use crate::plot::axis::{Keys, number, spans_decades};
 use crate::plot::chart::{
-    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, milliseconds, significant,
+    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text, significant,
 };
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
-use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::drawing::PlotError;
 use crate::plot::lines::{cdf, cumulative, thinned};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
@@ -93,7 +94,7 @@ fn single(sweep: &SweepData, measure: &Measure, place: usize) -> Result<(Measure
     Ok((one.clone(), sweep.axis(std::slice::from_ref(one))?.1))
 }
 
-fn lacks_latencies(runs: &Runs) -> bool {
+pub(super) fn lacks_latencies(runs: &Runs) -> bool {
     let availability = runs.value(&Measure::Availability).or(runs.availability.over_seeds());
     availability.is_some_and(|it| it.median < RELIABLE_FROM)
 }
@@ -327,7 +328,8 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
 
 /// Returns a cell for each combination of two keys, with its value as a number and as a colour. Better values are lighter.
 pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((measure, axis), across) = (single(sweep, &it.y[0], 0)?, it.along.unwrap_or(0));
+    let ((measure, mut axis), across) = (single(sweep, &it.y[0], 0)?, it.along.unwrap_or(0));
+    axis.fit(sweep.settings.iter().filter_map(|runs| Some(Value::from(runs.value(&measure)?).middle)));
     let keys = Keys('y', None, None, None, None);
     let ((unit, _), label) =
         (keys.unit(&axis).map_err(PlotError::Invalid)?, keys.label(&axis).map_err(PlotError::Invalid)?);
@@ -403,7 +405,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             (false, true) => cumulative(runs.latencies().iter(), runs.operations(), &cells),
             (false, false) => cumulative(all.whole.latencies.counts(), runs.operations(), &cells),
         };
-        let [p50, p99] = [0.5, 0.99].map(|rank| at_rank(runs, rank).map(|it| milliseconds(it.as_secs_f64())));
+        let [p50, p99] = [0.5, 0.99].map(|rank| at_rank(runs, rank).map(|it| latency_text(it.as_secs_f64())));
         let name = match p50.zip(p99) {
             _ if count == 1 => sweep.label(runs, None),
             Some(_) if count > MAX_WITH_RANKS => sweep.label(runs, None),
@@ -427,9 +429,11 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
 
     let chart = cdf(series, csv, |rank| at_rank(sweep.settings[0], rank));
     match is_recovery {
-        true => {
-            Chart { x: Quantity::of(&[Measure::Recovery], None), y: Quantity::share("recovered"), ..chart }
-        }
+        true => Chart {
+            x: Quantity::of(&[Measure::Recovery], sweep.basis()),
+            y: Quantity::share("recovered"),
+            ..chart
+        },
         false if it.plot.reference.is_some() => chart,
         false => {
             let curves = chart

@@ -3,13 +3,14 @@
 use super::groups::{MAX_GROUPS, STAGES};
 use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
+use crate::base::csv::csv_cell;
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
 use crate::base::time::parse_span;
 use crate::observe::metrics::TIME_UNTIL_VISIBLE;
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity};
-use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::drawing::PlotError;
 use crate::plot::formula::evaluate;
 use crate::plot::grouping::Grouping;
 use crate::plot::lines::each_named;
@@ -75,7 +76,7 @@ impl Key {
 
         let (precision, unit) = match axis.unit.seconds() {
             Some(_) => (1e9, "s"),
-            None if axis.is_rate => (1e6, "/s"),
+            None if axis.is_rate => (1e12, "/s"),
             None if numbers.iter().all(|it| it.fract() == 0.0) => (1.0, ""),
             None => (1e6, ""),
         };
@@ -90,8 +91,7 @@ impl Key {
     /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
     pub(super) fn numbers(&self) -> Option<(Quantity, Vec<f64>)> {
         if let Some(rates) = self.rates() {
-            let axis =
-                Quantity::new(&format!("{} (1/s)", words::of_key(&self.name)), Unit::Fraction, Form::Wide);
+            let axis = Quantity::rate(&words::of_key(&self.name), "1", Form::Wide);
             return Some((Quantity { key: self.variable().to_string(), is_rate: true, ..axis }, rates));
         }
 
@@ -257,11 +257,7 @@ impl SweepData<'_> {
 
         let single = |it: Measure| if it == Measure::Latency { Measure::P50 } else { it };
         let measures = Vec::from_iter(each_named(measures, &self.names(quantity))?.into_iter().map(single));
-        let deadline = self.settings.first().and_then(|runs| runs.deadline);
-        let mut axis = Quantity::of(
-            &measures,
-            deadline.filter(|_| self.settings.iter().all(|it| it.deadline == deadline)),
-        );
+        let mut axis = Quantity::of(&measures, self.basis());
         if let Some(seeds) =
             self.settings.iter().map(|runs| runs.count()).max().filter(|it| *it > 1 && quantity == "count")
         {

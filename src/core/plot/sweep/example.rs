@@ -59,7 +59,7 @@ impl Example {
 
     /// Returns whether it is an operation that went wrong.
     pub fn is_anomaly(&self) -> bool {
-        matches!(self.subject, Subject::Operation(it, _) if !it.is_served() || it.is_stalled || it.is_stale == Some(true))
+        matches!(self.subject, Subject::Operation(it, _) if !it.is_served() || it.is_stale == Some(true))
     }
 }
 
@@ -114,16 +114,16 @@ impl Examples {
 }
 
 /// Returns the drawbacks of a subject as an example, the worst first, or `None` if it is not one.
-fn rank(subject: &Subject, datum: &Datum) -> Option<[bool; 3]> {
+fn rank(subject: &Subject, datum: &Datum) -> Option<[bool; 2]> {
     match (subject, &datum.measure) {
-        (Subject::Recovery, Measure::Recovery) => datum.group.is_none().then_some([false; 3]),
+        (Subject::Recovery, Measure::Recovery) => datum.group.is_none().then_some([false; 2]),
         (Subject::Gauge(own), Measure::Gauge(name)) | (Subject::Count(own), Measure::Count(name)) => {
-            (own == name).then_some([false; 3])
+            (own == name).then_some([false; 2])
         }
         (Subject::Operation(facts, groups), _)
             if is_counted(*facts, groups, datum) && shows(*facts, datum) =>
         {
-            Some([facts.is_stalled && facts.is_served(), facts.is_carried, facts.is_drained])
+            Some([facts.is_carried, facts.is_drained])
         }
         _ => None,
     }
@@ -151,7 +151,7 @@ fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
 
 /// Returns whether an operation shows what a value says. If any operation went wrong, it must be one of these.
 fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
-    let is_outage = !facts.is_served() || facts.is_stalled;
+    let is_outage = !facts.is_served();
     match measure {
         Measure::Recovery | Measure::Gauge(_) | Measure::Count(_) => false,
         Measure::Latency | Measure::Mean | Measure::Percentile(_) => facts.has_latency(),
@@ -160,7 +160,7 @@ fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
         Measure::Errors => (facts.ending == Ending::Error) == (*value > 0),
         Measure::Unanswered => matches!(facts.ending, Ending::Late | Ending::Unanswered) == (*value > 0),
         Measure::LongestOutage => is_outage == (*value > 0),
-        Measure::Throughput if *value == 0 => facts.ending != Ending::Ok || facts.is_stalled,
+        Measure::Throughput if *value == 0 => facts.ending != Ending::Ok || facts.is_carried,
         Measure::Throughput => matches!(facts.ending, Ending::Ok | Ending::Late),
         Measure::Load | Measure::Conflicts | Measure::Messages | Measure::MessagesOf(_) | Measure::Syncs => {
             true
@@ -229,7 +229,6 @@ fn words(facts: Facts, is_of_processing: bool) -> &'static str {
         Ending::Late if facts.is_stale == Some(true) => "missed its deadline, and returned a stale value",
         Ending::Late => "missed its deadline, and succeeded",
         Ending::Ok if facts.is_stale == Some(true) => "returned a stale value",
-        Ending::Ok if facts.is_stalled => "stalled during a fault, and succeeded",
         Ending::Ok => "succeeded",
         Ending::Refused => "was correctly refused",
         Ending::Error => "failed with an error",

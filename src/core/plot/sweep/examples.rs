@@ -40,7 +40,6 @@ pub(super) enum Ending {
 pub(super) struct Facts {
     pub ending: Ending,
     pub is_stale: Option<bool>,
-    pub is_stalled: bool,
     /// Whether it was invoked in an earlier period, and its client has invoked nothing since.
     pub is_carried: bool,
     /// Whether it ends in the drain, which no trace shows.
@@ -92,8 +91,10 @@ impl From<Examples> for Stored {
 
 impl From<Stored> for Examples {
     fn from((runs, period, samples): Stored) -> Examples {
-        let samples = samples.into_iter().map(|(subject, all)| (subject, BTreeMap::from_iter(all)));
-        Examples { runs, period, samples: samples.collect() }
+        // Earlier versions told more subjects apart, so one can occur twice.
+        let mut examples = Examples { runs, period, ..Examples::default() };
+        samples.into_iter().for_each(|(subject, all)| examples.keep(subject, all));
+        examples
     }
 }
 
@@ -168,7 +169,6 @@ impl Examples {
                 let facts = Facts {
                     ending,
                     is_stale: probe.details.is_stale,
-                    is_stalled: probe.is_stalled,
                     is_carried: period > first,
                     is_drained: probe.ended > timeline.end,
                     is_measured: at >= metrics.start(),
@@ -225,7 +225,7 @@ impl Examples {
     }
 }
 
-/// One word is hashed faster than seven. Facts that differ only in other fields are few, and may collide.
+/// One word is hashed faster than six. Facts that differ only in other fields are few, and may collide.
 impl Hash for Facts {
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -266,8 +266,8 @@ fn ending(probe: &Probe) -> Option<Ending> {
         Answer::Ok => Ending::Ok,
         Answer::Refused => Ending::Refused,
         Answer::Error => Ending::Error,
-        Answer::Missing if probe.latency().is_some() => Ending::Late,
-        Answer::Pending if !probe.is_stalled => return None,
-        Answer::Missing | Answer::Pending => Ending::Unanswered,
+        Answer::Late if probe.latency().is_some() => Ending::Late,
+        Answer::Pending => return None,
+        Answer::Late | Answer::Missing => Ending::Unanswered,
     })
 }

@@ -3,6 +3,7 @@
 //! A measure is that of all seeds together. From six seeds on, it has a 95 % confidence band: where the value for all possible seeds
 //! is expected. The page [`measures`](crate::guide::measures) defines both.
 
+mod availability;
 mod captions;
 mod compare;
 mod counts;
@@ -24,7 +25,7 @@ mod theory;
 mod trend;
 mod words;
 
-pub use super::drawing::csv_cell;
+pub use crate::base::csv::csv_cell;
 pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
 #[doc(hidden)]
@@ -32,7 +33,10 @@ pub use defaults::{against_key, suitable};
 pub use runs::Runs;
 pub use trend::Warning;
 #[doc(hidden)]
-pub use {super::spot::Datum, super::spot::Spot, example::Example, examples::Examples, theory::Theory};
+pub use {
+    super::basis::Basis, super::spot::Datum, super::spot::Spot, super::windows::default_window,
+    example::Example, examples::Examples, theory::Theory,
+};
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
@@ -195,7 +199,7 @@ impl SweepData<'_> {
 
         if self.settings.iter().any(|runs| runs.is_earlier()) {
             if it.is_over_time() && it.y[0].quantity() == "fraction" {
-                chart.y.label = "Operations that succeeded".to_string();
+                chart.y.label = self.basis().with_deadline("Operations that succeeded");
                 let caution = "A count of operations hides the outages of clients that wait.";
                 chart.captions.push(Caption::Warning(caution.to_string()));
             }
@@ -204,7 +208,8 @@ impl SweepData<'_> {
         let types = self.settings.iter().find_map(|runs| runs.pooled.method.types.as_ref());
         chart.captions.extend(types.map(|types| Caption::Note(format!("Operations: {}.", types.join(", ")))));
         chart.captions.extend(self.method(it));
-        chart.captions.extend(self.unfinished());
+        chart.captions.extend(self.availability(it));
+        chart.captions.extend(self.unfinished(it));
         chart.captions.extend(self.unrecovered().filter(|_| measures.contains(&Measure::Recovery)));
         Ok(chart)
     }

@@ -2,11 +2,12 @@
 
 use super::data::{Key, SweepData};
 use super::runs::Runs;
-use crate::base::time::{Duration, Time, seconds};
+use crate::base::time::{Duration, Time};
 use crate::check::seeds::in_parallel;
 use crate::observe::metrics::Metrics;
 use crate::plot::description::Plot;
 use crate::plot::drawing::{Drawing, PlotError};
+use crate::plot::windows::default_window;
 use crate::protocol::process::Value;
 use crate::simulation::Simulation;
 use std::fmt::Debug;
@@ -66,6 +67,9 @@ impl Sweep {
     fn finished(keys: Vec<Key>, settings: Vec<Runs>) -> Sweep {
         let sweep = Sweep { keys, settings };
         sweep.data().warnings().iter().for_each(|(_, text)| eprintln!("warning: {text}"));
+        for note in sweep.data().basis().notes() {
+            eprintln!("note: {note}");
+        }
         sweep
     }
 }
@@ -97,7 +101,8 @@ impl<T: Clone> Settings<T> {
         self
     }
 
-    /// Counts slower operations as unanswered. There is no deadline by default.
+    /// Counts slower operations as unanswered. The default is one second, or the client's timeout for one attempt if that is
+    /// longer. `Duration::MAX` means no deadline.
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.options.metrics = self.options.metrics.with_deadline(deadline);
         self
@@ -127,7 +132,8 @@ impl<T: Clone> Settings<T> {
         self
     }
 
-    /// Sets the width of a window in figures over time. The default is one second.
+    /// Sets the width of a window in figures over time. The default is one second, or a round width that gives 2 to 1,000
+    /// windows.
     pub fn window(mut self, window: Duration) -> Self {
         self.options.window = Some(window);
         self
@@ -195,7 +201,7 @@ impl<T: Clone> Settings<T> {
             start < end || start == Time::ZERO,
             "the warm-up lasts until {start}, but the sweep ends at {end}"
         );
-        let window = self.options.window.unwrap_or(seconds(1));
+        let window = self.options.window.unwrap_or(default_window(duration));
         self.all.iter().map(|(names, _)| Runs::new(names, duration, Some(window))).collect()
     }
 }

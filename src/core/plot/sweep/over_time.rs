@@ -3,12 +3,13 @@
 use super::counts::estimate_cells;
 use super::data::SweepData;
 use super::runs::{Runs, Step, shared};
+use crate::base::csv::csv_cell;
 use crate::base::time::Time;
 use crate::observe::metrics::Band;
 use crate::plot::bands::kind;
 use crate::plot::chart::{Chart, Mark, Panel, Quantity, Series, steps};
 use crate::plot::colour::{BLACK, GREY, line_colour};
-use crate::plot::drawing::{PlotError, csv_cell};
+use crate::plot::drawing::PlotError;
 use crate::plot::lines::{gap, time_column};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;

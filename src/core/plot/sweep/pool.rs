@@ -3,8 +3,8 @@
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
-use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::{Counted, Timeline};
+use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
+use crate::observe::metrics::{Counted, Measures, Timeline};
 use crate::plot::measure::Measure;
 use std::ops::Range;
 
@@ -37,11 +37,15 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    fn of_run(Counted { measures: run, latencies, .. }: &Counted, round: impl Fn(u64) -> u64) -> Sums {
+    fn of_run(counted: &Counted, round: impl Fn(u64) -> u64) -> Sums {
+        // In nanoseconds, the squares of long runs would overflow.
+        let unit = if counted.measures.duration > seconds(86_400) { 1_000_000 } else { 1 };
+        let run = &Measures { time_served: counted.time_served(unit), ..counted.measures.clone() };
+
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
         Sums {
             ratios: terms.map(|(part, whole)| Ratio::of_run(part, whole)),
-            latencies: Durations::of_run(latencies, round),
+            latencies: Durations::of_run(&counted.latencies, round),
             invoked: run.invoked,
             probes: run.probes,
             closed_loops: run.closed_loops,
@@ -103,9 +107,12 @@ pub(super) struct Pool {
     downtime: Ratio,
     #[cfg_attr(feature = "data", serde(default))]
     conflicts: Ratio,
-    /// The number of named durations that had not ended, and their nanoseconds so far.
+    /// The number of operations or named durations that had not ended, and their nanoseconds so far.
     #[cfg_attr(feature = "data", serde(default))]
     pub unfinished: [u64; 2],
+    /// The number of late answers, and of all.
+    #[cfg_attr(feature = "data", serde(default))]
+    pub late_answers: [u64; 2],
 }
 
 impl Pool {
@@ -133,7 +140,11 @@ impl Pool {
             unrecovered: (results.len() - recovered.len()) as u64,
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),
             conflicts: Ratio::of_run(measures.conflicts, nanoseconds_of(measures.duration)),
-            unfinished: [measures.unfinished, nanoseconds_of(measures.unfinished_time)],
+            unfinished: [
+                measures.unfinished,
+                u64::try_from(measures.unfinished_time.as_nanos()).unwrap_or(u64::MAX),
+            ],
+            late_answers: [measures.late_answers.part, measures.late_answers.whole],
         }
     }
 
@@ -147,11 +158,13 @@ impl Pool {
         self.downtime.merge(&others.downtime);
         self.conflicts.merge(&others.conflicts);
         self.unfinished = [0, 1].map(|place| self.unfinished[place].saturating_add(others.unfinished[place]));
+        self.late_answers = [0, 1].map(|place| self.late_answers[place] + others.late_answers[place]);
     }
 
     /// Returns whether durations that had not ended make up over 1 % of the time of all. The end of a run always cuts a few short ones.
     pub fn is_lower_bound(&self) -> bool {
-        100 * u128::from(self.unfinished[1]) > self.whole.latencies.mean.0[1]
+        let latencies = self.whole.latencies.mean;
+        latencies.runs() > 0 && 100 * u128::from(self.unfinished[1]) > latencies.0[1]
     }
 
     /// Sets the stale reads of one run to a fraction that was measured elsewhere, unless the run has reads.

@@ -7,7 +7,7 @@ use super::ratio::Ratio;
 use super::trend::{Trend, Warning};
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::observe::metrics::{Gauge, Metrics, Probe, Timeline};
+use crate::observe::metrics::{Gauge, Metrics, Timeline};
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 
@@ -31,6 +31,9 @@ pub(super) struct Method {
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Pooled {
     pub runs: u64,
+    /// Those that count an operation as served by its deadline alone. Up to version 0.1.3, faults also decided that.
+    #[cfg_attr(feature = "data", serde(default))]
+    pub runs_by_deadline: u64,
     pub method: Method,
     pub all: Pool,
     pub groups: [Groups; Grouping::ALL.len()],
@@ -43,6 +46,9 @@ pub(super) struct Pooled {
     /// One for each of the [`STAGES`].
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
+    /// See [`Metrics::tolerated`].
+    #[cfg_attr(feature = "data", serde(default))]
+    pub tolerated: u64,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub is_estimated: bool,
     /// Whether no client has a second operation, as in Paxos.
@@ -69,13 +75,15 @@ impl Pooled {
         let queues = queues(metrics);
         let trend = |timeline: &Timeline| Trend::of_run(timeline, &queues, start, has_faults);
         // A log without consumers has no backlog.
-        let processing =
-            durations.iter().find(|(name, it)| *name == STAGES[1] && it.probes.iter().any(Probe::is_served));
+        let processing = durations
+            .iter()
+            .find(|(name, it)| *name == STAGES[1] && it.probes.iter().any(|probe| probe.latency().is_some()));
 
         let prices = metrics.prices.iter().map(|name| name.to_string()).collect();
         let types = metrics.selected_types().map(<[String]>::to_vec);
         let mut pooled = Pooled {
             runs: 1,
+            runs_by_deadline: 1,
             method: Method {
                 warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
@@ -88,6 +96,7 @@ impl Pooled {
             faults: metrics.bands().len() as u64,
             trends: [trend(&timeline), processing.map(|(_, it)| trend(it)).unwrap_or_default()],
             ignored_calls: metrics.ignored_calls,
+            tolerated: metrics.tolerated(&timeline),
             is_estimated: metrics.is_estimated(),
             has_single_operations: !timeline.has_repeats,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
@@ -112,6 +121,7 @@ impl Pooled {
             return self.clone_from(others);
         }
         self.runs += others.runs;
+        self.runs_by_deadline += others.runs_by_deadline;
         for (groups, other_groups) in self.groups.iter_mut().zip(&others.groups) {
             groups.merge(&self.all, other_groups, &others.all);
         }
@@ -122,6 +132,7 @@ impl Pooled {
         others.kinds.iter().for_each(|(kind, sent)| self.kinds.entry(kind.clone()).or_default().merge(sent));
         self.trends.iter_mut().zip(&others.trends).for_each(|(trend, others)| trend.merge(others));
         self.ignored_calls += others.ignored_calls;
+        self.tolerated += others.tolerated;
         self.is_estimated |= others.is_estimated;
         self.has_single_operations &= others.has_single_operations;
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();
@@ -183,6 +194,9 @@ impl Pooled {
         warnings.retain(|_| !self.method.shows_overload);
         warnings.extend(self.is_estimated.then_some(Warning::Estimated));
         warnings.extend(self.panic.clone().map(Warning::PanicInDrain));
+        if (1..self.runs).contains(&self.runs_by_deadline) {
+            warnings.push(Warning::MixedVersions);
+        }
         match (self.all.whole.invoked, self.trends[0].operations, self.ignored_calls) {
             (0, 1.., _) => warnings.push(Warning::OnlyWarmUp),
             (0, 0, 1..) => warnings.push(Warning::OnlyServerCalls),

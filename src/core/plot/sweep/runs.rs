@@ -8,12 +8,12 @@ use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
 use super::trend::Warning;
+use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::{Band, Metrics, percentile};
+use crate::observe::metrics::{Band, Deadlines, Metrics, percentile};
 use crate::plot::bands::kind;
-use crate::plot::drawing::csv_cell;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 use crate::plot::variables::Variables;
@@ -58,8 +58,10 @@ pub struct Runs {
     gauges: Map<String, GaugeCounts>,
     /// The faults that occurred at the same time in every run.
     bands: Option<Vec<Band>>,
-    /// The deadline that availability is measured by.
-    pub(super) deadline: Option<Duration>,
+    /// The deadline of the runs that were saved without `deadlines`.
+    deadline: Option<Duration>,
+    #[cfg_attr(feature = "data", serde(default))]
+    deadlines: Option<Deadlines>,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) victims: Vec<(Time, String)>,
     #[cfg_attr(feature = "data", serde(skip))]
@@ -146,7 +148,9 @@ impl Runs {
     pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
         let end = Time::ZERO + self.duration + start_up;
         self.count += 1;
-        self.deadline = metrics.deadline();
+        if !metrics.operations().is_empty() {
+            self.add_deadlines(metrics.deadlines());
+        }
         self.longest = self.longest.max((!start_up.is_zero()).then_some(end - Time::ZERO));
         self.add_bands(metrics.bands());
 
@@ -194,9 +198,12 @@ impl Runs {
 
     /// Adds the runs of another summary of the same setting.
     pub fn merge(&mut self, others: &Runs) {
+        self.merge_window(others);
         self.count += others.count;
         self.longest = self.longest.max(others.longest);
-        self.deadline = self.deadline.or(others.deadline);
+        if let Some(deadlines) = others.deadlines() {
+            self.add_deadlines(deadlines);
+        }
         self.operations += others.operations;
         self.latencies.merge(&others.latencies);
         self.pooled.merge(&others.pooled);
@@ -219,6 +226,36 @@ impl Runs {
         if let Some(others) = &others.bands {
             self.add_bands(others);
         }
+    }
+
+    /// Saved runs keep their window, which an earlier version may have chosen. Windows of different widths cannot be added.
+    fn merge_window(&mut self, others: &Runs) {
+        if self.window.is_none() || others.window.is_none() || others.count == 0 {
+            return;
+        }
+        if self.count == 0 {
+            self.window = others.window;
+        } else if self.window != others.window {
+            self.window = None;
+        }
+    }
+
+    fn add_deadlines(&mut self, others: Deadlines) {
+        self.deadlines = Some(self.deadlines().unwrap_or(others).join(others));
+    }
+
+    /// Returns the deadlines by which availability is measured, or `None` without operations.
+    pub fn deadlines(&self) -> Option<Deadlines> {
+        if self.deadlines.is_none() && self.operations > 0 {
+            return Some(Deadlines::only(self.deadline.unwrap_or(Duration::MAX)));
+        }
+        self.deadlines
+    }
+
+    /// Returns whether a version with another definition of availability saved any operations.
+    #[doc(hidden)]
+    pub fn has_earlier_availability(&self) -> bool {
+        self.operations > 0 && self.pooled.runs_by_deadline < self.pooled.runs
     }
 
     fn add_bands(&mut self, others: &[Band]) {
@@ -349,6 +386,12 @@ impl Runs {
         self.pooled.all.whole.closed_loops > 0
     }
 
+    /// Returns whether so many operations were unfinished after the drain that latencies are lower bounds.
+    #[doc(hidden)]
+    pub fn is_lower_bound(&self) -> bool {
+        self.pooled.all.is_lower_bound()
+    }
+
     /// Returns what latency measures, such as `request to response`, unless that was not saved.
     pub fn latency_label(&self) -> Option<&str> {
         Some(self.pooled.method.latency.as_str()).filter(|label| self.pooled.runs > 0 && !label.is_empty())
@@ -388,7 +431,7 @@ impl Runs {
                 count: self.count,
                 longest: self.longest,
                 bands: self.bands.clone(),
-                deadline: self.deadline,
+                deadlines: self.deadlines(),
                 victims: self.victims.clone(),
                 variables: self.variables.clone(),
                 theory: if std::ptr::eq(pool_of_group, all) {
@@ -425,7 +468,7 @@ impl Runs {
 
     /// Returns the measure in each window in which some run has a value.
     pub(super) fn by_window(&self, measure: &Measure) -> Vec<Step> {
-        let mut window = self.window.unwrap_or_default();
+        let Some(mut window) = self.window else { return Vec::new() };
         let mut values: Vec<(u64, OverSeeds, u64)> = Vec::new();
         if let Measure::Gauge(name) = measure {
             window = self.gauge_window();

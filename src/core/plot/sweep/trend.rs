@@ -25,6 +25,8 @@ pub enum Warning {
     EarlierVersion,
     /// Some operations are [guesses](crate::process::Mark::Estimated).
     Estimated,
+    /// An earlier version, which defined availability differently, saved some of the runs.
+    MixedVersions,
 }
 
 impl Warning {
@@ -38,6 +40,7 @@ impl Warning {
             Warning::OnlyWarmUp => "only-warm-up",
             Warning::EarlierVersion => "earlier-version",
             Warning::Estimated => "estimated",
+            Warning::MixedVersions => "mixed-versions",
         }
     }
 }
@@ -65,6 +68,9 @@ impl fmt::Display for Warning {
             }
             Warning::Estimated => {
                 "estimates only: in traffic that is not decoded, such as TLS, an error counts as a success"
+            }
+            Warning::MixedVersions => {
+                "an earlier version, with another definition of availability, saved some of these runs; sweep again"
             }
             Warning::EarlierVersion => {
                 "an earlier version saved these runs, so pooled measures are missing; sweep again to get them"

@@ -52,6 +52,10 @@ pub trait Protocol: Value {
     /// The result of an operation.
     type Response: Value;
 
+    /// Whether operations have a default deadline.
+    #[doc(hidden)]
+    const HAS_DEADLINE: bool = true;
+
     /// Returns the request for `operation`. Every attempt sends the same one.
     fn request(&self, id: RequestId, operation: &Self::Operation) -> Self::Message;
 
@@ -241,6 +245,10 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
 
     fn begin(&mut self, id: RequestId, operation: P::Operation, is_manual: bool, ctx: &mut Context<Self>) {
         ctx.invoke(self.operation, operation.clone());
+        ctx.report_timeout(
+            self.operation,
+            if P::HAS_DEADLINE { self.options.timeout } else { Duration::MAX },
+        );
         let open = Open { operation, attempt: 1, server: self.server, redirects: 0, is_manual };
         self.open.insert(self.operation, open);
         self.ask(self.operation, ctx);

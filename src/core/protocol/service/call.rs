@@ -71,6 +71,14 @@ impl<R, C> PendingCall<R, C> {
         self
     }
 
+    /// Declares that the caller makes its calls on a schedule, without waiting for earlier ones. See
+    /// [`Mark::OpenLoop`](crate::process::Mark::OpenLoop).
+    #[track_caller]
+    pub fn open_loop(mut self) -> Self {
+        self.options().is_open_loop = true;
+        self
+    }
+
     #[track_caller]
     fn options(&mut self) -> &mut Open {
         self.call.as_mut().expect("the options of a call are set before it is polled")

@@ -94,7 +94,7 @@ impl SweepPage {
             "failures": failures,
             "figures": self.linked,
             "table": self.table,
-            "method": method(&results.rows),
+            "method": method(&results.rows).join("; "),
             "notes": self.notes,
             "points": points,
             "runs": runs,

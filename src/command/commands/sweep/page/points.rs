@@ -2,6 +2,7 @@
 
 use crate::commands::sweep::row::Row;
 use crate::commands::sweep::values::{DETAIL, Stated, text_of, with_band};
+use crate::results::operations::rate;
 use netsplit::plot::sweep::{Datum, Example, Examples, OverSeeds};
 use netsplit::plot::{Drawing, Measure};
 use serde_json::{Value, json};
@@ -44,7 +45,10 @@ pub(super) struct Points<'r> {
 fn label(datum: &Datum) -> String {
     let period = datum.period.as_ref().map(|period| format!(" from {} to {}", period.start, period.end));
     let worst = if datum.is_worst { ", at worst" } else { "" };
-    let value = text_of(&datum.measure)(datum.value);
+    let value = match datum.measure.quantity() {
+        "rate" | "conflicts" => rate(datum.value as f64 / 1e9),
+        _ => text_of(&datum.measure)(datum.value),
+    };
     format!("{}{}{worst}: {value}", datum.label(), period.unwrap_or_default())
 }
 
@@ -135,7 +139,7 @@ impl Points<'_> {
         let datum = Datum::new(row, stated.measure.clone(), value.median);
         let point = self.add_value(&stated.of.iter().fold(datum, |datum, duration| datum.of(duration)));
         Some(
-            json!({"text": (stated.text)(value.median), "withBand": with_band(Some(value), stated.text), "point": point}),
+            json!({"text": stated.text(value.median), "withBand": with_band(Some(value), |value| stated.text(value)), "point": point}),
         )
     }
 }

@@ -81,12 +81,12 @@ export function drawResults(parent, view, change, page) {
 }
 
 /** @param {import("../run/recording.js").Measures} measures */
-function measured({ invoked, availability, isOfTime, isEstimated, refused, outage, latency, median, max }) {
+function measured({ invoked, availability, deadline, isOfTime, isEstimated, refused, outage, latency, median, max }) {
   if (availability === null) return false;
   const sentences = [
     isEstimated && "Estimates only: the traffic is not decoded, so an error counts as a success.",
     `${invoked.toLocaleString("en")} invoked${refused ? `, ${refused.toLocaleString("en")} correctly refused` : ""}.`,
-    `Availability: ${+(availability * 100).toFixed(1)} % of ${isOfTime ? "the time" : "operations"}.`,
+    `Availability: ${+(availability * 100).toFixed(1)} % of ${isOfTime ? "the time with answers" : "requests answered"} ${deadline}.`,
     outage > 0 && `Longest outage: ${duration(outage)}.`,
     median !== null && max !== null && `Latency from ${latency}: median ${duration(median)}, max ${duration(max)}.`,
   ];

@@ -134,12 +134,14 @@ export function labelOperations({ pen, view, chart, chartHeight, left }) {
   const { run, colours } = view;
   const { measures } = run.json.recording;
   if (!chartHeight || left < NAMES || !measures || measures.availability === null) return;
-  const { availability, isOfTime, isEstimated, median, max } = measures;
+  const { availability, deadline, isOfTime, isEstimated, median, max } = measures;
   const percent = `${+(availability * 100).toFixed(1)} %`;
-  const measured = isOfTime ? "of the time available" : "of operations served";
+  const measured = isOfTime ? "of the time with answers" : "of requests answered";
   const basis = isEstimated ? "answered (estimate)" : measured;
   pen.text(percent, 29, chart + SHARE / 2, { color: colours.ink, size: 15, weight: 650 });
-  pen.text(basis, 36 + pen.measure(percent, 15, 650), chart + SHARE / 2, { color: colours.soft });
+  const beside = 36 + pen.measure(percent, 15, 650);
+  pen.text(basis, beside, chart + SHARE / 2 - 7, { color: colours.soft, size: 13 });
+  pen.text(deadline, beside, chart + SHARE / 2 + 7, { color: colours.soft, size: 13 });
   if (median === null || max === null || chartHeight < 2 * SHARE) return;
   pen.text("Latency", 29, chart + 31, { color: colours.ink, size: 14 });
   pen.text(`median ${duration(median)}, max ${duration(max)}`, 29, chart + 49, {

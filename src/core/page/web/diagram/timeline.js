@@ -5,7 +5,7 @@ import { drawClients, drawContradiction, drawDowntime, drawLanes, drawPoints, dr
 import { drawFaults, drawOperations, labelOperations } from "./chart.js";
 import { drawGauges, drawParts, labelGauges } from "./gauges.js";
 import { lowerBound } from "../view/filter.js";
-import { moment } from "../run/format.js";
+import { longUnitOf, moment } from "../run/format.js";
 import { Labels, Pen } from "../view/pen.js";
 import { AXIS, NAMES, plotOf } from "./plot.js";
 import { ROW } from "../run/recording.js";
@@ -117,13 +117,14 @@ function reserveNames({ pen, view, lanes, left }, labels) {
 }
 
 /**
- * Returns the times that have a line, and their distance.
+ * Returns the times that have a line, their distance and their unit.
  * @param {Plot} plot
  */
 function axisOf({ view, left, right }) {
   const { window, run } = view;
-  const { step, moments } = ticks(window, ((window[1] - window[0]) * 120) / (right - left));
-  return { step, moments: moments.filter((time) => time >= 0 && time <= run.recording.end) };
+  const unit = longUnitOf(window[1] - window[0]) ?? run.unit;
+  const { step, moments } = ticks(window, ((window[1] - window[0]) * 120) / (right - left), unit.size);
+  return { step, unit, moments: moments.filter((time) => time >= 0 && time <= run.recording.end) };
 }
 
 /**
@@ -134,10 +135,10 @@ function axisOf({ view, left, right }) {
  */
 function labelAxis(plot, from, to) {
   const { pen, view, left, right, x } = plot;
-  const { run, colours } = view;
-  const { step, moments } = axisOf(plot);
+  const { colours } = view;
+  const { step, unit, moments } = axisOf(plot);
   for (const time of moments) {
-    const text = moment(time, run.unit, step);
+    const text = moment(time, unit, step);
     const half = pen.measure(text) / 2 + 6;
     const isFree = x(time) + half < from || x(time) - half > to;
     if (isFree && x(time) > left + 10 && x(time) < right - 22)
@@ -254,7 +255,7 @@ function drawUnrecorded({ pen, view, x, left, right, top, bottom }) {
 function drawCursor(plot, arrows) {
   const { pen, view, left, right, x, bottom } = plot;
   const { run, now, colours, window } = view;
-  const { messages, hues, unit, violation } = run;
+  const { messages, hues, violation } = run;
   const place = x(now);
   if (place < left - 1 || place > right + 1) return labelAxis(plot, 0, 0);
   const isBad =
@@ -274,6 +275,7 @@ function drawCursor(plot, arrows) {
       1.6,
     );
   }
+  const { unit } = axisOf(plot);
   const text = moment(now, unit, Math.min(unit.grain, (window[1] - window[0]) / 2000));
   const width = pen.measure(text, 13.5, 650) + 16;
   const at = Math.max(left, Math.min(right - width, place - width / 2));

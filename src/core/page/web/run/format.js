@@ -13,6 +13,12 @@ const UNITS = [
   { name: "ns", size: 1, grain: 1 },
 ];
 
+const LONG_UNITS = [
+  { name: "d", size: 86400e9, grain: 60e9 },
+  { name: "h", size: 3600e9, grain: 1e9 },
+  { name: "min", size: 60e9, grain: 1e9 },
+];
+
 /**
  * Returns the largest unit in which a time is at least one.
  * @param {number} time in nanoseconds
@@ -20,6 +26,15 @@ const UNITS = [
  */
 export function unitOf(time) {
   return UNITS.find((unit) => Math.abs(time) >= unit.size) ?? UNITS[3];
+}
+
+/**
+ * Returns the unit for a length of three minutes or more.
+ * @param {number} time in nanoseconds
+ * @returns {Unit | undefined}
+ */
+export function longUnitOf(time) {
+  return LONG_UNITS.find(({ size }) => Math.abs(time) >= 3 * size);
 }
 
 /**
@@ -38,7 +53,7 @@ export function moment(time, unit, grain = unit.grain) {
  * @param {number} time in nanoseconds
  */
 export function duration(time) {
-  const unit = unitOf(time);
+  const unit = longUnitOf(time) ?? unitOf(time);
   const value = time / unit.size;
   return time === 0 ? "0\u00a0s" : `${+value.toPrecision(Math.abs(value) >= 100 ? 4 : 3)}\u00a0${unit.name}`;
 }

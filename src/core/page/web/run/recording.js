@@ -29,6 +29,7 @@ export const ROW = Object.freeze({
  * @typedef {object} Measures
  * @property {number} invoked
  * @property {number | null} availability
+ * @property {string} deadline such as `within 1 s`
  * @property {boolean} isOfTime whether availability is a fraction of time, and not of operations
  * @property {boolean} isEstimated whether the traffic is not decoded, so that errors look like answers
  * @property {number} refused

@@ -6,9 +6,10 @@
  * Returns round moments in a window, at least `spacing` nanoseconds apart, and their distance.
  * @param {Window} window
  * @param {number} spacing
+ * @param {number} unit the nanoseconds of the unit in which they are round
  */
-export function ticks([from, to], spacing) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(1, spacing)));
+export function ticks([from, to], spacing, unit) {
+  const power = Math.round(unit * 10 ** Math.floor(Math.log10(Math.max(1, spacing) / unit) + 1e-9));
   const step = power * ([1, 2, 5].find((factor) => factor * power >= spacing) ?? 10);
   const moments = [];
   for (let at = Math.ceil(from / step) * step; at <= to; at += step) moments.push(at);

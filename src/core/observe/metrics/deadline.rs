@@ -1,0 +1,113 @@
+//! The deadline of each operation, and the words for it. It comes from settings, and never from results.
+
+use super::{Details, Metrics};
+use crate::base::node::NodeId;
+use crate::base::time::{Duration, LONGEST};
+use crate::base::units::in_words;
+use crate::protocol::client::RequestId;
+use crate::protocol::effect::{AttemptTimeout, DEFAULT_DEADLINE};
+use std::fmt;
+
+/// The range of the deadlines of some operations. `Duration::MAX` stands for none.
+///
+/// It is displayed as `within 1 s`, `within 1 s to 5 s` or `without a deadline`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct Deadlines {
+    /// The shortest deadline.
+    pub shortest: Duration,
+    /// The longest one. They differ only if no deadline is set, and timeouts differ.
+    pub longest: Duration,
+}
+
+impl Deadlines {
+    pub(crate) fn only(deadline: Duration) -> Deadlines {
+        Deadlines { shortest: deadline, longest: deadline }
+    }
+
+    pub(crate) fn join(self, others: Deadlines) -> Deadlines {
+        Deadlines { shortest: self.shortest.min(others.shortest), longest: self.longest.max(others.longest) }
+    }
+
+    /// Returns the longest deadline, unless some operations have none.
+    pub fn limit(self) -> Option<Duration> {
+        (self.longest < Duration::MAX).then_some(self.longest)
+    }
+}
+
+impl fmt::Display for Deadlines {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.shortest == Duration::MAX {
+            return f.write_str("without a deadline");
+        }
+
+        write!(f, "within {}", in_words(self.shortest))?;
+        match self.limit() {
+            None => f.write_str(" or without a deadline"),
+            Some(longest) if longest > self.shortest => write!(f, " to {}", in_words(longest)),
+            Some(_) => Ok(()),
+        }
+    }
+}
+
+/// Treats a duration of over ten years as no limit.
+fn or_unlimited(limit: Duration) -> Duration {
+    if limit > Duration::from_nanos(LONGEST) { Duration::MAX } else { limit }
+}
+
+impl Metrics {
+    /// Sets the deadline of all operations, before or after the run. With `None`, they have none.
+    ///
+    /// By default, [measures](Self::measures) give an operation one second, or its client's
+    /// [timeout](crate::process::Context::report_timeout) for one attempt if that is longer.
+    #[must_use]
+    pub fn with_deadline(mut self, deadline: impl Into<Option<Duration>>) -> Self {
+        self.deadline = Some(deadline.into().map_or(Duration::MAX, or_unlimited));
+        self
+    }
+
+    /// Lets the default deadline also apply to [`Outcomes`](super::Outcomes), which were released without one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_late_outcomes(self) -> Self {
+        Metrics { has_late_outcomes: true, ..self }
+    }
+
+    /// Returns the deadline that was [set](Self::with_deadline). See also [`deadlines`](Self::deadlines).
+    pub fn deadline(&self) -> Option<Duration> {
+        Deadlines::only(self.deadline?).limit()
+    }
+
+    /// Returns the deadlines that measures use, whether they were set or are the default.
+    pub fn deadlines(&self) -> Deadlines {
+        let deadline = |details: &Details| Deadlines::only(self.deadline_of(details));
+        self.details.iter().map(deadline).reduce(Deadlines::join).unwrap_or(deadline(&Details::default()))
+    }
+
+    #[inline]
+    pub(super) fn deadline_of(&self, details: &Details) -> Duration {
+        self.deadline.unwrap_or(details.timeout.max(DEFAULT_DEADLINE))
+    }
+
+    /// Counts the measured operations that are served only because a timeout has extended their default deadline.
+    #[cfg(feature = "plot")]
+    pub(crate) fn tolerated(&self, timeline: &super::Timeline) -> u64 {
+        if self.deadline.is_some() || self.longest_timeout.is_zero() {
+            return 0;
+        }
+        let served = timeline.probes.iter().filter(|probe| probe.invoked >= self.start && probe.is_served());
+        served.filter(|probe| probe.ended - probe.invoked > DEFAULT_DEADLINE).count() as u64
+    }
+
+    pub(crate) fn add_timeout(&mut self, client: NodeId, reported: &AttemptTimeout) {
+        let Some(index) = self.indices.get(RequestId { client, operation: reported.operation }) else {
+            return;
+        };
+        let timeout = or_unlimited(reported.timeout);
+        self.details[index].timeout = timeout;
+        if timeout < Duration::MAX {
+            self.longest_timeout = self.longest_timeout.max(timeout);
+        }
+    }
+}
